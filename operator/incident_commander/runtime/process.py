@@ -97,7 +97,7 @@ class Process:
             f"incident-commander/{importlib.metadata.version('incident-commander')} ({component})",
             impersonate=user,
             observe=partial(self.telemetry.requested, component),
-            compact_pods=True,
+            compact_lists=True,
         )
 
     def person(self, user: str) -> KubernetesCluster:

@@ -16,7 +16,7 @@ from incident_commander import errors
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.adapters.kubernetes.recent import start_read_snapshot
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
-from incident_commander.api.kinds import AGENT, CONFIG_MAP, DEPLOYMENT, INCIDENT, NODE, POD
+from incident_commander.api.kinds import AGENT, CONFIG_MAP, DEPLOYMENT, EVENT, INCIDENT, LEASE, NODE, POD
 from incident_commander.ports import PatchType
 from tests.unit.adapters.nobody import nobody
 
@@ -99,14 +99,15 @@ class TestReading:
         assert first == {"limit": "500", "labelSelector": "app=web", "fieldSelector": "spec.nodeName=n1"}
         assert second == {**first, "continue": "abc"}
 
-    async def test_compact_lists_drop_only_the_field_sets_of_controlled_pods(self, server, connect):
+    async def test_compact_lists_drop_only_the_field_sets_of_generated_objects(self, server, connect):
         managed = {"managedFields": [{"manager": "kubelet", "fieldsV1": {"f:status": {}}}]}
         items = [{"metadata": managed | {"ownerReferences": [{"controller": True}]}}, {"metadata": managed}]
         server.answers = [(200, {"items": items})]
         plain = connect()
-        compact = plain.with_identity("test", compact_pods=True).with_list_cache(1)
+        compact = plain.with_identity("test", compact_lists=True).with_list_cache(1)
         controlled, bare = await compact.list(POD, "shop")
-        assert controlled["metadata"]["managedFields"] == [{"manager": "kubelet"}]
+        for generated in (controlled, *await compact.list(EVENT, "shop"), *await compact.list(LEASE, "shop")):
+            assert generated["metadata"]["managedFields"] == [{"manager": "kubelet"}]
         for whole in (bare, *await compact.list(DEPLOYMENT, "shop"), *await plain.list(POD, "shop")):
             assert whole["metadata"]["managedFields"] == managed["managedFields"]
 

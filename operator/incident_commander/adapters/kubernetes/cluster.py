@@ -12,7 +12,7 @@ from incident_commander import errors
 from incident_commander.adapters.kubernetes.following import WatchEvent, follow
 from incident_commander.adapters.kubernetes.recent import RecentLists
 from incident_commander.adapters.kubernetes.transport import Identity, RequestObserver, Transport, decode
-from incident_commander.api.kinds import POD, Kind, custom_kind
+from incident_commander.api.kinds import EVENT, LEASE, POD, Kind, custom_kind
 from incident_commander.evidence import fields as read
 from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Object, PatchType, Propagation
@@ -62,14 +62,14 @@ class KubernetesCluster:
         *,
         impersonate: str | None = None,
         observe: RequestObserver | None = None,
-        compact_pods: bool = False,
+        compact_lists: bool = False,
     ) -> KubernetesCluster:
         """Return a client with another identity that shares this connection pool.
 
         Without ``impersonate``, the credentials' user applies. ``observe`` is called after every request.
-        ``compact_pods`` drops ``managedFields[].fieldsV1`` from listed pods that have a controller, to save memory.
+        ``compact_lists`` drops ``managedFields[].fieldsV1`` from listed Events, Leases and controlled pods.
         """
-        identity = replace(self._identity, user_agent=user_agent, impersonate=impersonate, compact_pods=compact_pods)
+        identity = replace(self._identity, user_agent=user_agent, impersonate=impersonate, compact_lists=compact_lists)
         if observe is not None:
             identity = replace(identity, observe=observe)
         return KubernetesCluster(self._transport, identity)
@@ -156,8 +156,8 @@ class KubernetesCluster:
             for item in items:
                 item.setdefault("apiVersion", kind.api_version)
                 item.setdefault("kind", kind.kind)
-            if self._identity.compact_pods and kind == POD:
-                _drop_field_sets(items)
+            if self._identity.compact_lists:
+                _drop_field_sets(kind, items)
             yield items
             token = (response.get("metadata") or {}).get("continue") or ""
             if not token:
@@ -336,12 +336,15 @@ def _delete_options(uid: str | None, resource_version: str | None, dry_run: bool
     return options
 
 
-def _drop_field_sets(pods: _Objects) -> None:
-    """Remove the largest part of each controlled pod. Field ownership is read only from controllers and targets."""
-    for pod in pods:
-        if find_controller(pod) is not None:
-            for entry in read.items(pod, "metadata", "managedFields"):
-                entry.pop("fieldsV1", None)
+def _drop_field_sets(kind: Kind, objects: _Objects) -> None:
+    """Remove the largest part of generated objects. Field ownership is read only from controllers and targets."""
+    if kind == POD:
+        objects = [pod for pod in objects if find_controller(pod) is not None]
+    elif kind not in (EVENT, LEASE):
+        return
+    for obj in objects:
+        for entry in read.items(obj, "metadata", "managedFields"):
+            entry.pop("fieldsV1", None)
 
 
 def _build_write_query(dry_run: bool, field_manager: str) -> dict[str, str | int]:

@@ -89,7 +89,7 @@ class Identity:
     accept: str = "application/json"
     groups: tuple[str, ...] = ()
     token: str | None = field(default=None, repr=False)
-    compact_pods: bool = False
+    compact_lists: bool = False
 
     def __post_init__(self) -> None:
         # The API server trims headers and ignores an empty Impersonate-User, so the process would act as itself.
