@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
-from contextlib import closing
+from collections.abc import AsyncIterator, Mapping
+from contextlib import asynccontextmanager, closing
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
@@ -97,7 +97,7 @@ class EvidenceSource:
         self._changes = changes
         self._snapshots: TTLCache[str, _Snapshot] = TTLCache(clock.now, _MAX_SNAPSHOTS)
         self._locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
-        self.pacer = Pacer(clock)
+        self._pacer = Pacer(clock)
         self._slots = asyncio.Semaphore(_MAX_FULL_COLLECTIONS)
         self._outages: dict[str, tuple[datetime, datetime]] = {}
 
@@ -108,8 +108,12 @@ class EvidenceSource:
         async with self._slots:
             return (await self._get_snapshot(incident, self._full_scope, changes=self._changes)).evidence
 
-    async def collect_after_change(self, incident: Incident) -> Evidence:
-        """Return the evidence for verifying a fix, narrowed if a rollback of the target has settled."""
+    @asynccontextmanager
+    async def collect_after_change(self, incident: Incident) -> AsyncIterator[Evidence]:
+        """Yield the evidence for verifying a fix, narrowed if a rollback of the target has settled.
+
+        Diagnose it inside the block, which holds a collection slot and the pacer's turn.
+        """
         target, steps = incident.spec.target_ref, incident.status.plan.steps if incident.status.plan else ()
         is_rollback = target is not None and all(
             step.action is ActionName.ROLLBACK_ROLLOUT and same_object(step.target, target)
@@ -117,10 +121,13 @@ class EvidenceSource:
             if step.action is not ActionName.ESCALATE
         )
         with require_fresh_reads():  # A slow vote may have just cached evidence from before the change.
-            if not is_rollback:
-                return await self.evidence(incident)
             async with self._slots:
-                return (await self._get_narrowed_snapshot(incident, is_settled, changes=self._changes)).evidence
+                if is_rollback:
+                    snapshot = await self._get_narrowed_snapshot(incident, is_settled, changes=self._changes)
+                else:
+                    snapshot = await self._get_snapshot(incident, self._full_scope, changes=self._changes)
+                async with self._pacer.take_turn():
+                    yield snapshot.evidence
 
     async def certain(self, incident: Incident, cause: Cause) -> tuple[Evidence, list[Hypothesis]] | None:
         """Confirm a cause from partial evidence, and return that evidence with the matching top hypotheses.
@@ -175,7 +182,7 @@ class EvidenceSource:
         if snapshot.diagnosed is None or snapshot.diagnosed[0] != incident.spec:
             series = AlertSeries(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             evidence = await add_shared_health(self._cluster, self._clock, await series.infer_target(snapshot.evidence))
-            async with self.pacer.take_turn():
+            async with self._pacer.take_turn():
                 if snapshot.diagnosed is not None and snapshot.diagnosed[0] == incident.spec:
                     return snapshot.evidence, snapshot.diagnosed[1]  # computed while this task waited
                 diagnosis = diagnose(evidence, incident, self._clock.now())
@@ -204,7 +211,7 @@ class EvidenceSource:
                 or (changes and not snapshot.changes)
             ):
                 stamp = stamp_read()
-                with self.pacer.track_collection():
+                with self._pacer.track_collection():
                     evidence = await self._gather(incident, scope, self._history if changes else None)
                 self._raise_if_retryable(evidence)
                 collected = scope if evidence.omitted_hosts else replace(scope, narrow_if=None)

@@ -187,8 +187,8 @@ async def test_verification_does_not_reuse_the_evidence_of_a_slow_vote():
     with require_fresh_reads():
         await source.diagnosis(shop.incident())
     shop.label("web", {"changed": "after-the-vote"})
-    evidence = await source.collect_after_change(shop.incident())
-    assert "changed" in evidence.find(kinds.DEPLOYMENT, "shop", "web")["metadata"]["labels"]
+    async with source.collect_after_change(shop.incident()) as evidence:
+        assert "changed" in evidence.find(kinds.DEPLOYMENT, "shop", "web")["metadata"]["labels"]
 
 
 async def test_changing_nodes_do_not_displace_a_config_edit_from_the_evidence():

@@ -73,8 +73,7 @@ class DiagnosisAgent:
             or (before is not None and before.after == verification.attempt_id)
         ):
             return None
-        evidence = await self._source.collect_after_change(case.incident)
-        async with self._source.pacer.take_turn():
+        async with self._source.collect_after_change(case.incident) as evidence:
             diagnosis = diagnose_after_change(evidence, case.incident, case.now)
         return diagnosis and _prepare_for_readers(case, evidence, diagnosis)
 

@@ -10,6 +10,7 @@ from typing import Any, cast
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.errors import Unavailable
 from incident_commander.ports import Cluster, Object
+from incident_commander.ports.cache import await_shared
 
 _WRITES = frozenset({"create", "patch", "delete", "evict"})
 _READS = frozenset({"get", "list", "offers"})
@@ -64,4 +65,4 @@ class _CachingCluster:
         key = (name, args, tuple(sorted(options.items())))
         if key not in self._responses:
             self._responses[key] = asyncio.ensure_future(method(*args, **options))
-        return await self._responses[key]
+        return await await_shared(self._responses[key])

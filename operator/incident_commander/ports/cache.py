@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import copy
 import weakref
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Hashable
@@ -10,6 +11,7 @@ from contextvars import Context
 from datetime import datetime, timedelta
 from typing import Generic, TypeVar
 
+from incident_commander.errors import ClusterError
 from incident_commander.ports import Clock
 
 _K = TypeVar("_K", bound=Hashable)
@@ -115,7 +117,7 @@ class LoadingCache(Generic[_K, _V]):
             task = asyncio.ensure_future(self._load(key, ask))
             self._loading[key] = task
             task.add_done_callback(_consume_exception)
-        return await asyncio.shield(task)
+        return await await_shared(asyncio.shield(task))
 
     def forget(self, key: _K) -> None:
         """Invalidate the key."""
@@ -140,3 +142,14 @@ def _consume_exception(task: asyncio.Task[_V]) -> None:
     """Retrieve the task's exception, so that asyncio does not warn if all waiters were cancelled."""
     if not task.cancelled():
         task.exception()
+
+
+async def await_shared(request: Awaitable[_V]) -> _V:
+    """Await a cached request, and raise a copy of its API error.
+
+    The request stores the original. Its traceback would form a cycle with the callers' frames and retain their data.
+    """
+    try:
+        return await request
+    except ClusterError as error:
+        raise copy.copy(error.with_traceback(None)) from error.__cause__

@@ -6,6 +6,7 @@ import weakref
 from collections.abc import Iterator
 from contextvars import Context, copy_context
 from datetime import timedelta
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -14,8 +15,10 @@ from incident_agents.evidence_source import EvidenceSource
 from incident_agents.preflight import RulebookReader
 from incident_commander.adapters.kubernetes.recent import RecentLists, start_read_snapshot
 from incident_commander.api import kinds
+from incident_commander.errors import NotFound
 from incident_commander.evidence import narrowing
 from incident_commander.evidence.evidence import Evidence
+from incident_commander.executor.cluster import cache_reads
 from incident_commander.ports import cache
 from incident_rehearsal.behaviour import Behaviour, Exit
 from incident_rehearsal.clock import VirtualClock
@@ -118,3 +121,37 @@ async def test_an_inherited_context_retains_no_lists(monkeypatch: pytest.MonkeyP
     _context, pod = await asyncio.create_task(reconcile())
     await fire_timers(monkeypatch, 2)
     assert pod() is None
+
+
+@pytest.mark.parametrize("component", ["agent", "executor"])
+async def test_a_failed_shared_read_does_not_retain_its_callers(component, monkeypatch):
+    async def list_routes(*_):
+        raise NotFound("the CRD is not installed", reason="Unknown")
+
+    async def reconcile():
+        evidence = Payload()
+        try:
+            if component == "agent":
+                await RecentLists(1).get((kinds.HTTP_ROUTE, "shop", None, None), list_routes)
+            else:
+                await cache_reads(SimpleNamespace(list=list_routes)).list(kinds.HTTP_ROUTE)
+        except NotFound as error:
+            return weakref.ref(evidence), str(error), error.reason
+
+    evidence, *details = await asyncio.create_task(reconcile())
+    await fire_timers(monkeypatch, 20)
+    assert (evidence(), details) == (None, ["the CRD is not installed", "Unknown"])
+
+
+async def test_evidence_that_waits_for_its_diagnosis_holds_a_collection_slot(world):
+    source, before = EvidenceSource(world.cluster(), None, world.clock), count_snapshots()
+
+    async def verify(uid):
+        incident = an_incident()
+        incident = incident.model_copy(update={"metadata": incident.metadata.model_copy(update={"uid": uid})})
+        async with source.collect_after_change(incident):
+            for _ in range(500):
+                await asyncio.sleep(0)
+            return count_snapshots() - before
+
+    assert min(await asyncio.gather(*map(verify, "abcdef"))) == 3

@@ -16,7 +16,7 @@ from incident_commander.api.kinds import AGENT, INCIDENT, REMEDIATION_POLICY, Ki
 from incident_commander.api.names import GROUP
 from incident_commander.evidence.selectors import matches_fields, matches_labels, parse_fields, parse_labels
 from incident_commander.ports import Object
-from incident_commander.ports.cache import TTLCache
+from incident_commander.ports.cache import TTLCache, await_shared
 from incident_commander.ports.freshness import may_reuse, needs_fresh_reads, stamp_read
 
 LIST_CACHE_SECONDS = 1.0
@@ -95,10 +95,10 @@ class RecentLists:
         kind, namespace, labels, fields = key
         if (labels or fields) and (unfiltered := self._if_usable(kind, snapshot.get((kind, namespace, None, None)))):
             requirements, terms = parse_labels(labels or ""), parse_fields(kind, fields) if fields else []
-            objects = await asyncio.shield(unfiltered.task)
+            objects = await await_shared(asyncio.shield(unfiltered.task))
             return [obj for obj in objects if matches_labels(obj, requirements) and matches_fields(obj, terms)]
         request = snapshot[key] = self._if_usable(kind, snapshot.get(key)) or await self._join_or_start(key, fetch)
-        return list(await asyncio.shield(request.task))
+        return list(await await_shared(asyncio.shield(request.task)))
 
     async def _join_or_start(self, key: _Key, ask: Callable[[], Coroutine[Any, Any, _Objects]]) -> _Request:
         """Return a usable request for the list. Decisions that arrive during one request share the next."""
