@@ -26,6 +26,9 @@ def check_disruption_budgets(inputs: GuardInput) -> GuardVerdict:
     disruption = estimate_disruption(inputs)
     if disruption is None:
         return allow("NotDisruptive")
+    is_eviction = inputs.step.action is ActionName.EVICT_POD
+    if isinstance(disruption, Disruption) and not disruption.takes_ready_pods and not is_eviction:
+        return allow("WithinBudgets", "no ready pod goes down")
     budgets = inputs.related.get(kinds.POD_DISRUPTION_BUDGET.resource)
     if budgets is None:
         return deny("DisruptionBudgetsUnknown", "the PodDisruptionBudgets of the namespace could not be read")
@@ -33,7 +36,7 @@ def check_disruption_budgets(inputs: GuardInput) -> GuardVerdict:
         return deny("HealthUnknown", disruption.message)
     labels = _get_pod_labels(inputs)
     matching = [b for b in budgets if _selects_pod(b, labels, fields.namespace(inputs.target))]
-    if len(matching) > 1 and inputs.step.action is ActionName.EVICT_POD:
+    if len(matching) > 1 and is_eviction:
         names = ", ".join(sorted(fields.name(b) for b in matching))
         return deny("SeveralDisruptionBudgets", f"cannot evict a pod that several PodDisruptionBudgets select: {names}")
     for budget in matching:

@@ -41,8 +41,11 @@ class TestDeletingAPod:
             (False, "Pending", budget(0, healthy=1, wanted=2), True),
         ],
     )
-    def test_it_is_judged_as_an_eviction(self, ready: bool, phase: str, pdb: Object, allowed: bool) -> None:
-        assert check_disruption_budgets(pod_scene(ready=ready, phase=phase, pdbs=[pdb])).allowed is allowed
+    def test_eviction_rules_apply_if_it_is_ready(self, ready: bool, phase: str, pdb: Object, allowed: bool) -> None:
+        deletion = pod_scene(ready=ready, phase=phase, pdbs=[pdb])
+        eviction = replace(deletion, step=deletion.step.model_copy(update={"action": ActionName.EVICT_POD}))
+        assert check_disruption_budgets(eviction).allowed is allowed
+        assert check_disruption_budgets(deletion).allowed is (allowed or not ready)
 
     def test_every_budget_that_applies_must_allow_it(self) -> None:
         assert not check_disruption_budgets(pod_scene(ready=True, pdbs=[budget(1), budget(0)])).allowed
@@ -90,10 +93,10 @@ class TestRollouts:
 
 
 def test_what_is_not_known_is_a_refusal() -> None:
-    assert check_disruption_budgets(replace(scene(), related={})).reason == "DisruptionBudgetsUnknown"
+    assert check_disruption_budgets(replace(scene(target=workload("StatefulSet")), related={})).reason == "DisruptionBudgetsUnknown"
     stale = budget(3)
     stale["metadata"]["generation"] = 2
-    assert check_disruption_budgets(pod_scene(pdbs=[stale])).reason == "DisruptionBudgetsUnknown"
+    assert check_disruption_budgets(pod_scene(ready=True, pdbs=[stale])).reason == "DisruptionBudgetsUnknown"
 
 
 def test_cordoning_disrupts_nothing() -> None:
