@@ -12,6 +12,7 @@ import re
 from collections.abc import Mapping
 
 from incident_commander.api.meta import TargetRef
+from incident_commander.evidence.exporter_labels import OBJECT_LABELS, find_exporter_labels
 from incident_commander.ports import Query
 
 RATE_WINDOW_SECONDS = 300
@@ -26,20 +27,14 @@ _POD_NAME_LIMIT = 58
 KINDS_WITH_PODS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "CronJob"})
 """Workloads whose pods have generated names."""
 
+_SCRAPE_LABELS = ("namespace", "pod", "container", "service")
+_GENERATED_POD_NAME = re.compile(r"(.+?)(-[bcdfghjklmnpqrstvwxz2456789]{6,10})?-[bcdfghjklmnpqrstvwxz2456789]{5}")
+
 IDENTIFYING_LABELS: tuple[str, ...] = (
     "namespace",
-    "deployment",
-    "statefulset",
-    "daemonset",
-    "replicaset",
-    "job_name",
-    "cronjob",
-    "pod",
-    "container",
-    "node",
-    "persistentvolumeclaim",
-    "horizontalpodautoscaler",
-    "service",
+    *OBJECT_LABELS,
+    *("pod", "container", "node", "persistentvolume", "service"),
+    *(f"exported_{label}" for label in _SCRAPE_LABELS),
 )
 """Labels that identify an alert's object. Others may be external labels, which ``ALERTS`` lacks."""
 
@@ -169,17 +164,50 @@ def alert(labels: Mapping[str, str], target: TargetRef | None = None) -> Query:
     """
     params = {"alertname": labels.get("alertname", "")}
     selectors = [equals("alertname", params["alertname"])]
-    for label in IDENTIFYING_LABELS:
-        text = labels.get(label)
-        if text is None or "[REDACTED:" in text:  # A redacted value matches no series, which would read as resolved.
-            continue
-        if label == "pod" and target is not None and target.kind in KINDS_WITH_PODS:
-            selectors.append(matches("pod", pod_pattern(target.kind, target.name)))
+    for label, text in select_object_labels(labels, target).items():
+        if target is not None and (pattern := build_replacement_pattern(label, text, target)):
+            selectors.append(matches(label, pattern))
             params |= {"kind": target.kind, "name": target.name}
         else:
             selectors.append(equals(label, text))
             params[label] = text
     return Query("alert", f"ALERTS{{{','.join(selectors)}}}", params, "bool")
+
+
+def select_object_labels(labels: Mapping[str, str], target: TargetRef | None) -> dict[str, str]:
+    """Return the alert labels that identify its object, even after the exporter restarts or a pod changes node."""
+    # A redacted value matches no series, which would read as resolved.
+    selected = {
+        name: labels[name] for name in IDENTIFYING_LABELS if labels.get(name) and "[REDACTED:" not in labels[name]
+    }
+    ignored = find_exporter_labels(labels)
+    if "exported_namespace" in selected:  # Without honorLabels, the plain labels all belong to the scrape target.
+        ignored.update(_SCRAPE_LABELS)
+    if target is not None and target.namespace:
+        is_named = target.name in map(labels.get, OBJECT_LABELS)
+        is_own_pod = re.fullmatch(pod_pattern(target.kind, target.name), labels.get("pod", ""))
+        if is_named and "pod" in selected and not is_own_pod:
+            ignored.update(("pod", "container", "service"))
+        if (is_named or is_own_pod) and target.kind != "DaemonSet":
+            ignored.add("node")
+    subject = {name: text for name, text in selected.items() if name not in ignored}
+    # If no label names an object, only the exporter distinguishes this alert from others of the same name.
+    return subject if subject.keys() - {"namespace"} else selected
+
+
+def build_replacement_pattern(label: str, text: str, target: TargetRef | None) -> str:
+    """Return an RE2 pattern for a workload's pod and its replacements; empty if the label must match exactly."""
+    if label not in ("pod", "exported_pod") or target is None or target.kind not in KINDS_WITH_PODS:
+        return ""
+    pattern = pod_pattern(target.kind, target.name)
+    if re.fullmatch(pattern, text):
+        return pattern
+    # The pod was adopted by the target, or belongs to another workload in the same Incident.
+    generated = _GENERATED_POD_NAME.fullmatch(text)
+    siblings = (
+        pod_pattern("Deployment" if generated[2] else "DaemonSet", generated[1]) if generated else re.escape(text)
+    )
+    return f"{pattern}|{siblings}"
 
 
 def sources_up() -> Query:

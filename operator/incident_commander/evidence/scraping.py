@@ -92,9 +92,6 @@ def format_matchers(selector: Selector) -> Iterator[str]:
 
 def _object_matchers(alert: Alert, target: TargetRef | None) -> Iterator[str]:
     """Yield matchers that select the alert's object, and also series that lack the label."""
-    for label in queries.IDENTIFYING_LABELS:
-        value = alert.labels.get(label)
-        if value and label == "pod" and target is not None and target.kind in queries.KINDS_WITH_PODS:
-            yield queries.matches(label, f"{queries.pod_pattern(target.kind, target.name)}|")
-        elif value:
-            yield queries.matches(label, f"{re.escape(value)}|")
+    for label, value in queries.select_object_labels(alert.labels, target).items():
+        pattern = queries.build_replacement_pattern(label, value, target) or re.escape(value)
+        yield queries.matches(label, f"{pattern}|")

@@ -17,6 +17,7 @@ from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence.alert_expression import list_selectors
+from incident_commander.evidence.exporter_labels import find_exporter_labels
 from incident_commander.intake.spelling import Layer, parse_label_name
 
 _WORKLOADS = {
@@ -36,6 +37,7 @@ TARGET_LABELS = (
     "namespace",
     *(label if label != "job" else "job_name" for label in _WORKLOADS),
     "hpa",
+    "resourcequota",
     "workload",
     "workload_type",
     "pod",
@@ -46,15 +48,8 @@ TARGET_LABELS = (
 )
 """The common target labels. ``spelling`` handles their variants."""
 
-_EXPORTERS = re.compile(
-    "state-metrics|kubelet|cadvisor|blackbox|pushgateway|metrics-server|telegraf|(otel|opentelemetry)-?collector|"
-    "(snmp|statsd|cloudwatch|stackdriver|json|sql|ssl|x509-certificate|event|process|postgres|mysqld?|mongodb|"
-    "redis|memcached|kafka|rabbitmq|nats|elasticsearch|opensearch|consul|nginx|apache|haproxy|jmx|celery)-exporter"
-)
-"""Exporters that report on other objects, matched in the ``job``, ``container`` or ``service`` label."""
-_NODE_EXPORTERS = re.compile("node-exporter|windows-exporter|smartctl-exporter|node-problem-detector")
-"""Exporters that report on their node. Their namespace and pod labels describe the exporter."""
-
+_CANONICAL_LABELS = {"scraped": "job", "job": "job_name"}
+"""The usual label for each concept that is not named after it."""
 _SCRAPE_TARGET_CONCEPTS = ("pod", "container", "service")
 _SUBJECT_CONCEPTS = frozenset({"namespace", "pod", "service", "workload", *_WORKLOADS})
 
@@ -206,21 +201,9 @@ def _drop_exporter_labels(labels: Mapping[str, str]) -> dict[str, str]:
     if any(layer > Layer.PLAIN and not _SUBJECT_CONCEPTS.isdisjoint(values) for layer, values in layers.items()):
         subject.pop("scraped", None)
         return subject
-    exporter = " ".join(subject.get(concept, "") for concept in ("scraped", "container", "service"))
-    if _NODE_EXPORTERS.search(exporter):
-        return {name: value for name, value in subject.items() if name in ("node", "instance", "host")}
-    if _EXPORTERS.search(exporter):
-        service = subject.pop("service", "")
-        subject.pop("scraped", None)
-        # With honor_labels, the pod label can be the monitored pod even if job and container name the exporter. Pod
-        # metrics carry a uid label. Without one, recognise the exporter's pod by its name or its Service's.
-        pod = subject.get("pod", "")
-        of_service = bool(service) and pod.startswith(f"{service}-")
-        if "uid" not in labels and (of_service or _EXPORTERS.search(pod)):
-            subject.pop("pod", None)
-            if not any(subject.get(label) for label in _WORKLOADS):
-                subject.pop("namespace", None)
-    return subject
+    canonical = {_CANONICAL_LABELS.get(concept, concept): value for concept, value in subject.items()}
+    dropped = find_exporter_labels({**labels, **canonical})
+    return {name: value for name, value in subject.items() if _CANONICAL_LABELS.get(name, name) not in dropped}
 
 
 @lru_cache(maxsize=256)

@@ -106,3 +106,29 @@ EVERY_QUERY = [
 def test_every_query_is_well_formed_whatever_stands_in_names(query: Query) -> None:
     assert parse(query.promql)
     assert query.unit
+
+
+SCRAPE = {"job": "kube-state-metrics", "pod": "ksm-0", "container": "main", "service": "ksm"}
+
+
+@pytest.mark.parametrize(
+    ("labels", "target", "matchers"),
+    [
+        (SCRAPE | {"deployment": "web"}, WEB, 'namespace="shop",deployment="web"'),
+        (SCRAPE | {"deployment": "web", "job": "custom", "node": "n1"}, WEB, 'namespace="shop",deployment="web"'),
+        (SCRAPE | {"resourcequota": "team"}, None, 'namespace="shop",resourcequota="team"'),
+        (SCRAPE | {"node": "n1"}, None, 'node="n1"'),
+        (SCRAPE | {"deployment": "web", "exported_namespace": "a"}, WEB, 'deployment="web",exported_namespace="a"'),
+        ({"job": "redis-exporter", "service": "cache"}, None, 'namespace="shop",service="cache"'),
+    ],
+)
+def test_an_alert_query_omits_the_exporter_if_another_label_names_the_object(labels, target, matchers) -> None:
+    query = queries.alert({"alertname": "A", "namespace": "shop"} | labels, target)
+    assert query.promql == f'ALERTS{{alertname="A",{matchers}}}'
+
+
+@pytest.mark.parametrize(("pod", "replacement"), [("api-6d4b75cb6d-x2x4z", "api-7c9b6d5f4-k8k8k"), ("db-0", "db-0")])
+def test_an_alert_about_another_workload_in_the_incident_is_still_found(pod: str, replacement: str) -> None:
+    pattern = queries.build_replacement_pattern("pod", pod, WEB)
+    assert re.fullmatch(pattern, replacement)
+    assert not re.fullmatch(pattern, "cart-7c9b6d5f4-k8k8k")

@@ -215,6 +215,30 @@ class TestLabelsOfTheExporter:
         )
         assert refs == ["Pod/shop/api-0", "StatefulSet/shop/api"]
 
+    @pytest.mark.parametrize("name", ["postgres-exporter", "node-exporter", "kubelet-approver", "kube-state-metrics"])
+    @pytest.mark.parametrize(
+        "source",
+        [
+            {},
+            {"job": "kube-state-metrics", "alertname": "KubePodNotReady"},
+            {"job": "kubernetes-service-endpoints", "uid": "1-2-3"},
+            {"service": "kubelet", "instance": "10.0.0.1:10250"},
+        ],
+    )
+    def test_a_failing_exporter_is_a_target(self, name: str, source: dict[str, str]) -> None:
+        assert named(namespace="shop", pod=f"{name}-0", container=name, **source)[0] == f"Pod/shop/{name}-0"
+
+    def test_a_sidecar_exporter_reports_on_its_own_pod(self) -> None:
+        refs = named(namespace="shop", job="db", service="db", pod="db-0", container="postgres-exporter")
+        assert refs[0] == "Pod/shop/db-0"
+
+    @pytest.mark.parametrize("label", ["resourcequota", "ingress", "service"])
+    def test_any_namespaced_object_keeps_its_namespace(self, label: str) -> None:
+        scrape = {"pod": "ksm-0", "service": "ksm", "container": "kube-state-metrics", "endpoint": "http"}
+        candidates = get_candidates(scrape | {"namespace": "shop", label: "web"})
+        assert (candidates.namespace, candidates.guesses) == ("shop", ())
+        assert [ref.name for ref in candidates.refs] == (["web"] if label == "service" else [])
+
     def test_job_and_instance_alone_name_nothing(self) -> None:
         assert named(job="api", instance="10.0.0.7:8080") == []
 
