@@ -15,6 +15,7 @@ import aiohttp
 import yaml
 
 from e2e.cluster.parts import layout
+from e2e.cluster.parts.monitoring import EXPORTER_LABELS
 from e2e.harness.api import Api, Json
 from e2e.harness.cluster import MARK, MONITORING
 from e2e.harness.commands import find_program
@@ -163,7 +164,7 @@ def _prometheus(here: Beside, cluster: Json, private: Path) -> Json:
             {
                 "job_name": "kube-state-metrics",
                 "honor_labels": True,
-                "static_configs": [{"targets": [here.exporter]}],
+                "static_configs": [{"targets": [here.exporter], "labels": EXPORTER_LABELS}],
             },
             {
                 "job_name": "incident-commander",

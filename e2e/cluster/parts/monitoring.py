@@ -36,6 +36,15 @@ from e2e.cluster.parts.layout import (
 from e2e.cluster.parts.progress import step, wait_for
 
 DEFAULT_CONFIG = HERE / "monitoring"
+EXPORTER_LABELS = {
+    "namespace": "monitoring",
+    "service": "kube-state-metrics",
+    "pod": "kube-state-metrics-6d8f7c9b54-x7k2p",
+    "container": "kube-state-metrics",
+    "endpoint": "http",
+}
+"""The Prometheus Operator's target labels for kube-state-metrics. A series gets those that it lacks."""
+KUBELET_LABELS = {"job": "kubelet", "namespace": "kube-system", "service": "kubelet", "endpoint": "https-metrics"}
 _SCRAPE_SECONDS = 3
 _URLS = {"prometheus": PROMETHEUS_URL, "alertmanager": ALERTMANAGER_URL}
 
@@ -138,7 +147,9 @@ def _prometheus_configuration(identities: Identities) -> dict[str, object]:
             {
                 "job_name": "kube-state-metrics",
                 "honor_labels": True,
-                "static_configs": [{"targets": ["kube-state-metrics.monitoring.svc.cluster.local:8080"]}],
+                "static_configs": [
+                    {"targets": ["kube-state-metrics.monitoring.svc.cluster.local:8080"], "labels": EXPORTER_LABELS}
+                ],
             },
             # Operator processes on the host, registered through file-based service discovery.
             {
@@ -166,6 +177,7 @@ def _kubelet_job(tls: dict[str, str], path: str) -> dict[str, object]:
         "job_name": f"kubelet{path}",
         "scheme": "https",
         "metrics_path": path,
+        "honor_labels": True,
         "honor_timestamps": False,
         "tls_config": tls,
         "kubernetes_sd_configs": [{"role": "node", "api_server": APISERVER_URL, "tls_config": tls}],
@@ -177,7 +189,7 @@ def _kubelet_job(tls: dict[str, str], path: str) -> dict[str, object]:
                 "action": "drop",
             },
             {"target_label": "__address__", "replacement": f"{NODE_ADDRESS}:{KUBELET_PORT}"},
-            {"target_label": "job", "replacement": "kubelet"},
+            *({"target_label": name, "replacement": value} for name, value in KUBELET_LABELS.items()),
             {"target_label": "metrics_path", "replacement": path},
             {"target_label": "node", "source_labels": ["__meta_kubernetes_node_name"]},
         ],
