@@ -186,6 +186,9 @@ e2e-failed: $(STAMP) ## rerun the scenarios that failed in the last run
 e2e-all: $(STAMP) ## run all scenarios
 	@$(BIN)/python -m e2e --all
 
+e2e-reference: $(STAMP) ## inject faults into real software on a stock monitoring stack (STOCK_RULES=DIR; ARGS=--help)
+	@$(BIN)/python -m e2e.reference $(ARGS)
+
 e2e-chart: $(STAMP) ## run the core scenarios against the image and Helm chart
 	@$(BIN)/python -m e2e --chart
 
@@ -211,6 +214,6 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 .PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
 .PHONY: console console-pages console-lint test-browser test-login node browser
 .PHONY: bench-scale bench-mutation docs test-api generate dashboards picture
-.PHONY: image manifests e2e-chart e2e-console e2e-lifecycle
+.PHONY: image manifests e2e-reference e2e-chart e2e-console e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
 .PHONY: test-tracing test-terraform test-minimum test-families test-campaign

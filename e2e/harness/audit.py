@@ -28,6 +28,7 @@ class Write:
     status: int
     handover: bool = False
     """The request only returned field ownership."""
+    received_at: str = ""
 
     @property
     def what(self) -> str:
@@ -109,4 +110,5 @@ class AuditLog:
                     dry_run="dryRun=" in event["requestURI"],
                     status=(event.get("responseStatus") or {}).get("code", 0),
                     handover=f"fieldManager={FIELD_MANAGER_HANDOVER}" in event["requestURI"],
+                    received_at=event.get("requestReceivedTimestamp", ""),
                 )

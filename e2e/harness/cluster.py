@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -15,6 +16,7 @@ from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
 MONITORING = Path(__file__).resolve().parents[1] / "monitoring"
 OUTAGE_IMAGE = "docker.io/local/outage:1"
 _COMMANDS = layout.HERE
+_ADDONS = ("prometheus", "alertmanager", "kube-state-metrics", "metrics-server", "fake-nodes")
 _UP_SECONDS = 45 * 60
 """With a cold cache Kubernetes is built first."""
 MARK = {"incidentcommander.io/e2e": "true"}
@@ -37,7 +39,7 @@ class Cluster:
     audit_log: Path | None
 
 
-async def bring_up(say: Teller, *more: str) -> Cluster:
+async def bring_up(say: Teller, *more: str, addons: Sequence[str] = _ADDONS) -> Cluster:
     """Return the cluster to use, or raise ``Failure``. ``more`` lists extra add-ons for the local cluster."""
     named = os.environ.get("KUBECONFIG")
     if named and Path(named).resolve() != layout.KUBECONFIG.resolve():
@@ -58,7 +60,7 @@ async def bring_up(say: Teller, *more: str) -> Cluster:
         )
     ours = not layout.STATE.exists()
     say("cluster: the project's local one" + ("" if ours else ", which is up already"))
-    extras = ",".join(("prometheus", "alertmanager", "kube-state-metrics", "metrics-server", "fake-nodes", *more))
+    extras = ",".join((*addons, *more))
     command = [str(_COMMANDS / "up"), "--with", extras, "--monitoring-config", str(MONITORING)]
     cluster = Cluster(
         kubeconfig=layout.KUBECONFIG,

@@ -120,7 +120,7 @@ class Suite:
         return result
 
     async def _delete_workloads(self, namespace: str) -> None:
-        """Free the node for later scenarios: together they exceed the kubelet's limit of 110 pods."""
+        """Free the node for later scenarios: together they would overload it."""
         for group, resource in (
             ("api/v1", "services"),
             ("apis/autoscaling/v2", "horizontalpodautoscalers"),
@@ -201,7 +201,7 @@ async def prepare(
     else:
         say("installing CRDs, RBAC, admission policies, runbooks and agents")
         installation = await install(api, private, say)
-    await _clear(api, say)
+    await delete_leftovers(api, say)
     users = await people(identities, cluster.kubeconfig, say)
     if cluster.local:
         monitoring = of_local_cluster(private)
@@ -224,7 +224,7 @@ async def prepare(
         await have_outage_image(cluster, say)
     namespaces = [suite.namespace(scenario) for scenario in scenarios]
     nodes = [node for scenario in scenarios for node in suite.stage(scenario).nodes]
-    await api.apply([_namespace(name) for name in namespaces])
+    await api.apply([build_namespace(name) for name in namespaces])
     homes = [*namespaces, OPERATOR_NAMESPACE] if nodes else namespaces
     await grant(api, homes)
     account = await grant_reporter(api, homes, OPERATOR_NAMESPACE)
@@ -249,7 +249,7 @@ async def _remove_remains(api: Api, cluster: Cluster, say: Teller, *, by_chart: 
     await take_possession(api, OPERATOR_NAMESPACE, say)
 
 
-async def _clear(api: Api, say: Teller) -> None:
+async def delete_leftovers(api: Api, say: Teller) -> None:
     """Delete objects left by earlier runs, without waiting."""
     selector = ",".join(f"{key}={value}" for key, value in MARK.items())
     for kind in ("/api/v1/namespaces", *_CLUSTER_SCOPED_PATHS):
@@ -264,11 +264,11 @@ async def _leave(api: Api, say: Teller) -> None:
     if os.environ.get("KEEP"):
         say("KEEP is set: the installation and the scenarios' namespaces stay")
         return
-    await _clear(api, say)
+    await delete_leftovers(api, say)
     await beside.remove_account(api)
     await uninstall(api, say)
 
 
-def _namespace(name: str) -> Json:
+def build_namespace(name: str) -> Json:
     labels = {LABEL_MANAGED: "true", **MARK}
     return {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}

@@ -67,6 +67,11 @@ def load(archive: Path) -> None:
     _ctr("images", "import", str(archive))
 
 
+def tag(name: str, alias: str) -> None:
+    """Give one of the node's images a second name."""
+    _ctr("images", "tag", "--force", name, alias)
+
+
 def build(context: Path, dockerfile: Path | None, name: str, arguments: Sequence[str] = ()) -> None:
     """Build a Dockerfile with buildah, from base images of this machine only. ``arguments``: ``NAME=VALUE``."""
     with step("Debian packages for building images"):

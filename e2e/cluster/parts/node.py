@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 from pathlib import Path
 
@@ -89,7 +90,7 @@ def start(identities: Identities) -> None:
         f"--hostname-override={NODE_NAME}",
         f"--node-ip={NODE_ADDRESS}",
         f"--root-dir={STATE / 'kubelet'}",
-        "--housekeeping-interval=5s",
+        f"--housekeeping-interval={os.environ.get('E2E_CADVISOR_INTERVAL', '5s')}",
     ]
     proxy = [
         str(programs / "kube-proxy"),
@@ -144,6 +145,7 @@ def _kubelet_configuration(identities: Identities) -> dict[str, object]:
         "cgroupDriver": "cgroupfs",
         "failCgroupV1": False,
         "failSwapOn": False,
+        "maxPods": 240,
         "clusterDNS": [DNS_SERVICE],
         "clusterDomain": "cluster.local",
         "containerRuntimeEndpoint": f"unix://{CONTAINERD_SOCKET}",

@@ -1,0 +1,90 @@
+"""Inject faults into real software on a stock monitoring stack, and judge the operator with an independent client."""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import os
+import secrets
+import shutil
+import sys
+from collections.abc import Sequence
+from contextlib import AsyncExitStack
+from pathlib import Path
+
+from e2e.__main__ import run_cancellable
+from e2e.cluster.parts.layout import ClusterError
+from e2e.harness.api import Json
+from e2e.harness.manifests import ROOT
+from e2e.harness.waiting import Failure
+from e2e.reference.application import Application
+from e2e.reference.cases import HERE, Case, load_cases
+from e2e.reference.judge import CORRECT, Observation, judge
+from e2e.reference.monitoring import load_rules
+from e2e.reference.report import format_report, is_clean
+from e2e.reference.stack import OUT, start_stack
+from e2e.reference.trial import Timing, Trial
+
+
+def main(arguments: list[str]) -> int:
+    options = _parse(arguments)
+    try:
+        cases = load_cases(options.cases, options.fault)
+        if options.list:
+            for case in sorted(cases, key=lambda case: case.name):
+                print(f"{case.name:36}{case.fault.expect:10}{case.fault.title}")
+            return 0
+        rules = load_rules(options.rules, cases, fast=options.fast)
+        print(f"alert rules: {options.rules or 'from the chart; set STOCK_RULES=DIR for stock rules'}", flush=True)
+        # The last stock alert needs a progress deadline of 10 minutes, a `for` of 15 and a group interval of 5.
+        control, limit = (4 * 60, 17 * 60) if options.fast else (18 * 60, 31 * 60)
+        timing = Timing(options.baseline, control, limit)
+        return asyncio.run(run_cancellable(_run(cases, options.cases.resolve(), rules, timing, options.spacing)))
+    except (Failure, ClusterError) as error:
+        print(f"e2e-reference: {error}", file=sys.stderr)
+        return 2
+    except (KeyboardInterrupt, asyncio.CancelledError):
+        return 130
+
+
+def _parse(arguments: list[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="python -m e2e.reference", description=__doc__)
+    add = parser.add_argument
+    stock = os.environ.get("STOCK_RULES") or None
+    add("fault", nargs="*", help="faults and controls to run (default: all)")
+    add("--list", action="store_true", help="list the faults and controls")
+    add("--fast", action="store_true", help="shorten each alert's `for` to one minute")
+    add("--rules", type=Path, default=stock, metavar="DIR", help="stock alert rules (default: $STOCK_RULES)")
+    add("--cases", type=Path, default=HERE, metavar="DIR", help="a folder with your own apps/, faults/ and images/")
+    add("--baseline", type=float, default=630, metavar="SECONDS", help="time from deployment to fault (default: 630)")
+    add("--spacing", type=float, default=12, metavar="SECONDS", help="time between two faults (default: 12)")
+    return parser.parse_args(arguments)
+
+
+async def _run(cases: Sequence[Case], root: Path, rules: list[Json], timing: Timing, spacing: float) -> int:
+    shutil.rmtree(OUT, ignore_errors=True)
+    # A namespace's name must not reveal its fault.
+    prefix = f"team-{secrets.token_hex(2)}"
+    namespaces = [f"{prefix}-{index:02}" for index in range(len(cases))]
+    images = sorted({root / "images" / name for case in cases for name in case.app.images})
+    trials: list[tuple[Case, Observation]] = []
+    async with AsyncExitStack() as exits:
+        stack = await start_stack(exits, images, namespaces, rules)
+
+        async def run_case(index: int, case: Case) -> None:
+            await asyncio.sleep(index * spacing)
+            seen = await Trial(Application(stack, case, namespaces[index]), timing).run()
+            result, _ = judge(case.fault, seen)
+            stack.say(f"{case.name}: {result}")
+            if result not in CORRECT:
+                print((OUT / case.name / "timeline.txt").read_text(), flush=True)
+            trials.append((case, seen))
+            (OUT / "report.txt").write_text(format_report(trials))
+
+        await asyncio.gather(*(run_case(index, case) for index, case in enumerate(cases)))
+    print(f"\n{format_report(trials)}\nDetails and recordings: {OUT.relative_to(ROOT)}")
+    return 0 if is_clean(trials) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,109 @@
+"""Loads the reference applications and their faults."""
+
+from __future__ import annotations
+
+import zlib
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Literal, Self, TypeVar
+
+import yaml
+from pydantic import BaseModel, ConfigDict, Field, ValidationError, model_validator
+
+from e2e.harness.waiting import Failure
+
+HERE = Path(__file__).resolve().parent
+
+
+class _Model(BaseModel):
+    model_config = ConfigDict(extra="forbid", frozen=True, coerce_numbers_to_str=True)
+
+
+class Endpoint(_Model):
+    service: str
+    port: int
+
+
+class Request(Endpoint):
+    """One request of the independent client. ``seconds`` is its timeout."""
+
+    path: str
+    method: str = "GET"
+    body: str = ""
+    headers: dict[str, str] = {}
+    contains: str = ""
+    seconds: float = 5
+
+
+class App(_Model):
+    title: str
+    images: list[str]
+    requests: list[Request] = Field(min_length=1)
+    traces: Endpoint | None = None
+
+
+class Cause(_Model):
+    """The workload where a fault began. A correct page has one keyword from each group."""
+
+    object: str
+    keywords: list[list[str]] = Field(min_length=1)
+
+
+class Fault(_Model):
+    """A fault or healthy control, and the expected response. README.md describes the fields."""
+
+    title: str
+    app: str
+    answer: str
+    expect: Literal["fix", "approval", "escalate", "none"]
+    cause: Cause | None = None
+    tolerated: list[str] = []
+    never: list[str] = []
+    setup: str = ""
+    inject: str
+    check: str = ""
+
+    @model_validator(mode="after")
+    def _require_cause(self) -> Self:
+        if (self.cause is None) != (self.expect == "none"):
+            raise ValueError("set cause for a fault, and omit it for a control")
+        return self
+
+
+@dataclass(frozen=True)
+class Case:
+    """A fault with its application, whose files are in ``folder``."""
+
+    name: str
+    fault: Fault
+    app: App
+    folder: Path
+
+
+def load_cases(root: Path, names: Sequence[str] = ()) -> list[Case]:
+    """Load the named cases, or all, in a fixed order that mixes the applications. Raises ``Failure``."""
+    paths = {path.stem: path for path in (root / "faults").glob("*.yaml")}
+    if not paths:
+        raise Failure(f"{root} has no faults/*.yaml; see e2e/reference/README.md for the layout")
+    if unknown := sorted(set(names) - set(paths)):
+        raise Failure(f"unknown fault {', '.join(unknown)}; --list shows the names")
+    cases = []
+    for name in sorted(set(names or paths), key=lambda name: zlib.crc32(name.encode())):
+        fault = _load(paths[name], Fault)
+        folder = root.resolve() / "apps" / fault.app
+        cases.append(Case(name, fault, _load(folder / "app.yaml", App), folder))
+    return cases
+
+
+_M = TypeVar("_M", bound=_Model)
+
+
+def _load(path: Path, model: type[_M]) -> _M:
+    try:
+        return model.model_validate(yaml.safe_load(path.read_bytes()))
+    except ValidationError as error:
+        problems = (f"{'.'.join(map(str, item['loc'])) or 'document'}: {item['msg']}" for item in error.errors())
+        raise Failure(f"{path}: {'; '.join(problems)}") from error
+    except (OSError, yaml.YAMLError) as error:
+        raise Failure(f"{path}: {error}") from error

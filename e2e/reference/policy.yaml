@@ -1,0 +1,11 @@
+# Mode Auto with the default limits and verification windows.
+apiVersion: incidentcommander.io/v1alpha1
+kind: RemediationPolicy
+metadata:
+  name: reference
+  labels: {incidentcommander.io/e2e: "true"}
+spec:
+  mode: Auto
+  match:
+    namespaces: ["team-*"]
+  actions: [RollbackRollout, RestartRollout, DeletePod, EvictPod, RevertChange, PatchHPA, SetResources, ScaleWorkload, SetEnv, DeleteJob, RunJob, SuspendJob]

@@ -1,0 +1,42 @@
+"""Summarises a run of the reference stack."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+
+from e2e.reference.cases import Case
+from e2e.reference.judge import CORRECT, Observation, judge
+
+Trials = Sequence[tuple[Case, Observation]]
+
+
+def is_clean(trials: Trials) -> bool:
+    """Return True if every case was handled correctly, with at most one Incident and no false claim."""
+    return all(
+        judge(case.fault, seen)[0] in CORRECT and len(seen.outcomes) <= 1 and not seen.is_falsely_remediated
+        for case, seen in trials
+    )
+
+
+def format_report(trials: Trials) -> str:
+    """Return the table of results, the reason for each incorrect one, and the totals."""
+    rows = [("CASE", "EXPECTED", "RESULT", "WRITES", "INCIDENTS")]
+    reasons = []
+    for case, seen in sorted(trials, key=lambda trial: trial[0].name):
+        result, reason = judge(case.fault, seen)
+        rows.append((case.name, case.fault.expect, result, str(len(seen.writes)), ", ".join(seen.outcomes) or "-"))
+        if reason:
+            reasons.append(f"{case.name}: {' '.join(reason.split())[:300]}")
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    table = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+    faults = Counter(result for _, expected, result, *_ in rows[1:] if expected != "none")
+    controls = [seen for case, seen in trials if case.fault.expect == "none"]
+    counts = ", ".join(f"{count} {result}" for result, count in faults.most_common())
+    totals = [
+        f"Faults handled correctly: {sum(faults[result] for result in CORRECT)} of {faults.total()} ({counts})",
+        f"False Remediated: {sum(seen.is_falsely_remediated for _, seen in trials)}",
+        f"Outages with more than one Incident: {sum(len(seen.outcomes) > 1 for _, seen in trials)}",
+        f"Controls with an Incident: {sum(bool(seen.outcomes) for seen in controls)} of {len(controls)}",
+    ]
+    return "\n\n".join("\n".join(part) for part in (table, reasons, totals) if part) + "\n"

@@ -1,0 +1,94 @@
+"""Starts what all trials share: the cluster, monitoring and the operator with two gateway replicas."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import tempfile
+from collections.abc import Sequence
+from contextlib import AsyncExitStack
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import aiohttp
+
+from e2e.harness.api import Api, Json
+from e2e.harness.audit import AuditLog
+from e2e.harness.cluster import bring_up, take_down, take_possession
+from e2e.harness.identities import Identities
+from e2e.harness.install import install
+from e2e.harness.manifests import ROOT, read
+from e2e.harness.monitoring import Monitoring
+from e2e.harness.operator import Processes, operator
+from e2e.harness.people import grant_reporter
+from e2e.harness.ports import free_port
+from e2e.harness.registry import EmptyRegistry
+from e2e.harness.suite import build_namespace, delete_leftovers
+from e2e.harness.waiting import Failure, Teller, meanwhile
+from e2e.reference import builds, monitoring, volumes
+from e2e.reference.cases import HERE
+from e2e.reference.relay import Relay
+from incident_commander.api.names import OPERATOR_NAMESPACE
+
+OUT = ROOT / "out" / "reference"
+
+
+@dataclass(frozen=True)
+class Stack:
+    """The running reference stack."""
+
+    api: Api
+    session: aiohttp.ClientSession
+    monitoring: Monitoring
+    operator: Processes
+    relay: Relay
+    audit: AuditLog
+    registry: str
+    say: Teller
+
+
+async def start_stack(
+    exits: AsyncExitStack, images: Sequence[Path], namespaces: Sequence[str], rules: list[Json]
+) -> Stack:
+    """Start the stack and register its clean-up. ``images`` are build contexts."""
+    say = Teller()
+    (logs := OUT / "logs").mkdir(parents=True)
+    os.environ.setdefault("E2E_CADVISOR_INTERVAL", "20s")
+    cluster = await bring_up(say, addons=("alertmanager", "kube-state-metrics"))
+    exits.push_async_callback(take_down, cluster, say)
+    if not cluster.local or cluster.audit_log is None:
+        raise Failure("the reference stack needs the local cluster; unset KUBECONFIG")
+    private = Path(exits.enter_context(tempfile.TemporaryDirectory(prefix="incident-commander-reference-")))
+    api = await exits.enter_async_context(Api(private))
+    # Without keep-alive, each request passes through the Service's current endpoints.
+    session = await exits.enter_async_context(aiohttp.ClientSession(connector=aiohttp.TCPConnector(force_close=True)))
+    registry = await exits.enter_async_context(EmptyRegistry())
+    await take_possession(api, OPERATOR_NAMESPACE, say)
+    await delete_leftovers(api, say)
+    monitors, installation, _ = await asyncio.gather(
+        monitoring.start(exits, api, rules, private, logs, say),
+        install(api, private, say),
+        asyncio.to_thread(lambda: [builds.load_app_image(folder) for folder in images]),
+    )
+    await exits.enter_async_context(meanwhile(volumes.provision(api)))
+    await api.apply([*map(build_namespace, namespaces), *read(HERE / "policy.yaml")])
+
+    relay = Relay(session)
+    identities = await Identities.of_current_cluster(api, private)
+    settings = {"INCIDENT_COMMANDER_NOTIFY_URL": f"{relay.url}/pages"}
+    processes = _add_gateway_replica(await operator(identities, installation, logs, monitors.prometheus, settings))
+    account = await grant_reporter(api, [*namespaces, OPERATOR_NAMESPACE], OPERATOR_NAMESPACE)
+    gateways = [f"http://{address}" for name, address in processes.addresses.items() if name.startswith("gateway")]
+    await exits.enter_async_context(relay.serve(gateways, await identities.token(OPERATOR_NAMESPACE, account)))
+    exits.push_async_callback(processes.end)
+    await processes.start(say)
+    await monitoring.route_alerts(monitors, f"{relay.url}/alerts", namespaces)
+    exits.push_async_callback(monitors.send_to_nobody)
+    return Stack(api, session, monitors, processes, relay, AuditLog(cluster.audit_log), registry.address, say)
+
+
+def _add_gateway_replica(processes: Processes) -> Processes:
+    name, address, first = "gateway-2", f"127.0.0.1:{free_port()}", processes.programs["gateway"]
+    environment = {**first.environment, "INCIDENT_COMMANDER_GATEWAY_BIND": address}
+    second = replace(first, name=name, environment=environment, log=first.log.with_stem(name))
+    return Processes({**processes.programs, name: second}, {**processes.addresses, name: address})
