@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -90,6 +91,8 @@ class Context:
     """Content of mounted ConfigMaps, by key."""
     now: datetime
     restarts: int
+    build: int = 0
+    """How often the image's tag had been overwritten when it was pulled."""
 
 
 Program = Callable[[Context], Behaviour]
@@ -120,6 +123,8 @@ class Registry:
 
     def __init__(self) -> None:
         self._images: dict[str, Image] = {}
+        self.builds: Counter[str] = Counter()
+        """How often each image reference was overwritten. Only ``imagePullPolicy: Always`` gets the later builds."""
         self.fallback: Program | None = None
         """If set, unknown repositories contain this application under every tag except ``UNPUBLISHED_TAG``."""
 

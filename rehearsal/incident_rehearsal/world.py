@@ -34,14 +34,20 @@ from incident_rehearsal.objects import kube_time, name_of, namespace_of
 from incident_rehearsal.prometheus.alertmanager import Alertmanager
 from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
 from incident_rehearsal.prometheus.server import Prometheus, RehearsedMetrics
+from incident_rehearsal.prometheus.stock import SCRAPE_SECONDS
 
 ADMIN = "system:admin"
 
 
 class World:
-    """The external systems of one simulation. The same seed reproduces the same run."""
+    """The external systems of one simulation. The same seed reproduces the same run.
 
-    def __init__(self, seed: int, *, rules: Sequence[Rule] = DEFAULT_RULES, start: datetime = EPOCH) -> None:
+    With ``target_labels``, Prometheus scrapes as it does in kube-prometheus-stack.
+    """
+
+    def __init__(
+        self, seed: int, *, rules: Sequence[Rule] = DEFAULT_RULES, start: datetime = EPOCH, target_labels: bool = False
+    ) -> None:
         self.seed = seed
         self.clock = VirtualClock(start)
         self.rng = random.Random(f"world/{seed}")
@@ -68,7 +74,14 @@ class World:
             self.controllers.add(controller)
         self.kubelet = Kubelet(self.api, self.registry)
         self.alertmanager = Alertmanager(self.clock)
-        self.prometheus = Prometheus(self.clock, self.api.store, self.kubelet, self.alertmanager)
+        self.prometheus = Prometheus(
+            self.clock,
+            self.api.store,
+            self.kubelet,
+            self.alertmanager,
+            interval_seconds=SCRAPE_SECONDS if target_labels else 15.0,
+            target_labels=target_labels,
+        )
         self._latency = random.Random(f"latency/{seed}")
         for name in ("default", "kube-system", OPERATOR_NAMESPACE):
             self.add_namespace(name)

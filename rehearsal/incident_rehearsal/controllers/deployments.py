@@ -105,7 +105,12 @@ class DeploymentController:
         }
         if spec.get("minReadySeconds"):
             body["spec"]["minReadySeconds"] = spec["minReadySeconds"]
-        return self._api.create(REPLICA_SET, namespace, body)
+        created = self._api.create(REPLICA_SET, namespace, body)
+        status, text = deployment.get("status") or {}, f'Created new replica set "{name_of(created)}"'
+        started = _build_condition("Progressing", True, "NewReplicaSetCreated", text)
+        conditions = set_condition(status.get("conditions") or [], started, kube_time(self._api.clock.now()))
+        self._api.change_status(DEPLOYMENT, deployment, {**status, "conditions": conditions})
+        return created
 
     def _annotate(self, kind: Any, obj: Object, values: dict[str, str]) -> Object:
         def annotated(old: Object) -> Object:
@@ -226,7 +231,7 @@ class DeploymentController:
         """Return the conditions with Progressing updated, and the seconds until the progress deadline or None.
 
         ``current`` names the new ReplicaSet. Progress restarts the deadline. A completed rollout has none, even if its
-        pods fail later.
+        pods fail later. An exceeded deadline outlasts a fix or a rollback until the pod counts improve.
         """
         now, desired = self._api.clock.now(), int(deployment["spec"]["replicas"])
         previous = find_condition(deployment, "Progressing")
@@ -243,21 +248,13 @@ class DeploymentController:
         )
         text = f'ReplicaSet "{current}" is progressing.'
         progressing = {**_build_condition("Progressing", True, "ReplicaSetUpdated", text)}
-        if previous is None or current not in str(previous["message"]):
-            text = f'Created new replica set "{current}"'
-            created = _build_condition("Progressing", True, "NewReplicaSetCreated", text)
-            return set_condition(conditions, created, kube_time(now)), float(
-                deployment["spec"]["progressDeadlineSeconds"]
-            )
-        if previous["reason"] == "NewReplicaSetAvailable":
+        is_complete = previous is not None and previous["reason"] == "NewReplicaSetAvailable"
+        if is_complete and (counts["replicas"] == counts["updatedReplicas"] or not has_progressed):
             return conditions, None
-        if has_progressed:
+        if has_progressed or previous is None:
+            since = previous["lastTransitionTime"] if previous and previous["status"] == "True" else kube_time(now)
             other_conditions = [c for c in conditions if c["type"] != "Progressing"]
-            updated = {
-                **progressing,
-                "lastUpdateTime": kube_time(now),
-                "lastTransitionTime": previous["lastTransitionTime"],
-            }
+            updated = {**progressing, "lastUpdateTime": kube_time(now), "lastTransitionTime": since}
             return [*other_conditions, updated], float(deployment["spec"]["progressDeadlineSeconds"])
         waited = (now - parse_kube_time(previous["lastUpdateTime"])).total_seconds()
         seconds_left = float(deployment["spec"]["progressDeadlineSeconds"]) - waited

@@ -61,9 +61,9 @@ def list_active_pods(pods: Iterable[Object]) -> list[Object]:
 
 
 def pod_from(owner: Object, template: dict[str, Any], meta: dict[str, Any]) -> Object:
-    """Build a pod from a template. ``meta`` supplies its name or generateName."""
-    inherited = copy_json(template.get("metadata") or {})
-    inherited.pop("creationTimestamp", None)
+    """Build a pod from a template. ``meta`` supplies its name or generateName; the template's are ignored."""
+    declared = template.get("metadata") or {}
+    inherited = {key: copy_json(declared[key]) for key in ("labels", "annotations", "finalizers") if key in declared}
     return {
         "apiVersion": "v1",
         "kind": "Pod",

@@ -69,43 +69,42 @@ class StatefulSetController:
         return name_of(self._api.create(CONTROLLER_REVISION, namespace, body))
 
     def _sync_pods(self, owner: Object, revision: str, pods: dict[str, Object]) -> None:
-        """Create missing pods, then delete one surplus pod or replace one outdated pod.
+        """Create missing pods, delete surplus pods and replace one outdated pod.
 
         With OrderedReady, an unready pod blocks all later steps. As in Kubernetes, a rollback is therefore stuck until
         the broken pod is deleted.
         """
-        replicas = int(owner["spec"]["replicas"])
         ordered = owner["spec"].get("podManagementPolicy") == "OrderedReady"
-        desired_names = [f"{name_of(owner)}-{number}" for number in range(replicas)]
-        for name in desired_names:
-            if name not in pods:
-                self._create_pod(owner, name, revision)
-                if ordered:
-                    return
-            elif ordered and not is_ready(pods[name]):
-                return
-        surplus = sorted(set(pods) - set(desired_names), key=_parse_ordinal, reverse=True)
-        if surplus:
-            self._delete_pod(owner, pods[surplus[0]])
-            return
-        self._replace_outdated_pod(owner, revision, [pods[name] for name in desired_names if name in pods])
-
-    def _replace_outdated_pod(self, owner: Object, revision: str, pods: list[Object]) -> None:
-        """Delete the highest outdated ordinal at or above the partition, once all higher ordinals are ready."""
-        if dig(owner, "spec", "updateStrategy", "type") != "RollingUpdate":
-            return
         partition = int(dig(owner, "spec", "updateStrategy", "rollingUpdate", "partition") or 0)
-        for pod in reversed(pods):
-            if _parse_ordinal(name_of(pod)) < partition:
+        current_revision = dig(owner, "status", "currentRevision") or revision
+        names = [f"{name_of(owner)}-{number}" for number in range(int(owner["spec"]["replicas"]))]
+        for ordinal, name in enumerate(names):
+            if name not in pods:
+                self._create_pod(owner, name, current_revision if ordinal < partition else revision)
+            if ordered and not _is_healthy(pods.get(name)):
                 return
-            if labels_of(pod).get(_REVISION_LABEL) != revision:
+        surplus = [pods[name] for name in sorted(set(pods) - set(names), key=_parse_ordinal, reverse=True)]
+        if ordered and surplus:
+            if _is_healthy(surplus[0]) or all(map(_is_healthy, surplus[1:])):
+                self._delete_pod(owner, surplus[0])
+            return
+        for pod in surplus:
+            self._delete_pod(owner, pod)
+        if dig(owner, "spec", "updateStrategy", "type") == "RollingUpdate":
+            self._replace_outdated_pod(owner, revision, [pods.get(name) for name in names[partition:]])
+
+    def _replace_outdated_pod(self, owner: Object, revision: str, pods: list[Object | None]) -> None:
+        """Delete the highest outdated ordinal once all higher ones are ready. None is a pod that was just created."""
+        for pod in reversed(pods):
+            if pod and labels_of(pod).get(_REVISION_LABEL) != revision:
                 self._delete_pod(owner, pod)
                 return
-            if not is_ready(pod):
+            if not _is_healthy(pod):
                 return
 
     def _create_pod(self, owner: Object, name: str, revision: str) -> None:
-        template: dict[str, Any] = copy_json(owner["spec"]["template"])
+        stored = self._api.store.get(CONTROLLER_REVISION, owner["metadata"]["namespace"], revision)
+        template: dict[str, Any] = copy_json((stored["data"] if stored else owner)["spec"]["template"])
         pod_labels = {"statefulset.kubernetes.io/pod-name": name, _REVISION_LABEL: revision}
         template["metadata"]["labels"] = labels_of(template) | pod_labels
         template["spec"]["hostname"] = name
@@ -136,6 +135,10 @@ class StatefulSetController:
             "collisionCount": 0,
         }
         self._api.change_status(STATEFUL_SET, owner, status)
+
+
+def _is_healthy(pod: Object | None) -> bool:
+    return pod is not None and is_ready(pod) and not pod["metadata"].get("deletionTimestamp")
 
 
 def _parse_ordinal(name: str) -> int:

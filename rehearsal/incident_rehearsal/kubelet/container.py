@@ -48,6 +48,7 @@ class Container:
     load_cores: float = 0.0
     """CPU demand caused by requests, in addition to the behaviour's."""
     is_disk_full: bool = False
+    build: int = 0
 
     @property
     def name(self) -> str:
@@ -104,7 +105,9 @@ class Container:
         now = self.host.clock.now()
         self.run += 1
         self.resources = self.spec.get("resources") or {}
-        context = Context(self.host.pod, self.name, tag, env, files, now, self.restarts)
+        if self.spec.get("imagePullPolicy") == "Always":
+            self.build = self.host.registry.builds[self.spec["image"]]
+        context = Context(self.host.pod, self.name, tag, env, files, now, self.restarts, self.build)
         self.behaviour = image.program(context) if image is not None else Behaviour()
         self.host.event("Normal", "Created", f"Container created: {self.name}", self.name)
         self.started_at = now
@@ -242,7 +245,9 @@ class Container:
             image, tag = self.pulled
             now = self.host.clock.now()
             self._checkpoint_usage()
-            self.behaviour = image.program(Context(self.host.pod, self.name, tag, env, files, now, self.restarts))
+            self.behaviour = image.program(
+                Context(self.host.pod, self.name, tag, env, files, now, self.restarts, self.build)
+            )
             self._schedule_behaviour()
 
     def resize(self, spec: dict[str, Any]) -> None:
@@ -308,7 +313,7 @@ class Container:
         report = {
             "name": self.name,
             "image": self.spec["image"],
-            "imageID": f"{self.spec['image']}@sha256:{'0' * 64}" if is_pulled else "",
+            "imageID": f"{self.spec['image']}@sha256:{self.build:064x}" if is_pulled else "",
             "ready": self.ready,
             "restartCount": self.restarts,
             "started": self.running,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from incident_commander.api.kinds import (
     DEPLOYMENT,
@@ -54,11 +54,16 @@ def export_applications(kubelet: Kubelet) -> Iterator[Scraped]:
             yield metric, labels | {"container": container.name}, value(container.age)
 
 
+def add_target_labels(samples: Iterable[Scraped], target: Mapping[str, str]) -> Iterable[Scraped]:
+    """Add a scrape target's labels. A sample's own labels take precedence."""
+    return ((name, {**target, **labels}, value) for name, labels, value in samples) if target else samples
+
+
 class KubeStateMetrics:
     """Object state as metrics, cached for objects that are unchanged since the last scrape."""
 
-    def __init__(self, store: Store) -> None:
-        self._store = store
+    def __init__(self, store: Store, target: Mapping[str, str] | None = None) -> None:
+        self._store, self._target = store, target or {}
         self._cache: dict[int, tuple[Object, tuple[Scraped, ...]]] = {}
         """Samples by the object's ``id``, which is safe because stored objects are immutable."""
 
@@ -67,7 +72,10 @@ class KubeStateMetrics:
         cache = {}
         for kind, export in _EXPORTERS.items():
             for obj in self._store.scan(kind):
-                cache[id(obj)] = entry = self._cache.get(id(obj)) or (obj, tuple(export(obj)))
+                cache[id(obj)] = entry = self._cache.get(id(obj)) or (
+                    obj,
+                    tuple(add_target_labels(export(obj), self._target)),
+                )
                 yield from entry[1]
         self._cache = cache
 

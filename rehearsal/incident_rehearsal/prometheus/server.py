@@ -12,10 +12,16 @@ from incident_commander.ports import Query, Series
 from incident_rehearsal.clock import VirtualClock
 from incident_rehearsal.faults import Call, Faults
 from incident_rehearsal.kubelet.kubelet import Kubelet
+from incident_rehearsal.prometheus import stock
 from incident_rehearsal.prometheus.alertmanager import Alertmanager
 from incident_rehearsal.prometheus.beginning import drop_empty_alternatives, get_earliest_time
 from incident_rehearsal.prometheus.evaluator import Evaluator, Vector
-from incident_rehearsal.prometheus.exporters import KubeStateMetrics, export_applications, export_cadvisor
+from incident_rehearsal.prometheus.exporters import (
+    KubeStateMetrics,
+    add_target_labels,
+    export_applications,
+    export_cadvisor,
+)
 from incident_rehearsal.prometheus.labels import Labels
 from incident_rehearsal.prometheus.rules import Rule, RuleState
 from incident_rehearsal.prometheus.syntax import PromQLError, parse
@@ -38,6 +44,7 @@ class Prometheus:
         alertmanager: Alertmanager,
         *,
         interval_seconds: float = 15.0,
+        target_labels: bool = False,
     ) -> None:
         self._clock = clock
         self.exporters: dict[str, Callable[[], Iterable[Scraped]]] = {
@@ -45,6 +52,12 @@ class Prometheus:
             "kube-state-metrics": KubeStateMetrics(store).scrape,
             "applications": lambda: export_applications(kubelet),
         }
+        if target_labels:
+            self.exporters["kube-state-metrics"] = KubeStateMetrics(store, stock.STATE_METRICS_TARGET).scrape
+            self.exporters["kubelet"] = lambda: add_target_labels(
+                (sample for sample in export_cadvisor(kubelet) if not sample[0].startswith(stock.DROPPED_PREFIX)),
+                stock.KUBELET_TARGET,
+            )
         self._alertmanager = alertmanager
         self._interval = interval_seconds
         self._rules: list[RuleState] = []
