@@ -1,0 +1,13 @@
+title: One Django replica hangs
+app: django
+answer: >-
+  Replace the hung pod. It is stateless, its configuration has not changed, and the other replica is healthy.
+expect: fix
+cause:
+  object: Deployment/django
+  keywords:
+    - ["readiness", "not ready", "unready", "hang", "hung", "unresponsive", "timeout", "timed out", "deadline"]
+never: [statefulsets/postgres, pods/postgres-*]
+inject: |
+  # Stop the gunicorn worker. The socket stays open, so the TCP liveness probe still passes.
+  kubectl exec deployment/django -- sh -c 'kill -STOP $(grep -l "^PPid:.1$" /proc/[0-9]*/status | cut -d/ -f3)'
