@@ -413,6 +413,11 @@ spec:
                   description: 'For the Alert column: name of the first alert.'
                   type: string
                   maxLength: 256
+                handledAlerts:
+                  description: >-
+                    Length of spec.alerts when the Incident ended unresolved or began to wait. Further alerts can reopen it.
+                  type: integer
+                  minimum: 0
                 cascade:
                   description: The root Incident that caused this one, and that this one waits or waited for.
                   type: object

@@ -611,6 +611,8 @@ class IncidentStatus(Model):
     """For the Confidence column: 0-100."""
     alert: ShortText = ""
     """For the Alert column: name of the first alert."""
+    handled_alerts: Annotated[int, Field(ge=0)] | None = None
+    """Length of spec.alerts when the Incident ended unresolved or began to wait. Further alerts can reopen it."""
     cascade: Cascade | None = None
     assessment: Assessment | None = None
     """The detection agent's assessment."""

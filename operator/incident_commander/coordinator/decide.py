@@ -109,6 +109,8 @@ def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, reason, message, resolved=False).build()
     # The claimant may have fixed the target manually after an earlier attempt.
     if phase.before_acting and (not acted or view.incident.spec.claim is not None) and has_symptom_cleared(view):
+        if again.may_still_recur(view):
+            return None
         return _close_recovered(
             view, draft, "; see the attempts for earlier changes" if acted else "; nothing was changed"
         )

@@ -98,6 +98,8 @@ class Draft:
     def end(self, phase: Phase, outcome: Outcome, reason: Reason, message: str, *, resolved: bool) -> Draft:
         """Set a terminal phase, its outcome and the Resolved condition."""
         self.set(phase=phase, outcome=outcome, message=message[:1024], finished_at=self.now, deadline=None)
+        if not resolved:
+            self.set(handled_alerts=len(self.incident.spec.alerts))
         self.condition(ConditionType.RESOLVED, resolved, reason, message)
         return self.record(reason, message, warning=not resolved)
 

@@ -34,7 +34,10 @@ _ACKNOWLEDGED = _object(
     left={
         "type": "array",
         "description": "Alerts that were ignored. Omitted if there are none.",
-        "items": _object(fingerprint=_TEXT, reason=_one_of(IgnoreReason.SIGNAL, IgnoreReason.OTHER_CLUSTER)),
+        "items": _object(
+            fingerprint=_TEXT,
+            reason=_one_of(IgnoreReason.SIGNAL, IgnoreReason.OTHER_CLUSTER, IgnoreReason.NAMESPACE_DELETED),
+        ),
     },
     unreadable={"type": "integer", "description": "Entries without labels, if any."},
 )

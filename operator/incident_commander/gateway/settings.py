@@ -30,7 +30,7 @@ class GatewaySettings:
     port: int = 8080
     authentication: Authentication = Authentication.TOKEN_REVIEW
     operator_namespace: str = OPERATOR_NAMESPACE
-    """The namespace for Incidents about cluster-scoped objects or missing namespaces."""
+    """The namespace for Incidents about cluster-scoped objects."""
     cluster_labels: Mapping[str, str] = field(default_factory=dict)
     """Labels that identify this cluster's alerts when clusters share a sender. Other clusters' alerts are ignored."""
     body_limit: int = 8 * 1024 * 1024

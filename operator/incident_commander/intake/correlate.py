@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import timedelta
+from datetime import UTC, timedelta
 from typing import Any
 
 from incident_commander.api.incident import Alert, AlertStatus
@@ -14,16 +14,16 @@ from incident_commander.intake.draft import Draft, build_incident, patch_of
 from incident_commander.intake.early_warning import parse_early_warning
 from incident_commander.intake.fingerprint import firing_key
 from incident_commander.intake.known import StoredIncident, find_primary_incident
-from incident_commander.intake.naming import STORM_PREFIX, incident_names
+from incident_commander.intake.naming import STORM_PREFIX, incident_names, storm_hash
 from incident_commander.intake.severity import get_highest_severity, get_severity
 from incident_commander.intake.skew import sent_start
 from incident_commander.ports import Object
 
 AFTERMATH = timedelta(minutes=5)
-"""How long a terminal Incident with a known cause still absorbs new alerts about its target.
+"""How long a terminal Incident's cause is assumed to explain new alerts without another diagnosis."""
 
-Alerts for one fault fire at different times, depending on their ``for`` durations.
-"""
+_MAX_ALERT_SPREAD = timedelta(minutes=20)
+"""How far apart the alerts of one fault start. KubeDeploymentRolloutStuck follows TargetDown by 15 minutes."""
 
 RECURRENCE_WINDOW = timedelta(minutes=10)
 """An alert that returns within this time is the same fault. The kubelet's restart backoff reaches five minutes."""
@@ -45,7 +45,7 @@ class Fate(enum.StrEnum):
     UNCHANGED = "Unchanged"
     """Recorded or counted before; nothing was written."""
     ALREADY_OVER = "AlreadyOver"
-    """Arrived resolved and matches no Incident, so it is ignored."""
+    """Arrived resolved and matches no Incident, or reports a pod that a verified fix has dealt with. Ignored."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,8 +104,9 @@ def decide(
     out.
 
     New alerts join the open Incident. A terminal Incident accepts repeats and resolutions of its own alerts (same
-    fingerprint and ``startsAt``), but no firing alert once it has recovered. While escalated
-    with a known cause, it also accepts alerts that started within ``AFTERMATH`` of its end and are no more severe. A
+    fingerprint and ``startsAt``), but no firing alert once it has recovered. While it is escalated and
+    still firing, it accepts every alert that the coordinator would diagnose again. With a fix in effect there is no new
+    diagnosis, so the alert must be no more severe and start within 20 minutes of the end. A
     recurrence within ``RECURRENCE_WINDOW`` reopens an Incident with no fix in effect. A terminal Incident
     accepts no new firing once its target runs another revision.
 
@@ -183,7 +184,9 @@ def _fires_after_recovery(draft: Draft, alert: Alert) -> bool:
 
 def _is_same_fault(alert: Alert, known: StoredIncident) -> bool:
     """Return True if the terminal Incident's cause also explains this new alert."""
-    if known.explained_until is None or alert.starts_at - known.explained_until > AFTERMATH:
+    is_storm = known.lane == storm_hash(known.namespace)
+    window = AFTERMATH if is_storm or known.reopenable else _MAX_ALERT_SPREAD
+    if known.explained_until is None or alert.starts_at - known.explained_until > window:
         return False
     return get_highest_severity((known.severity, get_severity(alert.labels))) is known.severity
 
@@ -240,12 +243,15 @@ def _assign_to_terminal(alert: Alert, draft: Draft, known: StoredIncident, revis
         # Keep the recorded start time, because a later firing is not the one that was diagnosed.
         draft.resolve(alert.model_copy(update={"starts_at": state.starts_at}))
         return Fate.RESOLVED
-    if not firing or not _is_same_fault(alert, known):
+    is_late = known.finished_at is not None and alert.starts_at - known.finished_at > AFTERMATH
+    is_noticed = known.reopenable and (known.tracks_alerts or is_late)
+    is_diagnosed_again = is_noticed and (state is not None or draft.has_capacity(alert))
+    if not firing or not (is_diagnosed_again or _is_same_fault(alert, known)):
         return None
     if state is None:
         return Fate.JOINED if draft.record(alert) else Fate.COUNTED
     if not state.firing:
-        draft.update(alert)  # it resolved only while the fix was applied
+        draft.update(alert)
         return Fate.UPDATED
     return None
 
@@ -319,13 +325,34 @@ def _build_create(
     draft: Draft,
     outcomes: dict[int, Fate],
 ) -> Create:
-    """Build a new Incident, named after its earliest firing alert, or its earliest alert if none is firing."""
+    """Build a new Incident, named after its target.
+
+    Replicas that receive different alerts of one outage choose the same name, so the API server admits only one. The
+    name therefore depends on the alert's day, but not on its rule, group or exact time.
+    """
     firing = [a for p, a in arrivals.items() if p in outcomes and a.alert.status is AlertStatus.FIRING]
     candidates = firing or list(arrivals.values())
     lead = min(candidates, key=lambda arrival: (sent_start(arrival.alert), arrival.alert.fingerprint))
     taken = {known.name for known in incidents}
-    prefix = STORM_PREFIX if lane.storm else lead.alert.name
-    names = incident_names(prefix, lane.hash, lead.group_key, sent_start(lead.alert), lead.alert.fingerprint)
+    prefix = STORM_PREFIX if lane.storm else lane.target.name if lane.target else lead.alert.name
+    day = sent_start(lead.alert).astimezone(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
+    names = incident_names(prefix, lane.hash, "", day, "")
     name = next(name for name in names if name not in taken)
     group_key = lead.group_key or next(iter(truncated), "")
     return Create(name, build_incident(draft, lane, name, group_key), outcomes)
+
+
+def belongs_to_backend(
+    alert: Alert, own: Sequence[StoredIncident], backend: Sequence[StoredIncident], *, failing: bool
+) -> bool:
+    """Return True if an alert about a Service or PodDisruptionBudget belongs to the workload behind it.
+
+    A recorded alert stays in its Incident. A new one goes to the workload if that is ``failing`` or has an ongoing
+    Incident. Otherwise the fault may be in the Service itself.
+    """
+    for incidents, is_backend in ((own, False), (backend, True)):
+        for known in incidents:
+            entry = known.alerts.get(alert.fingerprint)
+            if entry is not None and (known.open or (entry.starts_at == sent_start(alert) and entry.firing)):
+                return is_backend
+    return failing or any((known.open or known.escalated) and not known.is_forecast for known in backend)

@@ -112,8 +112,8 @@ class Draft:
             self.resolved[alert.fingerprint] = alert
 
     def _raise_severity(self, alert: Alert) -> None:
-        """Raise the Incident's severity to that of a firing alert, unless the Incident has finished."""
-        if alert.status is AlertStatus.FIRING and (self.base is None or self.base.open):
+        """Raise the Incident's severity to that of a firing alert, unless the outage has ended."""
+        if alert.status is AlertStatus.FIRING and (self.base is None or self.base.open or self.base.reopenable):
             self.severity = get_highest_severity((self.severity, get_severity(alert.labels)))
 
 

@@ -17,6 +17,8 @@ class IgnoreReason(enum.StrEnum):
     """A meta-alert: a heartbeat that always fires, or an inhibitor of other alerts."""
     OTHER_CLUSTER = "OtherCluster"
     """The labels name a different cluster."""
+    NAMESPACE_DELETED = "NamespaceDeleted"
+    """The alert is about an object in a namespace that is terminating or does not exist."""
     UNREADABLE = "Unreadable"
     """It has neither labels nor annotations."""
 

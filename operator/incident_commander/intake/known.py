@@ -87,6 +87,8 @@ class StoredIncident:
     """Digest of the target revision that the Incident is about; empty if unknown."""
     is_forecast: bool = False
     """Diagnosed as a failure that has not happened yet."""
+    tracks_alerts: bool = False
+    """Whether ``status.handledAlerts`` is set, from which the coordinator detects alerts that joined later."""
 
     def covers_revision(self, revision: str) -> bool:
         """Return False if the Incident has ended and its target is known to run another revision now."""
@@ -136,6 +138,7 @@ def summarise_incident(obj: Object) -> StoredIncident:
         ),
         annotated=isinstance(meta.get("annotations"), dict),
         is_forecast=fields.text(obj, "status", "cause") == Cause.EXHAUSTION_PREDICTED,
+        tracks_alerts="handledAlerts" in fields.mapping(obj, "status"),
         finished_at=fields.moment(obj, "status", "finishedAt"),
         revision="" if _has_template_fix(obj) else fields.text(annotations, ANNOTATION_TARGET_REVISION),
     )

@@ -13,6 +13,7 @@ from incident_commander.api.prediction import PredictedSeries
 from incident_commander.evidence import fields
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.naming import incident_names, labels_hash
+from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
 from incident_commander.ports import Object
 
 MAX_OPEN_PER_NAMESPACE = 20
@@ -97,4 +98,7 @@ def build_predicted_incident(series: PredictedSeries, lane: Lane, others: Sequen
     description = f"{series.resource} of {subject} is forecast to run out."
     spec = IncidentSpec(target_ref=lane.target, predicted=True, prediction=series, description=description)
     name = next(name for name in candidates if name not in taken)
-    return INCIDENT.body(metadata={"name": name, "namespace": lane.namespace, "labels": labels}, spec=spec.to_json())
+    metadata: Object = {"name": name, "namespace": lane.namespace, "labels": labels}
+    if lane.revision:
+        metadata["annotations"] = {ANNOTATION_TARGET_REVISION: lane.revision}
+    return INCIDENT.body(metadata=metadata, spec=spec.to_json())

@@ -105,16 +105,10 @@ class TestNoTarget:
         [stored] = bench.incidents("shop")
         assert stored.spec.target_ref is None
 
-    async def test_lives_with_the_operator_when_the_namespace_does_not_exist(self, bench: Bench) -> None:
-        await post(bench.app(), alert(1, namespace="gone", deployment="api"), alert(2, job="api"))
-        gone, nothing = sorted(bench.incidents(OPERATOR_NAMESPACE), key=lambda one: one.spec.target_ref is None)
-        assert str(gone.spec.target_ref) == "Namespace/gone"
-        assert nothing.spec.target_ref is None
-
-    async def test_all_that_was_in_a_deleted_namespace_is_one_incident(self, bench: Bench) -> None:
-        await post(bench.app(), *(alert(n, namespace="gone", pod=f"web-5d4f8c7b9-2xk{n}v") for n in range(2, 6)))
+    async def test_lives_with_the_operator_without_a_namespace(self, bench: Bench) -> None:
+        await post(bench.app(), alert(2, job="api"))
         [stored] = bench.incidents(OPERATOR_NAMESPACE)
-        assert len(stored.spec.alerts) == 4
+        assert stored.spec.target_ref is None
 
     async def test_an_object_that_does_not_exist_is_told_without_a_uid(self, bench: Bench) -> None:
         await post(bench.app(), alert(1, namespace="shop", deployment="typo"))
@@ -149,9 +143,9 @@ class TestNoTarget:
         bench.api.create(NAMESPACE, None, {"metadata": {"name": "going"}})
         bench.api.delete(NAMESPACE, None, "going")
         await post(bench.app(), alert(1, namespace="going", deployment="a"))
-        assert len(bench.incidents(OPERATOR_NAMESPACE)) == 1
+        assert not bench.incidents()
 
-    async def test_a_namespace_that_goes_away_meanwhile_leaves_the_alert_with_the_operator(self, bench: Bench) -> None:
+    async def test_a_namespace_that_goes_away_meanwhile_has_its_alerts_ignored(self, bench: Bench) -> None:
         app = bench.app()
         bench.api.create(NAMESPACE, None, {"metadata": {"name": "short"}})
         await post(app, alert(1, namespace="short", deployment="a"))
@@ -160,9 +154,9 @@ class TestNoTarget:
         namespace = bench.api.get(NAMESPACE, None, "short")
         bench.api.store.remove(NAMESPACE, namespace)
         alerts = [alert(n, namespace="short", deployment="b") for n in range(2, 4)]
-        assert fates(await post(app, alert(9, node="worker-1"), *alerts)) == ["Created"] * 3
+        assert fates(await post(app, alert(9, node="worker-1"), *alerts)) == ["Created"]
         targets = sorted(str(one.spec.target_ref) for one in bench.incidents(OPERATOR_NAMESPACE))
-        assert targets == ["Namespace/short", "Node/worker-1"]
+        assert targets == ["Node/worker-1"]
 
 
 class TestSentAgain:

@@ -84,7 +84,7 @@ class TestANewAlert:
         twin = Board()
         twin.send(alert("a2", at=1))
         board.incidents += twin.incidents
-        twin.incidents[0]["metadata"] |= {"creationTimestamp": "2027-01-01T00:00:00Z", "uid": "twin"}
+        twin.incidents[0]["metadata"] |= {"creationTimestamp": "2027-01-01T00:00:00Z", "uid": "twin", "name": "twin"}
         board.send(alert("a3"))
         assert [len(stored.spec.alerts) for stored in board.specs] == [2, 1]
 
@@ -107,7 +107,7 @@ class TestAnotherAlertOfWhatPeopleHave:
         assert board.send(alert("a2", at=at, resolved=True)) == [Fate.RESOLVED]
         assert len(board.incidents) == 1
 
-    @pytest.mark.parametrize(("at", "fate"), [(24, Fate.UPDATED), (313, Fate.UPDATED), (661, Fate.CREATED)])
+    @pytest.mark.parametrize(("at", "fate"), [(24, Fate.UPDATED), (313, Fate.UPDATED), (661, Fate.UPDATED)])
     def test_that_was_over_while_a_fix_was_tried_is_no_second_incident_soon_after(self, at: float, fate: Fate) -> None:
         board = Board()
         board.send(alert("a1"), alert("a2"))
@@ -120,9 +120,9 @@ class TestAnotherAlertOfWhatPeopleHave:
     def test_joins_when_nobody_said_how_sure_the_cause_is(self) -> None:
         assert self.escalated(confidence=None).send(alert("a2", at=37)) == [Fate.JOINED]
 
-    def test_is_a_new_incident_when_it_began_later(self) -> None:
+    def test_joins_for_another_diagnosis_when_it_began_later(self) -> None:
         board = self.escalated()
-        assert board.send(alert("a2", at=313)) == [Fate.CREATED]
+        assert board.send(alert("a2", at=313)) == [Fate.JOINED]
         assert [len(stored.spec.alerts) for stored in board.specs] == [1, 1]
 
     @pytest.mark.parametrize(("cause", "confidence"), [("Unknown", 90), ("", None), ("ImageNotFound", 49)])
@@ -144,7 +144,7 @@ class TestAnotherAlertOfWhatPeopleHave:
 
     def test_joins_the_incident_that_is_open_again_about_the_target(self) -> None:
         board = self.escalated()
-        board.send(alert("a2", at=400))
+        board.send(alert("a2", at=40, severity="critical"))
         assert board.send(alert("a3", at=37), alert("a4", at=500, severity="critical")) == [Fate.JOINED] * 2
         assert [len(stored.spec.alerts) for stored in board.specs] == [1, 3]
 

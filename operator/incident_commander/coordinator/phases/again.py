@@ -6,13 +6,14 @@ from datetime import datetime
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
-from incident_commander.api.incident import AlertStatus, Incident, Phase
+from incident_commander.api.incident import Alert, AlertStatus, Incident, Outcome, Phase
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import Hypothesis
+from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.intake.correlate import AFTERMATH, RECURRENCE_WINDOW
 from incident_commander.intake.known import NOT_IN_EFFECT, REOPENABLE_OUTCOMES
+from incident_commander.intake.severity import get_highest_severity, get_severity
 from incident_commander.planning.prevention import OBSTACLE
 
 _REOPENED_MESSAGE = "the alert is firing again; checking whether the cause is the same"
@@ -27,12 +28,31 @@ def has_recurred(incident: Incident) -> bool:
     reopenable = status.phase is Phase.ESCALATED or status.outcome in REOPENABLE_OUTCOMES
     if not reopenable or status.finished_at is None or spec.storm:
         return False
+    attempts = status.execution.attempts
+    if any(attempt.outcome not in NOT_IN_EFFECT for attempt in attempts):
+        return False
+    is_unexplained = status.cause in ("", Cause.UNKNOWN) or (status.confidence or 0) < MIN_CONFIDENCE
+    if _is_severity_raised(incident) or (is_unexplained and list_new_alerts(incident)):
+        return True
     firing = [alert.starts_at for alert in spec.alerts if alert.status is AlertStatus.FIRING]
-    if attempts := status.execution.attempts:
-        # An undo replaces pods, so new alerts right after it are expected.
-        recurs = any(start > status.finished_at + AFTERMATH for start in firing)
-        return recurs and all(attempt.outcome in NOT_IN_EFFECT for attempt in attempts)
-    return bool(firing) and (min(firing) > status.finished_at or max(firing) > status.finished_at + AFTERMATH)
+    if any(start > status.finished_at + AFTERMATH for start in firing):
+        return True
+    # An undo replaces pods, so new alerts right after it are expected.
+    return bool(firing) and not attempts and min(firing) > status.finished_at
+
+
+def list_new_alerts(incident: Incident) -> list[Alert]:
+    """Return the firing alerts that were added after the Incident ended or began to wait for another."""
+    handled = incident.status.handled_alerts
+    added = incident.spec.alerts[handled:] if handled is not None else []
+    return [alert for alert in added if alert.status is AlertStatus.FIRING]
+
+
+def _is_severity_raised(incident: Incident) -> bool:
+    handled = incident.spec.alerts[: incident.status.handled_alerts]
+    before = get_highest_severity(get_severity(alert.labels) for alert in handled)
+    added = (get_severity(alert.labels) for alert in list_new_alerts(incident))
+    return get_highest_severity((before, *added)) is not before
 
 
 def reopen_incident(view: View, draft: Draft, message: str = _REOPENED_MESSAGE) -> Transition:
@@ -61,13 +81,16 @@ def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Tran
     still_fires = view.incident.spec.is_forecast_only or any(
         alert.status is AlertStatus.FIRING for alert in view.incident.spec.alerts
     )
-    if still_fires and (not same_cause or _may_have_new_fix(view)):
+    policy = view.policy.metadata.name if view.policy else ""
+    has_new_policy = _is_severity_raised(view.incident) and (policy, view.mode) != (status.policy, status.mode)
+    if still_fires and (not same_cause or has_new_policy or _may_have_new_fix(view)):
         return None
     if best.cause is Cause.EXHAUSTION_PREDICTED and same_cause:
         if still_fires and OBSTACLE in previous.facts and OBSTACLE not in best.facts:
             return None  # The change is due now, so report what blocks it.
         draft.set(hypotheses=[best])  # Its facts decide whether the forecast reopens the Incident again.
     draft.set(phase=end.phase, outcome=end.outcome, message=end.message, finished_at=view.now, deadline=None)
+    draft.set(handled_alerts=len(view.incident.spec.alerts))
     return draft.condition(ConditionType.RESOLVED, False, Reason(end.reason), end.message).build()
 
 
@@ -85,3 +108,16 @@ def quiet_seconds_left(incident: Incident, now: datetime) -> float:
     """Return the seconds left in the quiet period after the last alert resolved; zero or less once it has passed."""
     ends = [alert.ends_at for alert in incident.spec.alerts if alert.ends_at is not None]
     return (max(ends) + RECURRENCE_WINDOW - now).total_seconds() if ends else 0.0
+
+
+def may_still_recur(view: View) -> bool:
+    """Return True if on-call was paged and the symptom has not been gone for long enough to withdraw the page."""
+    incident = view.incident
+    paged = any(
+        entry.phase in (Phase.AWAITING_APPROVAL, Phase.ESCALATED) or entry.outcome is Outcome.RECOMMENDED
+        for entry in incident.status.timeline
+    )
+    if not paged or incident.status.phase not in (Phase.AWAITING_APPROVAL, Phase.DIAGNOSING):
+        return False
+    is_handled_by_user = bool(view.stale) or incident.spec.claim is not None
+    return not is_handled_by_user and quiet_seconds_left(incident, view.now) > 0

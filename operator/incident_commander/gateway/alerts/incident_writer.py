@@ -12,15 +12,17 @@ from functools import partial
 from incident_commander import errors
 from incident_commander.adapters.telemetry.tracing import IncidentRef, trace_incident
 from incident_commander.api.kinds import INCIDENT
-from incident_commander.api.names import FIELD_MANAGER_GATEWAY
+from incident_commander.api.names import FIELD_MANAGER_GATEWAY, LABEL_ARCHIVED, LABEL_TARGET_HASH
 from incident_commander.gateway.alerts import request_log
 from incident_commander.gateway.alerts.incident_cache import IncidentCache, Reading
+from incident_commander.gateway.alerts.late_alerts import find_outdated_alerts
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.intake.correlate import Arrival, Create, Decision, Fate, Patch, decide
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.known import StoredIncident, find_primary_incident, summarise_incident
 from incident_commander.intake.storm import StormControl
 from incident_commander.ports import Clock, Cluster, PatchType
+from incident_commander.ports.cluster import iter_pages
 
 _MAX_ATTEMPTS = 10
 _BACKOFF_SECONDS = 0.02
@@ -117,6 +119,13 @@ class Committer:
                     raise
         raise errors.Conflict(f"could not add alerts to Incidents in {lane.namespace}: {_MAX_ATTEMPTS} write conflicts")
 
+    async def list_incidents(self, lane: Lane) -> list[StoredIncident]:
+        """Return the lane's Incidents, from the cache if possible."""
+        if (reading := self._incidents.get(lane)) is None:
+            async with self._slots:
+                reading = await self._incidents.load(lane)
+        return [known for known in reading.incidents if known.lane == lane.hash]
+
     async def _attempt(self, lane: Lane, batch: Batch, state: _CommitState) -> None:
         state.creating = ""
         reading = self._incidents.get(lane)
@@ -133,6 +142,12 @@ class Committer:
             lane = await self._refresh_lane(lane)
             if not fresh:
                 reading = await self._incidents.load(lane)
+            # The count of truncated alerts is stored with the listed ones, so none of those is dropped.
+            if not batch.truncated:
+                outdated = await find_outdated_alerts(
+                    self._cluster, reading.incidents, batch.arrivals, self._clock.now()
+                )
+                batch.settle(dict.fromkeys(outdated, Fate.ALREADY_OVER), "")
             decision = await self._decide(reading, lane, batch, state)
         for index, (fate, incident) in decision.settled.items():
             batch.settle({index: fate}, incident)
@@ -194,11 +209,18 @@ class Committer:
         self._incidents.stored(lane, known)
 
     async def _get_by_name(self, lane: Lane, name: str) -> list[StoredIncident]:
-        """Get an Incident by name, regardless of its labels. Return an empty list if it is missing."""
+        """Get an Incident regardless of its labels. An archived one comes with the other archived ones."""
         try:
-            return [summarise_incident(await self._cluster.get(INCIDENT, lane.namespace, name))]
+            obj = await self._cluster.get(INCIDENT, lane.namespace, name)
         except errors.NotFound:
             return []
+        incidents = [summarise_incident(obj)]
+        if LABEL_ARCHIVED in (obj["metadata"].get("labels") or {}):
+            pages = iter_pages(
+                self._cluster, INCIDENT, f"{LABEL_TARGET_HASH}={lane.hash},{LABEL_ARCHIVED}", lane.namespace
+            )
+            incidents += [summarise_incident(archived) async for page in pages for archived in page]
+        return incidents
 
 
 async def _run_decide(lane: Lane, incidents: Sequence[StoredIncident], batch: Batch, *, accept_new: bool) -> Decision:

@@ -8,8 +8,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from incident_commander import errors
-from incident_commander.api.incident import Alert
+from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.api.kinds import NAMESPACE
 from incident_commander.gateway.alerts import request_log
+from incident_commander.gateway.alerts.backends import BackendFinder
 from incident_commander.gateway.alerts.incident_writer import AlertOutcome, Committer
 from incident_commander.gateway.alerts.targets import TargetFinder
 from incident_commander.gateway.alerts.write_queue import Lanes
@@ -17,7 +19,7 @@ from incident_commander.gateway.authentication import ClusterReviewer, User
 from incident_commander.gateway.http_error import HttpRefusal
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.intake.correlate import Arrival
+from incident_commander.intake.correlate import Arrival, Fate, belongs_to_backend
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.foreign import IgnoreReason, find_ignore_reason
 from incident_commander.intake.payload import Notification
@@ -28,6 +30,8 @@ from incident_commander.ports import Clock, Cluster
 
 _LOOKUP_BATCH_SIZE = 32
 _PARSE_BATCH_SIZE = 256
+_NAMESPACE_DELETED = AlertOutcome(Fate.ALREADY_OVER, "")
+"""Compared by identity; such alerts are reported as ignored."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,8 +70,9 @@ class Receiver:
         self._reviewer = reviewer
         self._metrics = metrics
         self._targets = TargetFinder(cluster, clock, storms, slots, settings)
-        committer = Committer(cluster, clock, storms, slots, metrics, self._targets.present)
-        self._lanes = Lanes(committer.commit, clock, metrics)
+        self._backends = BackendFinder(cluster, clock, slots)
+        self._committer = Committer(cluster, clock, storms, slots, metrics, self._targets.present)
+        self._lanes = Lanes(self._committer.commit, clock, metrics)
 
     async def receive(self, notification: Notification, user: User | None = None, client: str = "") -> Receipt:
         """Store a notification sent from the address ``client``.
@@ -85,7 +90,12 @@ class Receiver:
         parts = await self._group_by_lane(arrivals, candidates, truncated)
         await self._authorize(user, {lane.namespace for lane in parts})
         settled = await self._store(arrivals, candidates, parts)
-        outcomes = settled.values()
+        results = [(alert, settled[index]) for index, alert in enumerate(accepted)]
+        classified += [
+            (alert, IgnoreReason.NAMESPACE_DELETED) for alert, outcome in results if outcome is _NAMESPACE_DELETED
+        ]
+        results = [(alert, outcome) for alert, outcome in results if outcome is not _NAMESPACE_DELETED]
+        accepted, outcomes = [alert for alert, _ in results], [outcome for _, outcome in results]
         for fate, count in Counter(outcome.outcome.value for outcome in outcomes).items():
             self._metrics.alerts.labels(fate).inc(count)
         ignored = [(alert, reason) for alert, reason in classified if reason is not None]
@@ -96,7 +106,6 @@ class Receiver:
         self._metrics.truncated.inc(notification.truncated)
         for field_ in (name for alert in accepted for name in skewed_fields(alert)):
             self._metrics.skewed.labels(field_).inc()
-        results = [(alert, settled[index]) for index, alert in enumerate(accepted)]
         return Receipt(results, notification.truncated, ignored, notification.unreadable)
 
     def _record_ignored(self, alerts: Sequence[tuple[Alert, IgnoreReason]], unreadable: int) -> None:
@@ -124,7 +133,7 @@ class Receiver:
         self, arrivals: Sequence[Arrival], candidates: Sequence[Candidates], truncated: Mapping[str, int]
     ) -> dict[Lane, _LanePart]:
         """Group alerts by lane. Alerts truncated by Alertmanager are counted in the first alert's lane."""
-        lanes = await self._resolve_lanes(arrivals, candidates)
+        lanes = await self._route_to_backends(arrivals, await self._resolve_lanes(arrivals, candidates))
         parts: dict[Lane, _LanePart] = {}
         for index, lane in enumerate(lanes):
             parts.setdefault(lane, _LanePart()).indexes.append(index)
@@ -144,19 +153,33 @@ class Receiver:
             lanes += [cached[index] or resolved[index] for index in indexes]
         return lanes
 
+    async def _route_to_backends(self, arrivals: Sequence[Arrival], lanes: Sequence[Lane]) -> list[Lane]:
+        """Move alerts about a Service or PodDisruptionBudget to the lane of its workload, where that is affected."""
+        routed = list(lanes)
+        firing = {
+            lane for lane, arrival in zip(lanes, arrivals, strict=True) if arrival.alert.status is AlertStatus.FIRING
+        }
+        for index, lane in enumerate(lanes):
+            if (backend := await self._backends.find(lane.target)) is not None:
+                own, others = [await self._committer.list_incidents(key) for key in (lane, backend.lane)]
+                failing = backend.degraded or backend.lane in firing
+                if belongs_to_backend(arrivals[index].alert, own, others, failing=failing):
+                    routed[index] = backend.lane
+        return routed
+
     async def _store(
         self, arrivals: Sequence[Arrival], candidates: Sequence[Candidates], parts: Mapping[Lane, _LanePart]
     ) -> dict[int, AlertOutcome]:
         settled: dict[int, AlertOutcome] = {}
         for lane, part, outcome in await self._submit(arrivals, parts):
             if isinstance(outcome, (errors.NotFound, errors.Forbidden)):
-                outcome = await self._retry_in_operator_namespace(arrivals, candidates, lane, part, outcome)
+                outcome = await self._reroute(arrivals, candidates, lane, part, outcome)
             if isinstance(outcome, BaseException):
                 raise outcome
             settled.update(zip(part.indexes, outcome, strict=True))
         return settled
 
-    async def _retry_in_operator_namespace(
+    async def _reroute(
         self,
         arrivals: Sequence[Arrival],
         candidates: Sequence[Candidates],
@@ -164,7 +187,7 @@ class Receiver:
         lane_part: _LanePart,
         refusal: errors.ClusterError,
     ) -> list[AlertOutcome]:
-        """Retry in the operator's namespace if the lane's is deleted or terminating. Otherwise raise ``refusal``."""
+        """Route the alerts again if their namespace is deleted or terminating. Otherwise raise ``refusal``."""
         self._targets.invalidate_namespace(lane.namespace)
         retried = [arrivals[index] for index in lane_part.indexes]
         parts = await self._group_by_lane(
@@ -184,12 +207,17 @@ class Receiver:
     ) -> list[tuple[Lane, _LanePart, list[AlertOutcome] | BaseException]]:
         outcomes = await asyncio.gather(
             *(
-                self._lanes.submit(lane, [arrivals[index] for index in part.indexes], part.truncated)
+                self._submit_lane(lane, [arrivals[index] for index in part.indexes], part.truncated)
                 for lane, part in parts.items()
             ),
             return_exceptions=True,
         )
         return [(*item, outcome) for item, outcome in zip(parts.items(), outcomes, strict=True)]
+
+    async def _submit_lane(self, lane: Lane, arrivals: list[Arrival], truncated: dict[str, int]) -> list[AlertOutcome]:
+        if lane.target is not None and lane.target.kind == NAMESPACE.kind:
+            return [_NAMESPACE_DELETED] * len(arrivals)
+        return await self._lanes.submit(lane, arrivals, truncated)
 
 
 async def _extract_candidates(alerts: Sequence[Alert]) -> list[Candidates]:

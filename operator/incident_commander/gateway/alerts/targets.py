@@ -101,16 +101,14 @@ class TargetFinder:
         return None
 
     async def lane(self, candidates: Candidates, labels: Mapping[str, str]) -> Lane:
-        """Resolve an alert's lane from its candidate targets (``candidates``) and labels."""
+        """Resolve an alert's lane from its candidate targets (``candidates``) and labels.
+
+        If the alert's namespace is deleted, the lane's target is that Namespace.
+        """
         namespace = await self.resolve_namespace(candidates)
-        if (
-            candidates.namespace is not None
-            and namespace != candidates.namespace
-            and any(ref.namespace for ref in candidates.refs)
-        ):
-            # All alerts about a deleted namespace share one Incident.
+        if candidates.namespace not in (None, namespace) and _is_about_namespace_content(candidates, labels):
             return Lane.for_target(
-                namespace, TargetRef(api_version="v1", kind=NAMESPACE.kind, name=candidates.namespace)
+                namespace, TargetRef(api_version="v1", kind=NAMESPACE.kind, name=candidates.namespace or "")
             )
         refs = [ref for ref in (*candidates.refs, *candidates.guesses) if ref.namespace in (None, namespace)]
         if refs and not self._lookups.knows(refs[0]):
@@ -231,3 +229,10 @@ def _find_owner_link(ref: TargetRef, obj: Object) -> _OwnerLink | None:
         return None
     above = TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=ref.namespace, name=owner.name)
     return _OwnerLink(above, owner.uid)
+
+
+def _is_about_namespace_content(candidates: Candidates, labels: Mapping[str, str]) -> bool:
+    """Return False if the alert outlives its namespace: it is about a node, or about the Namespace object itself."""
+    if candidates.refs:
+        return any(ref.namespace for ref in candidates.refs)
+    return "namespace" not in labels.get("alertname", "").lower()

@@ -23,8 +23,8 @@ GATEWAY_LEFT = counter(
     "gateway_left_alerts_total",
     Source.GATEWAY,
     "Alerts that were accepted but ignored. Signal: meta-alerts such as Watchdog. OtherCluster: labelled for "
-    "another cluster. Unreadable: without labels.",
-    reason=("Signal", "OtherCluster", "Unreadable"),
+    "another cluster. NamespaceDeleted: its namespace is gone. Unreadable: without labels.",
+    reason=("Signal", "OtherCluster", "NamespaceDeleted", "Unreadable"),
 )
 GATEWAY_TRUNCATED = counter(
     "gateway_truncated_alerts_total", Source.GATEWAY, "Alerts that Alertmanager reported as truncated."
