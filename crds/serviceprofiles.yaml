@@ -135,7 +135,7 @@ spec:
                       default: 30
                     errorRatio:
                       description: >-
-                        PromQL for the error ratio, from 0 to 1. Defaults to the metrics of common libraries, meshes and gateways.
+                        PromQL for the error ratio (0 to 1), restricted to this namespace. Defaults to common request metrics.
                       type: string
                       maxLength: 1024
                     maxLatencyMilliseconds:

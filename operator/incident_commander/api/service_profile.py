@@ -31,7 +31,7 @@ class Objective(Model):
     window_days: Annotated[int, Field(ge=1, le=366)] = 30
     """SLO window in days."""
     error_ratio: Annotated[str, Field(max_length=1024)] = ""
-    """PromQL for the error ratio, from 0 to 1. Defaults to the metrics of common libraries, meshes and gateways."""
+    """PromQL for the error ratio (0 to 1), restricted to this namespace. Defaults to common request metrics."""
     max_latency_milliseconds: Annotated[int, Field(ge=1)] | None = None
     """Mean request latency at which users are considered affected. If unset, latency is ignored."""
 

@@ -12,7 +12,7 @@ from pydantic import ValidationError
 from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus, CheckResult, Incident
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
+from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, OPERATOR_NAMESPACE
 from incident_commander.api.paging import Problem
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
@@ -50,8 +50,14 @@ class ProblemMonitor:
     """Reconciles one Incident at a time, and writes only when the problem's state changes."""
 
     def __init__(
-        self, cluster: Cluster, metrics: Metrics | None, clock: Clock, alert_states: AlertStates | None = None
+        self,
+        cluster: Cluster,
+        metrics: Metrics | None,
+        clock: Clock,
+        alert_states: AlertStates | None = None,
+        operator_namespace: str = OPERATOR_NAMESPACE,
     ) -> None:
+        self._operator_namespace = operator_namespace
         self._cluster = cluster
         self._metrics = metrics
         self._clock = clock
@@ -114,7 +120,7 @@ class ProblemMonitor:
     ) -> Recovery | None:
         """Return the evidence that the problem is gone, or None."""
         if incident.spec.is_forecast_only and not is_forecast_followed(incident):
-            runway = await read_runway(self._cluster, self._metrics, self._clock, incident)
+            runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             if runway is not None and runway.has_passed:
                 return Recovery("The resource is no longer expected to run out.", may_flap=False)
         alerts, target = incident.spec.alerts, incident.spec.target_ref

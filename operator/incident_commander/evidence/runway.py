@@ -18,6 +18,7 @@ from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.mounts import pod_spec, read_by
 from incident_commander.evidence.owners import Objects, find, list_pods
+from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.evidence.scope import build_polling_scope
 from incident_commander.forecasting.catalogue import Resource, load_catalogue
 from incident_commander.forecasting.result import Reason
@@ -41,6 +42,7 @@ async def read_runway(
     """Forecast the series in ``spec.prediction``, or return None if the Incident has none.
 
     Series without a namespace, such as node disks, are visible only to Incidents in ``operator_namespace``.
+    The custom queries of any other Incident read only its own namespace.
     """
     spec, target, now = incident.spec.prediction, incident.spec.target_ref, clock.now()
     if spec is None:
@@ -73,6 +75,8 @@ async def read_runway(
         selector["namespace"] = [namespace, ""] if namespace == operator_namespace and not names else [namespace]
         resource = _narrow_queries(resource, selector)
     try:
+        if spec.usage is not None and incident.metadata.namespace != operator_namespace:
+            resource = _confine_queries(resource, incident.metadata.namespace or namespace)
         series = await _forecast_series(metrics, resource, selector, runway)
     except MetricsUnavailable as error:
         return replace(runway, gap=f"Prometheus could not be queried: {error}")
@@ -152,6 +156,19 @@ def _narrow_queries(resource: Resource, selector: Mapping[str, Sequence[str]]) -
     scope = ",".join(f"{key}=~{json.dumps('|'.join(map(_escape_pattern, selector[key])))}" for key in keys)
     limit = resource.limit.replace("$scope", scope) if isinstance(resource.limit, str) else resource.limit
     return replace(resource, usage=resource.usage.replace("$scope", scope), limit=limit)
+
+
+def _confine_queries(resource: Resource, namespace: str) -> Resource:
+    """Restrict every selector of a user's queries to the namespace. Raises ``QueryRefused``."""
+
+    def confine(promql: str) -> str:
+        # Expand $scope first: inside a string, its quotes would change the expression after it was confined.
+        return inject_label_matchers(
+            promql.replace("$scope", f"namespace={json.dumps(namespace)}"), {"namespace": namespace}
+        )
+
+    limit = confine(resource.limit) if isinstance(resource.limit, str) else resource.limit
+    return replace(resource, usage=confine(resource.usage), limit=limit)
 
 
 def _escape_pattern(value: str) -> str:

@@ -9,6 +9,7 @@ from datetime import datetime
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.evidence import namespace_queries, queries
+from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.history.impact import LOOKBACK, Signals
 from incident_commander.ports import Metrics, Query, Series
 
@@ -42,7 +43,11 @@ async def service_signals(
         return [series for series in await ask(query) if _is_served_by(series.labels, target)]
 
     if objective is not None and objective.error_ratio:
-        errors: Sequence[Series] = await ask(queries.expression("errorRatio", objective.error_ratio))
+        errors: Sequence[Series] = ()
+        # Prometheus renames the label on the series that an ingress controller reports about other namespaces.
+        for label in ("namespace", "exported_namespace"):
+            promql = inject_label_matchers(objective.error_ratio, {label: target.namespace})
+            errors = errors or await ask(queries.expression("errorRatio", promql))
         rate: Sequence[Series] = ()
     else:
         errors = await of_target(namespace_queries.request_errors(target.namespace))

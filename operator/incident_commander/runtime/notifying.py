@@ -62,7 +62,9 @@ class Notifying:
         if settings.alertmanager_url:
             parse_address(settings.alertmanager_url, f"{PREFIX}ALERTMANAGER_URL")
             alert_states = partial(fetch_alert_states, settings.alertmanager_url, settings.prometheus_sigv4_region)
-        self._monitor = ProblemMonitor(cluster, process.metrics, process.clock, alert_states)
+        self._monitor = ProblemMonitor(
+            cluster, process.metrics, process.clock, alert_states, process.settings.namespace
+        )
         self._policies = Policies(cluster, process.clock, build_default_policy(senders, legacy), self._get_problems)
         history = AttributedHistory(cluster, process.clock.now, settings.namespace) if settings.changes else None
         self._deliveries = {
