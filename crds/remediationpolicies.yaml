@@ -164,7 +164,7 @@ spec:
                   properties:
                     maxAttempts:
                       description: >-
-                        Maximum attempts per Incident, including those that changed nothing or were inconclusive.
+                        Maximum attempts per Incident, with any outcome, plus the last day's failed ones on the same revision.
                       type: integer
                       minimum: 1
                       maximum: 5
@@ -187,6 +187,11 @@ spec:
                       minimum: 1
                       maximum: 1000
                       default: 20
+                    maxPerNamespacePerHour:
+                      description: Maximum actions per hour in one namespace. Defaults to half of maxPerHour, rounded up.
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
                     minHealthyPercent:
                       description: >-
                         Minimum percentage of the target's pods that must stay ready during a restart or deletion.

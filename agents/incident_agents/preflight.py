@@ -34,6 +34,7 @@ from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
 from incident_commander.guards.enabled import explain_disabled_action, how_to_enable
 from incident_commander.guards.gather import list_recorded_attempts, read_breaker, read_history, read_policies
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
+from incident_commander.guards.rejections import apply_rejections
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.planner import (
     Candidates,
@@ -278,7 +279,8 @@ class RulebookReader:
             runbook.metadata.name for _, runbook in match_runbooks(incident, hypotheses, disabled, tried)
         )
         declined = [Declined(name, Reason.ACTION_DISABLED, how_to_enable(*unreadable)) for name in names]
-        return replace(derived, declined=(*derived.declined, *declined)), rulebook
+        plans = tuple(apply_rejections(plan, rulebook.situations, rulebook.history, now) for plan in derived.plans)
+        return replace(derived, plans=plans, declined=(*derived.declined, *declined)), rulebook
 
     async def _read_attempts(self, incident: Incident, now: datetime) -> list[PastAttempt]:
         """Return the remediation attempts of all Incidents, for the guards.
@@ -291,7 +293,7 @@ class RulebookReader:
                 stamp = stamp_read()
                 self._history = await read_history(self._cluster, self._operator_namespace)
                 self._history_stamp, self._history_expires_at = stamp, now + HISTORY_TTL
-        others = [past for past in self._history if past.incident_uid != incident.metadata.uid]
+        others = [past for past in self._history if past.incident_uid != incident.metadata.uid or past.rejected_by]
         return [*others, *list_recorded_attempts(incident)]
 
 

@@ -55,6 +55,7 @@ spec:
   limits:
     maxConcurrent: 1
     maxPerHour: 6
+    maxPerNamespacePerHour: 3
     minHealthyPercent: 75
     maxReplicas: 30
   verification:

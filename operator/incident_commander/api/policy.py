@@ -96,13 +96,15 @@ class Limits(Model):
     """Limits on remediation."""
 
     max_attempts: Annotated[int, Field(ge=1, le=5)] = 2
-    """Maximum attempts per Incident, including those that changed nothing or were inconclusive."""
+    """Maximum attempts per Incident, with any outcome, plus the last day's failed ones on the same revision."""
     cooldown_seconds: Annotated[int, Field(ge=0, le=86400)] = 300
     """Minimum time between actions on the same target, in seconds."""
     max_concurrent: Annotated[int, Field(ge=1, le=100)] = 3
     """Maximum concurrent actions in the cluster, excluding those under verification."""
     max_per_hour: Annotated[int, Field(ge=1, le=1000)] = 20
     """Maximum actions per hour in the cluster."""
+    max_per_namespace_per_hour: Annotated[int, Field(ge=1, le=1000)] | None = None
+    """Maximum actions per hour in one namespace. Defaults to half of maxPerHour, rounded up."""
     min_healthy_percent: Percent = 51
     """Minimum percentage of the target's pods that must stay ready during a restart or deletion."""
     max_replicas: Annotated[int, Field(ge=1, le=10000)] = 20
@@ -118,6 +120,11 @@ class Limits(Model):
 
     Also allows replacing such pods in a StatefulSet without PersistentVolumeClaims.
     """
+
+    @property
+    def namespace_budget(self) -> int:
+        """The effective value of ``maxPerNamespacePerHour``."""
+        return self.max_per_namespace_per_hour or (self.max_per_hour + 1) // 2
 
 
 @Rule(

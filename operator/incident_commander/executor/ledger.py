@@ -30,6 +30,7 @@ from incident_commander.evidence import fields
 from incident_commander.guards.attempt_record import (
     compact_attempt,
     is_relevant_attempt,
+    list_rejections,
     locate_incidents,
     past_attempts,
     to_text,
@@ -124,6 +125,8 @@ class Ledger:
         phase = fields.text(body, "status", "phase")
         if event_type != "DELETED" and not (phase in list(Phase) and Phase(phase).terminal):
             return
+        if rejections := list_rejections(dict(body)):
+            self._set_attempts(uid, [*rejections, *(p for p in self._attempts.get(uid, ()) if not p.rejected_by)])
         self._mark_terminal(uid)
 
     def begin(self) -> None:
@@ -168,6 +171,9 @@ class Ledger:
 
     def _set_attempts(self, uid: str, attempts: list[PastAttempt]) -> None:
         """Replace an Incident's attempts in the history, preserving the update across a concurrent reload."""
+        # A reopened Incident replaces its rejected plan, but the rejection still applies.
+        ids = {past.attempt.id for past in attempts}
+        attempts = [*(p for p in self._attempts.get(uid, ()) if p.rejected_by and p.attempt.id not in ids), *attempts]
         if self._finished_during_load is not None:
             self._updated_during_load[uid] = attempts
         if attempts == self._attempts.get(uid, []):

@@ -6,6 +6,7 @@ from incident_commander.actions.action import Situation
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
+from incident_commander.guards.rejections import explain_rejection
 from incident_commander.planning.intent import find_step_conflict
 
 
@@ -20,6 +21,7 @@ def check_approval(inputs: GuardInput) -> GuardVerdict:
     reason = inputs.plan.approval_reason or find_step_conflict(
         inputs.step, situation, inputs.policy, inputs.plan.issued_at
     )
+    reason = reason or explain_rejection(inputs.plan, inputs.step, situation, inputs.history, inputs.now)
     if inputs.policy.spec.mode is Mode.AUTO and reason is None:
         return allow("NotNeeded", "mode Auto")
     approval, state = inputs.incident.spec.approval, inputs.incident.status.approval

@@ -8,10 +8,11 @@ from datetime import datetime, timedelta
 from functools import lru_cache
 from typing import Any
 
-from incident_commander.api.incident import Attempt, Phase, StepOutcome
+from incident_commander.api.incident import Attempt, Phase, StepOutcome, attempt_id
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import LABEL_TARGET_HASH
-from incident_commander.api.plan import Verb
+from incident_commander.api.plan import MAX_STEPS, Verb
+from incident_commander.api.reasons import Reason
 from incident_commander.evidence import fields
 from incident_commander.guards import loop
 from incident_commander.guards.guard import PastAttempt
@@ -22,6 +23,7 @@ from incident_commander.guards.undone_by_person import (
     find_manual_reverter,
 )
 from incident_commander.intake.naming import target_hash
+from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
 from incident_commander.ports import Object
 
 MAX_HISTORY_BYTES = 900_000
@@ -40,7 +42,7 @@ def compact_attempt(attempt: Mapping[str, Any]) -> Attempt:
 
 
 def past_attempts(incident: Object) -> tuple[list[PastAttempt], str]:
-    """Return the attempts in an Incident's JSON, and a parse error or an empty string.
+    """Return the rejection and attempts in an Incident's JSON, and a parse error or an empty string.
 
     An unknown phase is treated as terminal, so that an Incident written by a newer version cannot block others.
     """
@@ -49,7 +51,8 @@ def past_attempts(incident: Object) -> tuple[list[PastAttempt], str]:
     phase, undo = fields.text(status, "phase") or Phase.PENDING.value, fields.mapping(incident, "spec", "undo")
     is_known_phase = phase in list(Phase)
     problem = "" if is_known_phase else f"phase {phase} is not known"
-    attempts = []
+    revision = fields.text(incident, "metadata", "annotations", ANNOTATION_TARGET_REVISION)
+    attempts = list_rejections(incident)
     for recorded in fields.mapping(status, "execution").get("attempts") or []:
         try:
             attempt = compact_attempt(recorded)
@@ -64,8 +67,37 @@ def past_attempts(incident: Object) -> tuple[list[PastAttempt], str]:
             fields.text(incident, "metadata", "uid"),
             compute_pre_image_digests(fields.items(recorded, "steps")),
         )
-        attempts.append(PastAttempt(uid, incident_key, terminal, attempt, undone_by, before))
+        attempts.append(PastAttempt(uid, incident_key, terminal, attempt, undone_by, before, revision))
     return attempts, problem
+
+
+def list_rejections(incident: Object) -> list[PastAttempt]:
+    """Return a Refused record of the Incident's plan if a user rejected it, otherwise an empty list."""
+    approval, plan = fields.mapping(incident, "spec", "approval"), fields.mapping(incident, "status", "plan")
+    if approval.get("decision") != "Reject" or approval.get("planDigest") != plan.get("digest"):
+        return []
+    times = [e.get("at") for e in fields.items(incident, "status", "timeline") if e.get("reason") == Reason.REJECTED]
+    steps = [step for step in fields.items(plan, "steps") if step.get("verb") != Verb.NONE]
+    # The plan's object outlasts a step's target if that is one of its pods.
+    steps += [
+        {**step, "name": "object", "target": plan.get("object")}
+        for step in steps[:1]
+        if fields.text(step, "target", "kind") == "Pod"
+    ]
+    digest, refused = fields.text(plan, "digest"), {"outcome": StepOutcome.REFUSED}
+    record = {
+        "id": attempt_id(0, digest),
+        "round": 0,
+        "planDigest": digest,
+        "startedAt": times[-1] if times else plan.get("issuedAt"),
+    }
+    try:
+        attempt = compact_attempt(record | refused | {"steps": [{**step, **refused} for step in steps[-MAX_STEPS:]]})
+    except ValueError:
+        return []
+    uid, key = fields.text(incident, "metadata", "uid"), f"{fields.namespace(incident)}/{fields.name(incident)}"
+    revision = fields.text(incident, "metadata", "annotations", ANNOTATION_TARGET_REVISION)
+    return [PastAttempt(uid, key, True, attempt, revision=revision, rejected_by=fields.text(approval, "approver"))]
 
 
 def is_relevant_attempt(past: PastAttempt, now: datetime) -> bool:
@@ -76,7 +108,8 @@ def is_relevant_attempt(past: PastAttempt, now: datetime) -> bool:
     if not past.terminal or past.undone_by:
         return True
     window = PRE_IMAGE_RETENTION if past.before and past.attempt.outcome is StepOutcome.APPLIED else loop.WINDOW
-    return past.attempt.outcome is not StepOutcome.REFUSED and now - last_activity_time(past.attempt) < window
+    is_needed = bool(past.rejected_by) or past.attempt.outcome is not StepOutcome.REFUSED
+    return is_needed and now - last_activity_time(past.attempt) < window
 
 
 def locate_incidents(target: TargetRef, operator_namespace: str) -> tuple[str, str]:
@@ -106,6 +139,8 @@ def to_text(history: Iterable[PastAttempt], now: datetime) -> str:
             "ended": past.terminal,
             **({"undoneBy": past.undone_by} if past.undone_by else {}),
             **({"before": past.before} if past.before else {}),
+            **({"revision": past.revision} if past.revision else {}),
+            **({"rejectedBy": past.rejected_by} if past.rejected_by else {}),
             "attempt": past.attempt.model_dump(mode="json", by_alias=True, exclude_none=True, exclude_defaults=True),
         }
         line = json.dumps(record, separators=(",", ":"), ensure_ascii=True)
@@ -135,6 +170,9 @@ def _parse_line(line: str) -> PastAttempt | None:
         by = str(record.get("undoneBy") or "")
         attempt = compact_attempt(record["attempt"])
         before = tuple(map(str, record.get("before") or ()))
-        return PastAttempt(record["uid"], record["incident"], bool(record["ended"]), attempt, by, before)
+        revision, rejected_by = (str(record.get(key) or "") for key in ("revision", "rejectedBy"))
+        return PastAttempt(
+            record["uid"], record["incident"], bool(record["ended"]), attempt, by, before, revision, rejected_by
+        )
     except (ValueError, TypeError, AttributeError, KeyError):
         return None

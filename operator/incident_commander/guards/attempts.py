@@ -1,19 +1,46 @@
-"""A limited number of attempts per Incident."""
+"""A limited number of attempts per outage, even if it spans several Incidents."""
 
 from __future__ import annotations
 
+from datetime import timedelta
+
+from incident_commander.api.incident import StepOutcome
 from incident_commander.api.policy import Limits
-from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.guards.past_attempts import list_incident_attempts
+from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
+from incident_commander.guards.past_attempts import (
+    is_of_earlier_revision,
+    list_incident_attempts,
+    list_other_attempts,
+    target_uids,
+    touches,
+)
+from incident_commander.guards.permission import is_allowed_again
+
+_FAILURE_WINDOW = timedelta(days=1)
+_FAILURES = frozenset({StepOutcome.FAILED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
 
 
 def check_max_attempts(inputs: GuardInput) -> GuardVerdict:
-    """Allow ``spec.limits.maxAttempts`` attempts per Incident, including no-op, refused and inconclusive ones."""
+    """Allow ``spec.limits.maxAttempts`` attempts: this Incident's, plus the last day's failures on this revision."""
     limit = (inputs.policy.spec.limits if inputs.policy is not None else Limits()).max_attempts
-    made = len(list_incident_attempts(inputs))
+    made = len(list_incident_attempts(inputs)) + sum(
+        _is_carried_over(inputs, past) for past in list_other_attempts(inputs)
+    )
     if made < limit:
         return allow("AttemptsLeft", f"attempt {made + 1} of {limit}")
     return deny(
         "AttemptsExhausted",
         f"{made} of {limit} attempts were made (spec.limits.maxAttempts); manual action is required",
+    )
+
+
+def _is_carried_over(inputs: GuardInput, past: PastAttempt) -> bool:
+    """Return True if another Incident recently failed to fix the same revision of the target."""
+    return (
+        past.incident_uid != inputs.incident.metadata.uid
+        and past.attempt.outcome in _FAILURES
+        and inputs.now - past.attempt.started_at < _FAILURE_WINDOW
+        and touches(past.attempt, target_uids(inputs))
+        and not is_of_earlier_revision(past, inputs.target)
+        and not is_allowed_again(inputs, past)
     )

@@ -27,6 +27,10 @@ class PastAttempt:
     """The user who requested the undo or reverted the change manually."""
     before: tuple[str, ...] = ()
     """Digests of the fields that it changed, as they were before (``guards/undone_by_person.py``)."""
+    revision: str = ""
+    """The target's revision digest when the Incident was created; empty if unknown."""
+    rejected_by: str = ""
+    """The user who rejected the plan. Such a record is Refused and was never executed."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,4 +1,4 @@
-"""A limited number of attempts per hour in the whole cluster."""
+"""A limited number of attempts per hour in each namespace and in the whole cluster."""
 
 from __future__ import annotations
 
@@ -13,20 +13,26 @@ HOUR = timedelta(hours=1)
 
 
 def check_hourly_budget(inputs: GuardInput) -> GuardVerdict:
-    """Allow at most ``spec.limits.maxPerHour`` attempts with writes in any sliding hour, across the cluster."""
-    limit = (inputs.policy.spec.limits if inputs.policy is not None else Limits()).max_per_hour
-    since = inputs.now - HOUR
-    times = sorted(
-        p.attempt.started_at
-        for p in list_other_attempts(inputs)
-        if may_have_written(p.attempt) and p.attempt.started_at > since
+    """Limit attempts with writes in any sliding hour to ``spec.limits.maxPerHour`` and ``maxPerNamespacePerHour``."""
+    limits = inputs.policy.spec.limits if inputs.policy is not None else Limits()
+    namespace, since = inputs.incident.metadata.namespace, inputs.now - HOUR
+    recent = [p for p in list_other_attempts(inputs) if may_have_written(p.attempt) and p.attempt.started_at > since]
+    local = [past for past in recent if past.incident.startswith(f"{namespace}/")]
+    budgets = (
+        (recent, limits.max_per_hour, "maxPerHour", "the cluster"),
+        (local, limits.namespace_budget, "maxPerNamespacePerHour", f"namespace {namespace}"),
     )
-    if len(times) < limit:
-        return allow("WithinBudget", f"{len(times)} of {limit} this hour")
-    retry_at = times[len(times) - limit] + HOUR
+    spent = [
+        (sorted(past.attempt.started_at for past in attempts)[-limit] + HOUR, len(attempts), limit, field, scope)
+        for attempts, limit, field, scope in budgets
+        if len(attempts) >= limit
+    ]
+    if not spent:
+        return allow("WithinBudget", f"{len(recent)} of {limits.max_per_hour} this hour")
+    retry_at, count, limit, field, scope = max(spent, key=lambda budget: budget[0])
     return deny(
         Reason.HOURLY_BUDGET_SPENT,
-        f"{len(times)} remediations in the last hour; the policy allows {limit} (spec.limits.maxPerHour). The next one"
-        f" may start at {retry_at:%H:%M:%S} UTC",
+        f"{count} remediations in {scope} in the last hour; the policy allows {limit} (spec.limits.{field}). The next"
+        f" one may start at {retry_at:%H:%M:%S} UTC",
         retry_at=retry_at,
     )

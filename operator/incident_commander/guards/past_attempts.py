@@ -6,9 +6,13 @@ from collections.abc import Iterable
 from dataclasses import replace
 from datetime import datetime
 
+from incident_commander.actions.authorship import list_editors
 from incident_commander.api.incident import Attempt, StepOutcome
 from incident_commander.api.plan import Verb
+from incident_commander.evidence import fields
 from incident_commander.guards.guard import GuardInput, PastAttempt
+from incident_commander.intake.revision import revision_digest
+from incident_commander.ports import Object
 
 _BEING_WRITTEN = frozenset({StepOutcome.INTENDED, StepOutcome.UNDOING})
 NOT_WRITTEN = frozenset({StepOutcome.REFUSED, StepOutcome.NO_OP})
@@ -17,7 +21,7 @@ NOT_WRITTEN = frozenset({StepOutcome.REFUSED, StepOutcome.NO_OP})
 def list_other_attempts(inputs: GuardInput) -> list[PastAttempt]:
     """Return all attempts except the one that is executing the current plan."""
     uid, digest = inputs.incident.metadata.uid, inputs.plan.digest
-    attempts = {(past.incident_uid, past.attempt.id): past for past in inputs.history}
+    attempts = {(past.incident_uid, past.attempt.id): past for past in inputs.history if not past.rejected_by}
     for attempt in inputs.incident.status.execution.attempts:
         new = PastAttempt(uid, inputs.incident.key, inputs.incident.status.phase.terminal, attempt)
         known = attempts.get((uid, attempt.id), new)
@@ -67,3 +71,22 @@ def target_uids(inputs: GuardInput) -> set[str]:
     """Return the UIDs of the step's target and of the plan's object."""
     uids = {inputs.step.target.uid, inputs.plan.object.uid, inputs.target.get("metadata", {}).get("uid")}
     return {uid for uid in uids if uid}
+
+
+def is_of_earlier_revision(past: PastAttempt, target: Object) -> bool:
+    """Return True if a user or a deployment tool has released another revision of the target since the attempt.
+
+    The operator's own changes, scaling and annotations are not releases, and neither is deploying the same one again.
+    """
+    if past.revision and past.revision == revision_digest(target):
+        return False
+    editors = list_editors(target)
+    if revision_digest(target):
+        template_managers = {
+            fields.text(entry, "manager")
+            for entry in fields.items(target, "metadata", "managedFields")
+            if {"f:template", "f:jobTemplate"} & fields.mapping(entry, "fieldsV1", "f:spec").keys()
+        }
+        editors = [editor for editor in editors if editor.manager in template_managers]
+    times = (fields.parse_moment(editor.time) for editor in editors if not editor.is_controller_manager)
+    return any(time is not None and time > last_activity_time(past.attempt) for time in times)

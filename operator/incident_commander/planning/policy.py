@@ -184,6 +184,9 @@ def _merge_limits(left: Limits, right: Limits) -> Limits:
         cooldown_seconds=max(left.cooldown_seconds, right.cooldown_seconds),
         max_concurrent=min(left.max_concurrent, right.max_concurrent),
         max_per_hour=min(left.max_per_hour, right.max_per_hour),
+        max_per_namespace_per_hour=min(left.namespace_budget, right.namespace_budget)
+        if left.max_per_namespace_per_hour or right.max_per_namespace_per_hour
+        else None,
         min_healthy_percent=max(left.min_healthy_percent, right.min_healthy_percent),
         max_replicas=min(left.max_replicas, right.max_replicas),
         max_memory=min(left.max_memory, right.max_memory, key=_parse_limit),

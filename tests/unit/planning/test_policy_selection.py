@@ -135,6 +135,7 @@ EVERY_FIELD = RemediationPolicySpec(
         cooldown_seconds=7,
         max_concurrent=9,
         max_per_hour=99,
+        max_per_namespace_per_hour=9,
         min_healthy_percent=11,
         max_replicas=77,
         max_memory="9Gi",

@@ -1,0 +1,61 @@
+"""A rejection belongs to the target: later Incidents may change it only with a new approval. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+
+from incident_commander.actions.action import Situation
+from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
+from incident_commander.api.plan import Plan, Step, Verb
+from incident_commander.consensus.digest import with_digest
+from incident_commander.evidence import fields
+from incident_commander.guards.guard import PastAttempt
+from incident_commander.guards.loop import WINDOW
+from incident_commander.guards.past_attempts import is_of_earlier_revision
+from incident_commander.guards.permission import covers, same_object
+from incident_commander.ports import Object
+
+
+def explain_rejection(
+    plan: Plan, step: Step, situation: Situation, history: Sequence[PastAttempt], now: datetime
+) -> str | None:
+    """Describe a rejection that still applies to the step, or return None.
+
+    It covers every action, because a user who rejects a restart does not expect a resize or a pod deletion instead.
+    It ends with a new release, with the ``allowed-since`` annotation, or after a week.
+    """
+    for past in history:
+        rejected_at = past.attempt.started_at
+        if not past.rejected_by or step.verb is Verb.NONE or now - rejected_at >= WINDOW:
+            continue
+        for rejected in past.attempt.steps:
+            if not any(same_object(rejected.target, ref) for ref in (step.target, plan.object)):
+                continue
+            related = (obj for objects in situation.related.values() for obj in objects)
+            owner = next((obj for obj in related if fields.text(obj, "metadata", "uid") == rejected.target.uid), None)
+            if not _is_lifted(past, owner or situation.target):
+                return (
+                    f"{past.rejected_by} rejected a change to {rejected.target} in Incident {past.incident} "
+                    f"at {rejected_at:%Y-%m-%d %H:%M} UTC"
+                )
+    return None
+
+
+def apply_rejections(
+    plan: Plan, situations: Mapping[str, Situation], history: Sequence[PastAttempt], now: datetime
+) -> Plan:
+    """Return the plan, marked as needing approval if a rejection applies to one of its steps."""
+    for step in plan.steps:
+        situation = situations.get(str(step.target))
+        if situation is not None and (rejection := explain_rejection(plan, step, situation, history, now)):
+            reason = "; ".join(filter(None, (plan.approval_reason, rejection)))
+            return with_digest(plan.model_copy(update={"approval_reason": reason[:1024]}))
+    return plan
+
+
+def _is_lifted(past: PastAttempt, target: Object) -> bool:
+    allowed_since = fields.text(target, "metadata", "annotations", ANNOTATION_ALLOWED_SINCE)
+    return covers(allowed_since, past.attempt.started_at) or (
+        bool(past.revision) and is_of_earlier_revision(past, target)
+    )
