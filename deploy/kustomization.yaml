@@ -22,4 +22,5 @@ resources:
   - rbac/coordinator.yaml
   - rbac/executor.yaml
   - rbac/gateway.yaml
+  - rbac/log-readers.yaml
   - rbac/people.yaml

@@ -78,6 +78,7 @@ class Ballot:
     evidence: tuple[Citation, ...] = ()
     extra_statement: Account | Assessment | None = None
     deferred: bool = False
+    read_logs: bool = False
 
 
 class Agent(Protocol):

@@ -20,7 +20,7 @@ from incident_agents.verification.agent import VerificationAgent
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
-from incident_commander.api.role import Role
+from incident_commander.api.role import LOG_READERS, Role
 from incident_commander.api.runbook import Runbook
 from incident_commander.evidence.scope import FULL, VOTER_SCOPE
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
@@ -55,7 +55,7 @@ def build_agent(
     """
     history = SerialHistory(history) if history is not None else None
     is_diagnosis = role is Role.DIAGNOSIS
-    full_scope = FULL if is_diagnosis else VOTER_SCOPE
+    full_scope = FULL if is_diagnosis else replace(VOTER_SCOPE, logs=role in LOG_READERS)
     if ActionName.REVERT_CHANGE not in disabled_actions:
         full_scope = replace(full_scope, kinds=tuple(dict.fromkeys((*full_scope.kinds, CONFIG_MAP))))
     evidence = source or EvidenceSource(
@@ -83,4 +83,4 @@ def build_agent(
             agent = CommunicationAgent(rules)
         case Role.VERIFICATION:
             agent = VerificationAgent(cluster, metrics, rules)
-    return JudgingAgent(agent, Judge(evidence, cluster, rules, runbooks))
+    return JudgingAgent(agent, Judge(evidence, cluster, rules, runbooks, relies_on_readers=role not in LOG_READERS))

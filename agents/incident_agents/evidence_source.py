@@ -101,6 +101,10 @@ class EvidenceSource:
         self._slots = asyncio.Semaphore(_MAX_FULL_COLLECTIONS)
         self._outages: dict[str, tuple[datetime, datetime]] = {}
 
+    def has_read_logs(self, evidence: Evidence) -> bool:
+        """Return True if evidence from ``diagnosis`` or ``certain`` lacks no log that could affect the result."""
+        return self._full_scope.logs and not evidence.has_unread_logs
+
     async def evidence(self, incident: Incident, scope: Scope | None = None) -> Evidence:
         """Return evidence at most two seconds old. A cached wider snapshot also serves a narrower scope."""
         if scope is not None:
@@ -186,7 +190,7 @@ class EvidenceSource:
                 if snapshot.diagnosed is not None and snapshot.diagnosed[0] == incident.spec:
                     return snapshot.evidence, snapshot.diagnosed[1]  # computed while this task waited
                 diagnosis = diagnose(evidence, incident, self._clock.now())
-            if self._full_scope.logs:  # Voters do not publish their diagnosis.
+            if self._full_scope.custom:  # Voters do not publish their diagnosis.
                 diagnosis = await series.annotate(diagnosis)
             runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             if runway is not None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from contextlib import closing
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from decimal import Decimal
 
 from incident_agents.agent import Agent, Ballot, Case
@@ -22,6 +22,7 @@ from incident_agents.log_evidence import (
     add_reported_facts,
     find_logged_hypothesis,
     has_failing_pods,
+    redact_diagnosis,
 )
 from incident_agents.preflight import Rulebook, RulebookReader
 from incident_agents.resolution.propose import merge_runbooks
@@ -51,85 +52,118 @@ ABSOLUTE_TOLERANCES = {"cpu": 0, "memory": 0, "maxReplicas": 1}
 """Parameters that hold a measured quantity, with the absolute difference allowed for rounding."""
 
 
+@dataclass(frozen=True, slots=True)
+class Review:
+    """The result of re-deriving a plan."""
+
+    objection: Ballot | None
+    read_logs: bool
+    incomplete: Hypothesis | None = None
+    """The agent's own hypothesis, if the logs that it has not read could resolve the objection."""
+
+
 class Judge:
-    """Plan re-derivation from an agent's own reads. Cluster Runbooks override ``packaged`` ones by name."""
+    """Plan re-derivation from an agent's own reads. Cluster Runbooks override ``packaged`` ones by name.
+
+    Set ``relies_on_readers`` only for a role that is not a log reader, whose vote never confirms a log line.
+    """
 
     def __init__(
-        self, source: EvidenceSource, cluster: Cluster, rules: RulebookReader, packaged: Sequence[Runbook]
+        self,
+        source: EvidenceSource,
+        cluster: Cluster,
+        rules: RulebookReader,
+        packaged: Sequence[Runbook],
+        *,
+        relies_on_readers: bool = False,
     ) -> None:
         self._source = source
         self._cluster = cluster
         self._rules = rules
         self._packaged = list(packaged)
+        self._relies_on_readers = relies_on_readers
 
     async def objection(self, case: Case, plan: Plan) -> Ballot | None:
         """Return a rejection or abstention, or None if the plan can be re-derived. May raise ``ClusterError``."""
-        objection, partial = await self._check_own_evidence(case, plan)
-        logged = find_logged_hypothesis(plan, case.diagnosis()) if plan.rests_on_logs else None
-        if partial is None or logged is None:
-            return objection
-        combined = logged.model_copy(update={"facts": logged.facts | partial.facts})
-        return await self._rederive_plan(case, plan, combined, await self._cluster.list(RUNBOOK))
+        return (await self.review(case, plan)).objection
+
+    async def review(self, case: Case, plan: Plan) -> Review:
+        """Re-derive the plan, using the reported log lines only if log readers or a user must confirm them."""
+        own = await self._check_own_evidence(case, plan)
+        logged = find_logged_hypothesis(plan, case.diagnosis())
+        if own.incomplete is None or logged is None or not (self._relies_on_readers or plan.rests_on_logs):
+            return own
+        combined = logged.model_copy(update={"facts": logged.facts | own.incomplete.facts})
+        return await self._rederive_plan(case, plan, combined, await self._cluster.list(RUNBOOK), read_logs=False)
 
     async def needs_logs(self, case: Case, plan: Plan) -> bool:
-        """Return True if this agent sees the failure, but cannot derive the plan without the logs that were cited."""
+        """Return True if this agent sees the failure, but the plan depends on cited logs that it cannot read."""
         if find_logged_hypothesis(plan, case.diagnosis()) is None:
             return False
-        return (await self._check_own_evidence(case, plan))[1] is not None
+        return (await self._check_own_evidence(case, plan)).incomplete is not None
 
-    async def _check_own_evidence(self, case: Case, plan: Plan) -> tuple[Ballot | None, Hypothesis | None]:
-        """Return any objection and, if more evidence could resolve it, this agent's own hypothesis."""
-        if plan.only_asks or await self._is_confirmed_by_partial_evidence(case, plan):
-            return None, None
+    async def _check_own_evidence(self, case: Case, plan: Plan) -> Review:
+        """Compare the plan with partial, narrowed and then full evidence, until one of them confirms it."""
+        if plan.only_asks:
+            return Review(None, read_logs=False)
+        if (review := await self._check_partial_evidence(case, plan)) is not None and review.objection is None:
+            return review
         # Request the full evidence first, so that other users of the source wait for it and reuse it.
         (evidence, diagnosis), runbook_objects = await asyncio.gather(
             self._source.diagnosis(case.incident, changes=True), self._cluster.list(RUNBOOK)
         )
-        objection, hypothesis = await self._check_diagnosis(case, plan, evidence, diagnosis, runbook_objects)
-        if objection is None or not evidence.omitted_hosts:
-            return objection, hypothesis
+        review = await self._check_diagnosis(case, plan, evidence, diagnosis, runbook_objects)
+        if review.objection is None or not evidence.omitted_hosts:
+            return review
         evidence, diagnosis = await self._source.diagnosis(case.incident, changes=True, narrow=False)
         return await self._check_diagnosis(case, plan, evidence, diagnosis, runbook_objects)
 
     async def _check_diagnosis(
         self, case: Case, plan: Plan, evidence: Evidence, diagnosis: Diagnosis, runbook_objects: Sequence[Object]
-    ) -> tuple[Ballot | None, Hypothesis | None]:
-        """Compare the plan with one diagnosis. Return the same values as ``_check_own_evidence``."""
+    ) -> Review:
+        """Compare the plan with one diagnosis."""
+        read_logs = self._source.has_read_logs(evidence)
+        if evidence.logs:  # An objection quotes the diagnosis.
+            diagnosis = redact_diagnosis(case, evidence, diagnosis)
         support = find_supporting_hypothesis(plan, diagnosis, case)
         if isinstance(support, Ballot):
-            unknown = support.reason == VoteReason.CAUSE_UNKNOWN
+            if support.reason != VoteReason.CAUSE_UNKNOWN:
+                return Review(support, read_logs)
             with closing(build_case(evidence, case.incident, case.now)) as lookups:
-                early = unknown and is_starting(lookups)
-            is_unexplained = unknown and not early and has_failing_pods(evidence, plan.object)
-            own = filter_by_plan_object(plan, diagnosis.hypotheses, case) if is_unexplained else []
-            return replace(support, deferred=early), next(iter(own), None)
+                early = is_starting(lookups)
+            may_be_logged = not read_logs and not early and has_failing_pods(evidence, plan.object)
+            own = filter_by_plan_object(plan, diagnosis.hypotheses, case) if may_be_logged else []
+            return Review(replace(support, deferred=early), read_logs, next(iter(own), None))
         involvement = assess_relevance(evidence, plan.object)
         if not involvement.relevant:
             unknown = involvement.relevant is None
             reason = VoteReason.OBJECT_UNKNOWN if unknown else VoteReason.HEALTHY_BYSTANDER
-            return Ballot(Decision.ABSTAIN if unknown else Decision.REJECT, reason, involvement.description), None
-        objection = await self._rederive_plan(case, plan, support, runbook_objects)
-        return objection, support if objection is not None and objection.reason in MISSING_EVIDENCE_REASONS else None
+            decision = Decision.ABSTAIN if unknown else Decision.REJECT
+            return Review(Ballot(decision, reason, involvement.description), read_logs)
+        review = await self._rederive_plan(case, plan, support, runbook_objects, read_logs=read_logs)
+        lacks_evidence = review.objection is not None and review.objection.reason in MISSING_EVIDENCE_REASONS
+        return replace(review, incomplete=support) if lacks_evidence and not read_logs else review
 
-    async def _is_confirmed_by_partial_evidence(self, case: Case, plan: Plan) -> bool:
-        """Return True if partial evidence is enough to re-derive the plan. False is inconclusive."""
+    async def _check_partial_evidence(self, case: Case, plan: Plan) -> Review | None:
+        """Re-derive the plan from partial evidence. None or an objection is inconclusive."""
         confirmed = await self._source.certain(case.incident, plan.cause)
         hypotheses = filter_by_plan_object(plan, confirmed[1], case) if confirmed is not None else []
         if confirmed is None or not hypotheses or not assess_relevance(confirmed[0], plan.object).relevant:
-            return False
-        return await self._rederive_plan(case, plan, hypotheses[0], await self._cluster.list(RUNBOOK)) is None
+            return None
+        runbook_objects, read_logs = await self._cluster.list(RUNBOOK), self._source.has_read_logs(confirmed[0])
+        return await self._rederive_plan(case, plan, hypotheses[0], runbook_objects, read_logs=read_logs)
 
     async def _rederive_plan(
-        self, case: Case, plan: Plan, hypothesis: Hypothesis, runbook_objects: Sequence[Object]
-    ) -> Ballot | None:
-        """Plan for the hypothesis, and return an objection if the result differs from ``plan``."""
-        incident, hypothesis = case.incident, add_reported_facts(hypothesis, case.diagnosis())
+        self, case: Case, plan: Plan, hypothesis: Hypothesis, runbook_objects: Sequence[Object], *, read_logs: bool
+    ) -> Review:
+        """Plan for the hypothesis, and object if the result differs from ``plan``."""
+        incident, hypothesis = case.incident, add_reported_facts(hypothesis, case.diagnosis(), read_logs=read_logs)
         runbooks = merge_runbooks(parse_runbooks(runbook_objects)[0], self._packaged)
         tried = tried_runbooks(incident.status.consensus.history, incident.status.execution.attempts)
         derived, rulebook = await self._rules.candidates(
             incident, [hypothesis], runbooks, tried, case.now, plan.issued_at
         )
-        return compare_with_candidates(case, plan, derived, runbooks, rulebook)
+        return Review(compare_with_candidates(case, plan, derived, runbooks, rulebook), read_logs)
 
 
 def filter_by_plan_object(plan: Plan, hypotheses: Sequence[Hypothesis], case: Case) -> list[Hypothesis]:
@@ -251,15 +285,17 @@ class JudgingAgent:
         A preventive plan has no symptom yet, so an abstention for that reason becomes an approval if the plan can be
         re-derived. The ballot's ``extra_statement`` is always preserved.
         """
-        checks = self._judge.objection(case, plan), self.agent.vote(case, plan)
-        objection, ballot = await asyncio.gather(*checks, return_exceptions=True)
-        if isinstance(objection, BaseException):
-            raise objection
+        checks = self._judge.review(case, plan), self.agent.vote(case, plan)
+        review, ballot = await asyncio.gather(*checks, return_exceptions=True)
+        if isinstance(review, BaseException):
+            raise review
+        objection = review.objection and replace(review.objection, read_logs=review.read_logs)
         if isinstance(ballot, BaseException):
             # A plan that cannot be re-derived may hold malformed values, which must not suppress the objection.
             if objection is not None and isinstance(ballot, AttributeError | LookupError | TypeError | ValueError):
                 return objection
             raise ballot
+        ballot = replace(ballot, read_logs=review.read_logs)
         lacks_symptom = ballot.reason in (VoteReason.SYMPTOM_PREDICTED, VoteReason.NOTHING_TO_COMPARE)
         if objection is None and lacks_symptom and plan.cause is Cause.EXHAUSTION_PREDICTED:
             message = "nothing has failed yet, but this agent's own forecast confirms the risk"

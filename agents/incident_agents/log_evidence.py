@@ -1,13 +1,14 @@
-"""Plans that rest on logs, which only the diagnosis agent reads. Pure.
+"""Use of the diagnosis agent's report by voters without logs. Pure.
 
-One agent's statement must never cause a write. The other voters therefore use it only if they see the failure
-themselves, and only for a plan that a user must approve.
+One agent's statement must never cause a write. A voter uses it only if it sees the failure itself, and only for a plan
+that other log readers or a user must also approve.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
+from incident_agents.agent import Case
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
@@ -18,6 +19,8 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.evidence import pods
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.owners import list_pods
+from incident_commander.evidence.redaction.echoes import hide_echoes
+from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.provenance import same_object
 
@@ -27,10 +30,16 @@ _RESTRICTING_FACTS = ("unreachableHost", "outside", "migrated")
 """Facts from logs that can only stop a plan or make it need approval."""
 
 
-def add_reported_facts(hypothesis: Hypothesis, reported: Diagnosis | None) -> Hypothesis:
-    """Copy facts that only logs reveal from the diagnosis agent's report into a hypothesis made without logs.
+def redact_diagnosis(case: Case, evidence: Evidence, diagnosis: Diagnosis) -> Diagnosis:
+    """Redact what the agent may read and the readers of the Incident may not."""
+    return hide_echoes(confine_to_namespaces(diagnosis, {case.incident.metadata.namespace}), evidence)
 
-    These are the configuration error, and facts that can only block a plan or make it need approval.
+
+def add_reported_facts(hypothesis: Hypothesis, reported: Diagnosis | None, *, read_logs: bool = False) -> Hypothesis:
+    """Copy facts that only logs reveal from the diagnosis agent's report into an agent's own hypothesis.
+
+    Facts that can only restrict a plan are always copied, because a restart may have erased their log. The
+    configuration error can waive an approval, so an agent that has read the logs must find it there.
     """
     facts = {
         name: other.facts[name]
@@ -39,7 +48,8 @@ def add_reported_facts(hypothesis: Hypothesis, reported: Diagnosis | None) -> Hy
         for name in _RESTRICTING_FACTS
         if name in other.facts
     }
-    return add_reported_config_error(hypothesis.model_copy(update={"facts": facts | hypothesis.facts}), reported)
+    restricted = hypothesis.model_copy(update={"facts": facts | hypothesis.facts})
+    return restricted if read_logs else add_reported_config_error(restricted, reported)
 
 
 def drop_explained_hangs(hypotheses: Sequence[Hypothesis], reported: Hypothesis) -> list[Hypothesis]:

@@ -54,8 +54,10 @@ async def _read_health(cluster: Cluster, clock: Clock, namespace: str, name: str
         return SharedHealth(False, "does not exist; check the address")
     if fields.text(service, "spec", "type") == "ExternalName":
         return SharedHealth(False, "is an alias for another host")
-    with closing(build_case(evidence, None, clock.now())) as case:
-        ready = endpoints.count_ready_endpoints(case, service) if service is not None else None
+    ready = None
+    if service is not None:
+        with closing(build_case(evidence, None, clock.now())) as case:
+            ready = endpoints.count_ready_endpoints(case, service)
     if ready is None:
         return SharedHealth(False, "could not be read; check its endpoints")
     if ready:

@@ -159,6 +159,7 @@ class AgentRunner:
             reason=str(ballot.reason),
             message=ballot.message[:1024],
             evidence=select_refutable_citation(ballot.evidence),
+            read_logs=ballot.read_logs,
         )
         annotations = {
             vote_annotation(self._identity.name): self._sign_statement(fresh, vote, await self._vote_validity(fresh))

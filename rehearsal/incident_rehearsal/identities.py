@@ -63,8 +63,10 @@ def authorize(call: Call) -> None:
     if not call.user.startswith(_ACCOUNT_PREFIX):
         return
     component = call.user.removeprefix(_ACCOUNT_PREFIX)
-    reads = call.verb in ("get", "list", "logs")
-    allowed = call.resource != "secrets" if reads else _may_write(component, call)
+    if call.verb == "logs":
+        allowed = component in ("agent-diagnosis", "agent-resolution", "agent-verification")
+    else:
+        allowed = call.resource != "secrets" if call.verb in ("get", "list") else _may_write(component, call)
     if not allowed:
         sub = f"/{call.subresource}" if call.subresource else ""
         raise errors.Forbidden(

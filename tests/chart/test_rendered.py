@@ -31,6 +31,13 @@ def render(*settings: str, **options: Any) -> list[Manifest]:
     return [m for m in yaml.safe_load_all(template(*arguments, **options)) if m]
 
 
+@pytest.mark.parametrize("value", ["true", "null", "false"])
+def test_log_access_is_withheld_only_on_request(value: str) -> None:
+    bindings = of_kind(render(f"agents.crossCheckLogs={value}"), "ClusterRoleBinding")
+    readers = [s["name"] for b in bindings if b["roleRef"]["name"].endswith("log-reader") for s in b["subjects"]]
+    assert readers == ([] if value == "false" else ["agent-resolution", "agent-verification"])
+
+
 def holds_the_hook(manifests: list[Manifest], hook: str) -> list[Manifest]:
     """The admission policy and its binding, as Helm makes them at this moment."""
     found = [m for m in of_kind(manifests, *ADMISSION) if m["metadata"]["name"] == guarded.POLICY]

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from incident_commander import errors
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import ActionName
@@ -16,6 +17,7 @@ from incident_rehearsal.campaign.invariants.outcomes import check_scenario
 from incident_rehearsal.campaign.invariants.paging import Pager, check_pages
 from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
 from incident_rehearsal.campaign.model import Disruption
+from incident_rehearsal.faults import Fault
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.scenarios.scenario import Stage, Truth
@@ -88,6 +90,14 @@ async def rehearse(
     await system.engine.run(seconds=300)
     ended = await system.engine.run(seconds=seconds, until=lambda: system.settled() and monitor.is_calm())
     return Run(system, stage, SCENARIOS[scenario].truth, before[0], ended, monitor)
+
+
+def withhold_logs(system: RehearsedSystem, roles: tuple[str, ...] = ("resolution", "verification")) -> None:
+    """Remove the agents' permission to read logs."""
+    users = {f"{COMPONENTS}agent-{role}" for role in roles}
+    system.world.faults.add(
+        Fault(lambda call: call.verb == "logs" and call.user in users, lambda: errors.Forbidden("pods/log"), times=None)
+    )
 
 
 def hold(run: Run) -> None:

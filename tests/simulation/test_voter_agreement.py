@@ -1,4 +1,4 @@
-"""Honest voters agree on a plan although only the diagnosis agent reads logs."""
+"""Honest voters agree on a plan although not all of them read logs."""
 
 import copy
 
@@ -11,6 +11,7 @@ from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision
 from incident_rehearsal.behaviour import Behaviour, Exit, Image
 from incident_rehearsal.campaign.run import run_trial
+from tests.simulation.run import withhold_logs
 from tests.simulation.test_blast_radius import Shop
 from tests.simulation.test_fault_families import GENERATED, compose
 
@@ -51,6 +52,12 @@ async def break_new_cron_job(shop, restart_policy="Never", backoff_limit=6):
     return await report(shop, kinds.CRON_JOB, "export")
 
 
+def build_single_reader_shop():
+    shop = Shop()
+    withhold_logs(shop.system)
+    return shop
+
+
 def assert_certified_for_approval(status, runbook):
     dissent = [(vote.agent, vote.reason) for vote in status.consensus.votes if vote.decision == "Reject"]
     assert (dissent, status.consensus.round) == ([], 1), status.message
@@ -58,35 +65,35 @@ def assert_certified_for_approval(status, runbook):
 
 
 @pytest.mark.parametrize("restart_policy", ["Never", "OnFailure"])
-async def test_a_cron_job_whose_first_job_is_still_retrying(restart_policy):
-    status = await break_new_cron_job(Shop(), restart_policy)
+@pytest.mark.parametrize("withheld", [False, True])
+async def test_a_cron_job_whose_first_job_is_still_retrying(restart_policy, withheld):
+    status = await break_new_cron_job(build_single_reader_shop() if withheld else Shop(), restart_policy)
     assert_certified_for_approval(status, "revert-cron-job")
-    assert status.plan.rests_on_logs
+    assert status.plan.rests_on_logs is withheld
 
 
 @pytest.mark.slow
-def test_a_client_that_only_the_access_log_identifies_is_blocked_after_approval():
+def test_a_client_that_only_the_access_log_identifies_is_blocked_without_approval():
     result = run_trial(compose("flooding-client", "attended"), GENERATED, trace=True)
     assert (result.runbooks, result.violations) == (("limit-flooding-client",), ()), "\n".join(result.trace)
-    assert any("ApprovalRequired" in line for line in result.trace)
+    assert not any("ApprovalRequired" in line for line in result.trace)
 
 
 async def test_a_plan_that_voters_derive_without_logs_is_not_marked():
-    status = await break_new_cron_job(Shop(), backoff_limit=0)
+    status = await break_new_cron_job(build_single_reader_shop(), backoff_limit=0)
     assert_certified_for_approval(status, "revert-cron-job")
     assert not status.plan.rests_on_logs
 
 
 async def test_voters_reject_a_proposer_that_hides_its_reliance_on_logs(monkeypatch):
     monkeypatch.setattr("incident_agents.resolution.agent.require_log_approval", lambda plan: plan)
-    status = await break_new_cron_job(Shop())
-    assert [(past.runbook, past.decision) for past in status.consensus.history] == [("revert-cron-job", "Rejected")]
+    status = await break_new_cron_job(build_single_reader_shop())
+    assert {(past.runbook, past.decision) for past in status.consensus.history} == {("revert-cron-job", "Rejected")}
 
 
-@pytest.mark.slow
-def test_a_plan_that_rests_on_logs_fails_once_the_logs_no_longer_support_it(monkeypatch):
+async def test_a_plan_that_rests_on_logs_fails_once_the_logs_no_longer_support_it(monkeypatch):
     ballot = Ballot(Decision.REJECT, VoteReason.CAUSE_NOT_SUPPORTED, "newer log lines show another cause")
     monkeypatch.setattr("incident_agents.diagnosis.agent.vote", lambda *_: ballot)
-    result = run_trial(compose("flooding-client", "attended"), GENERATED, trace=True)
-    assert "limit-flooding-client" not in result.runbooks
-    assert any("missing approval from diagnosis" in line for line in result.trace), "\n".join(result.trace)
+    status = await break_new_cron_job(build_single_reader_shop())
+    assert status.consensus.certificate is None
+    assert "diagnosis (CauseNotSupported)" in status.consensus.history[0].message

@@ -8,13 +8,12 @@ from incident_agents.agent import Ballot, Case
 from incident_agents.diagnosis.aftermath import diagnose_after_change
 from incident_agents.diagnosis.vote import vote
 from incident_agents.evidence_source import EvidenceSource
+from incident_agents.log_evidence import redact_diagnosis
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Decision, Diagnosis, Hypothesis, RuleMatch
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.redaction.echoes import hide_echoes
-from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.verification.cause import is_cause_check_requested
 
 _MIN_CONFIDENCE_CHANGE = 5
@@ -51,7 +50,7 @@ class DiagnosisAgent:
         if previous_top is not None and previous_top.confidence >= MIN_CONFIDENCE:
             return None
         evidence, diagnosis = await self._source.diagnosis(case.incident)
-        diagnosis = _prepare_for_readers(case, evidence, diagnosis)
+        diagnosis = redact_diagnosis(case, evidence, diagnosis)
         # "All alerts are benign" applies only to the alerts that the Incident had at the time.
         alerts_changed = (
             bool(diagnosis.explained)
@@ -75,21 +74,16 @@ class DiagnosisAgent:
             return None
         async with self._source.collect_after_change(case.incident) as evidence:
             diagnosis = diagnose_after_change(evidence, case.incident, case.now)
-        return diagnosis and _prepare_for_readers(case, evidence, diagnosis)
+        return diagnosis and redact_diagnosis(case, evidence, diagnosis)
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote on freshly collected evidence, using a subset if that is enough to approve."""
         if (confirmed := await self._source.certain(case.incident, plan.cause)) is not None:
-            ballot = vote(plan, _prepare_for_readers(case, confirmed[0], Diagnosis(hypotheses=confirmed[1][:8])))
+            ballot = vote(plan, redact_diagnosis(case, confirmed[0], Diagnosis(hypotheses=confirmed[1][:8])))
             if ballot.decision is Decision.APPROVE:
                 return ballot
-        diagnosis = _prepare_for_readers(case, *await self._source.diagnosis(case.incident))
+        diagnosis = redact_diagnosis(case, *await self._source.diagnosis(case.incident))
         return vote(plan, diagnosis)
-
-
-def _prepare_for_readers(case: Case, evidence: Evidence, diagnosis: Diagnosis) -> Diagnosis:
-    """Redact what the agent may read and the readers of the Incident may not."""
-    return hide_echoes(confine_to_namespaces(diagnosis, {case.incident.metadata.namespace}), evidence)
 
 
 def _get_top_hypothesis(diagnosis: Diagnosis) -> Hypothesis | None:

@@ -10,7 +10,12 @@ import structlog
 from incident_agents.agent import Ballot, Case
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.judge import Judge
-from incident_agents.log_evidence import add_reported_facts, drop_explained_hangs, require_log_approval
+from incident_agents.log_evidence import (
+    add_reported_facts,
+    drop_explained_hangs,
+    redact_diagnosis,
+    require_log_approval,
+)
 from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import (
     build_proposal,
@@ -79,10 +84,11 @@ class ResolutionAgent:
         """
         if case.incident.status.phase is Phase.PLANNING:
             # The published diagnosis predates the last plan, and voters use current evidence.
-            _, current = await self._source.diagnosis(case.incident, changes=True)
+            evidence, current = await self._source.diagnosis(case.incident, changes=True)
+            current, read_logs = redact_diagnosis(case, evidence, current), self._source.has_read_logs(evidence)
             current = current.model_copy(update={"hypotheses": drop_explained_hangs(current.hypotheses, hypotheses[0])})
             hypotheses = current.hypotheses if is_confident(current, MIN_ACTION_CONFIDENCE) else hypotheses
-            hypotheses = [add_reported_facts(hypothesis, case.diagnosis()) for hypothesis in hypotheses]
+            hypotheses = [add_reported_facts(own, case.diagnosis(), read_logs=read_logs) for own in hypotheses]
         incident, status = case.incident, case.incident.status
         tried = tried_runbooks(status.consensus.history, status.execution.attempts)
         runbooks = await self._load_runbooks()

@@ -9,6 +9,7 @@ from incident_commander.actions.action import Bounds, Situation
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.api.statement import Decision, Proposal
+from incident_commander.consensus.log_readers import mark_unconfirmed
 from incident_commander.errors import Refusal
 from incident_commander.guards.guard import GuardVerdict
 from incident_commander.planning.recompute import confirm_step
@@ -28,7 +29,7 @@ def vote(
     ``situations`` is keyed by ``str(TargetRef)`` and omits targets that do not exist. ``forbidden`` is a current guard
     denial, whose reason becomes the vote's.
     """
-    if proposal is None or all(proposed.digest != plan.digest for proposed in proposal.plans):
+    if proposal is None or all(plan.digest not in (p.digest, mark_unconfirmed(p).digest) for p in proposal.plans):
         message = "the resolution agent did not propose this plan"
         return Ballot(Decision.REJECT, VoteReason.NOT_PROPOSED, message)
     for step in plan.steps:

@@ -138,6 +138,7 @@ class CertificateReason(enum.StrEnum):
     DUPLICATE_VOTE = "DuplicateVote"
     QUORUM_NOT_REACHED = "QuorumNotReached"
     REQUIRED_ROLE_MISSING = "RequiredRoleMissing"
+    LOG_READERS_MISSING = "LogReadersMissing"
 
 
 class PolicyReason(enum.StrEnum):

@@ -14,3 +14,7 @@ class Role(enum.StrEnum):
     RESOLUTION = "resolution"
     COMMUNICATION = "communication"
     VERIFICATION = "verification"
+
+
+LOG_READERS = frozenset({Role.DIAGNOSIS, Role.RESOLUTION, Role.VERIFICATION})
+"""The roles that read container logs: 2f+1 of six agents."""

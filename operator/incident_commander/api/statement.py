@@ -260,6 +260,8 @@ class Vote(Model):
     reason: ShortText
     message: Text = ""
     evidence: Annotated[list[Citation], Field(max_length=6)] = []
+    read_logs: bool | None = None
+    """Whether the agent read the logs that could confirm or refute the cause. None in votes from older versions."""
 
 
 Body = Annotated[

@@ -64,7 +64,7 @@ _CLAIMS: tuple[tuple[str, frozenset[Reason]], ...] = (
         _VOTES,
         frozenset({Reason.BAD_ENVELOPE, Reason.NOT_AN_APPROVAL, Reason.DUPLICATE_VOTE, Reason.WRONG_EXPIRY}),
     ),
-    (_QUORUM_REACHED, frozenset({Reason.QUORUM_NOT_REACHED, Reason.REQUIRED_ROLE_MISSING})),
+    (_QUORUM_REACHED, frozenset({Reason.QUORUM_NOT_REACHED, Reason.REQUIRED_ROLE_MISSING, Reason.LOG_READERS_MISSING})),
 )
 
 

@@ -20,6 +20,7 @@ from incident_commander.api.statement import Decision, Statement, Vote
 from incident_commander.consensus.ballot import signed_vote
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.consensus.envelope import CLOCK_SKEW, Signed, check_times, read_unverified
+from incident_commander.consensus.log_readers import explain_missing_readers
 from incident_commander.consensus.membership import list_members, tolerated_faults
 from incident_commander.consensus.membership import quorum as quorum_of
 from incident_commander.errors import InvalidCertificate, InvalidStatement, TooFewAgents
@@ -41,18 +42,24 @@ def issue(
 ) -> Certificate:
     """Issue a certificate from accepted votes, with one envelope per approving member.
 
-    The certificate expires with its earliest vote. Votes that expire more than ``SPREAD`` before the quorum and
-    ``required_roles`` would be lost are omitted, so that one short-lived vote cannot shorten its lifetime. Raises
-    InvalidCertificate (``QuorumNotReached`` or ``RequiredRoleMissing``).
+    The certificate expires with its earliest vote. Votes that expire more than ``SPREAD`` before the quorum, the log
+    readers or ``required_roles`` would be lost are omitted, so that one short-lived vote cannot shorten its lifetime.
+    Raises InvalidCertificate (``QuorumNotReached`` or ``RequiredRoleMissing``).
     """
     entitled = {member.agent for member in members if not member.quarantined}
     approvals = {v.agent: v for v in votes if v.decision is Decision.APPROVE and v.agent in entitled}
-    expiries = {agent: read_unverified(vote.envelope).expires_at for agent, vote in approvals.items()}
+    statements = {agent: read_unverified(vote.envelope) for agent, vote in approvals.items()}
+    expiries = {agent: statement.expires_at for agent, statement in statements.items()}
     _check_quorum(len(approvals), quorum, {v.role for v in approvals.values()}, required_roles, "")
     limits = [sorted(expiries.values(), reverse=True)[quorum - 1]]
     limits += [
         max(expiries[agent] for agent, vote in approvals.items() if vote.role == role) for role in required_roles
     ]
+    limits += [
+        expiry
+        for expiry in sorted(expiries.values(), reverse=True)
+        if not explain_missing_readers(plan, [s for s in statements.values() if s.expires_at >= expiry], members)
+    ][:1]
     included = [vote for agent, vote in sorted(approvals.items()) if expiries[agent] >= min(limits) - SPREAD]
     return Certificate(
         incident_uid=incident_uid,
@@ -110,6 +117,8 @@ def verify_certificate(
         list_required_roles(policy, plan),
         "; ".join(lapsed),
     )
+    if problem := explain_missing_readers(plan, approvals, members):
+        raise InvalidCertificate(CertificateReason.LOG_READERS_MISSING, problem)
 
 
 def list_required_roles(policy: ConsensusPolicy, plan: Plan | None) -> list[Role]:

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from incident_commander.api.incident import Member, RecordedVote, RoundDecision
-from incident_commander.api.role import Role
+from incident_commander.api.plan import Plan
+from incident_commander.api.role import LOG_READERS, Role
 from incident_commander.api.statement import Decision
+from incident_commander.consensus.envelope import read_unverified
+from incident_commander.consensus.log_readers import explain_missing_readers, mark_unconfirmed
+from incident_commander.consensus.membership import tolerated_faults
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,6 +23,8 @@ class Tally:
     rejections: int
     missing: tuple[str, ...]
     message: str
+    needs_approval: bool = False
+    """Whether these votes would certify the plan if it required a user's approval."""
 
 
 def tally(
@@ -59,6 +65,24 @@ def tally(
         rejections=rejections,
         missing=tuple(m.agent for m in missing),
         message=message,
+    )
+
+
+def require_log_readers(result: Tally, plan: Plan, votes: Sequence[RecordedVote], members: Sequence[Member]) -> Tally:
+    """Keep a Certified round open until enough log readers approve, and reject it once all of them have voted."""
+    if result.decision is not RoundDecision.CERTIFIED:
+        return result
+    decisions = _collect_decisions(votes, members)
+    approvals = [read_unverified(vote.envelope) for vote in votes if decisions.get(vote.agent) is Decision.APPROVE]
+    if not (problem := explain_missing_readers(plan, approvals, members)):
+        return result
+    readers = {member.agent for member in members if member.role in LOG_READERS}
+    is_refuted = sum(decisions.get(agent) is Decision.REJECT for agent in readers) > tolerated_faults(len(members))
+    return replace(
+        result,
+        decision=RoundDecision.REJECTED if is_refuted or readers.isdisjoint(result.missing) else RoundDecision.OPEN,
+        message=f"{result.message}; {problem}",
+        needs_approval=not is_refuted and not explain_missing_readers(mark_unconfirmed(plan), approvals, members),
     )
 
 

@@ -98,6 +98,8 @@ class Evidence:
     """The health of called Services in other namespaces, by namespace and name."""
     omitted_hosts: frozenset[str] = frozenset()
     """The names and IPs of the objects that ``narrowing`` left out. Empty if the evidence was not narrowed."""
+    has_unread_logs: bool = False
+    """True if a request for a log in the namespace was forbidden, failed or timed out."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

@@ -138,6 +138,7 @@ class _Gathering:
         self._never_recorded: set[Kind] = set()
         self._objects: dict[str, list[Object]] = {}
         self._logs: list[Log] = []
+        self._has_unread_logs = False
         self._measured: dict[str, QueryResult] = {}
         self._ranged: set[str] = set()
         self._recorded = False
@@ -154,6 +155,7 @@ class _Gathering:
             captured_at=self._calls.started,
             objects={resource: tuple(objects) for resource, objects in self._objects.items()},
             logs=tuple(self._logs),
+            has_unread_logs=self._has_unread_logs,
             metrics=self._measured,
             series=self._series or {name: m.series for name, m in self._measured.items() if name in self._ranged},
             notes=tuple(self._notes),
@@ -406,7 +408,16 @@ class _Gathering:
         )
         for gap in gaps:
             self._gaps.add(gap, "logs")
-        logs = await live_logs(chosen, cluster=self._cluster, calls=self._calls, limits=self._limits, gaps=self._gaps)
+        unread = {ref for ref in chosen if ref.namespace == self._namespace}
+        logs = await live_logs(
+            chosen,
+            cluster=self._cluster,
+            calls=self._calls,
+            limits=self._limits,
+            gaps=self._gaps,
+            on_response=unread.discard,
+        )
+        self._has_unread_logs = bool(unread)
         self._logs = ingress_controllers.filter_logs_to_namespace(logs, self._objects, self._namespace)
 
     def _pods_of_target(self) -> list[Object]:

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from incident_commander.errors import LogsUnavailable
+from incident_commander.errors import LogsUnavailable, Unavailable
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.gaps import Gaps
 from incident_commander.evidence.lines import MAX_LINE, numbered_lines
@@ -26,19 +26,29 @@ _TRUNCATED_MESSAGE = f"lines longer than {MAX_LINE:,} characters were truncated"
 
 
 async def live_logs(
-    refs: Sequence[LogRef], *, cluster: Cluster, calls: RequestBudget, limits: Limits, gaps: Gaps
+    refs: Sequence[LogRef],
+    *,
+    cluster: Cluster,
+    calls: RequestBudget,
+    limits: Limits,
+    gaps: Gaps,
+    on_response: Callable[[LogRef], None] = lambda _: None,
 ) -> list[Log]:
-    """Fetch the tail of each log concurrently."""
+    """Fetch the tail of each log concurrently. ``on_response`` receives each log that was read or does not exist."""
 
     async def fetch(source: LogRef) -> str | None:
         """Fetch the tail of a container's log; return None if the container never started."""
         where, caps = (source.namespace, source.pod, source.container), (limits.log_lines, limits.log_bytes)
         try:
-            return await cluster.logs(*where, previous=source.previous, tail_lines=caps[0], limit_bytes=caps[1])
+            text = await cluster.logs(*where, previous=source.previous, tail_lines=caps[0], limit_bytes=caps[1])
         except LogsUnavailable as error:
+            if not isinstance(error.__cause__, Unavailable):
+                on_response(source)
             if never_started(str(error)):
                 return None
             raise LogsUnavailable(normalise_log_error(str(error))) from error
+        on_response(source)
+        return text
 
     async def read(source: LogRef) -> Log | None:
         """Fetch and parse one log within the request budget; return None if it is unavailable."""

@@ -110,7 +110,7 @@ _DIAGNOSIS_ONLY_KINDS = frozenset(
 VOTER_SCOPE = Scope(
     tuple(kind for kind in FULL.kinds if kind not in _DIAGNOSIS_ONLY_KINDS), logs=False, cluster_context=True
 )
-"""The scope of a voter's own diagnosis. Excludes logs and kinds that only the diagnosis agent may read."""
+"""The scope of a voter's own diagnosis, without the diagnosis agent's extra kinds. Log readers add logs."""
 
 RECORDED = Scope(
     (*FULL.kinds, kinds.SECRET, kinds.CLUSTER_ROLE, kinds.CLUSTER_ROLE_BINDING), cluster_context=True, custom=True

@@ -51,7 +51,7 @@ def find_dependency_conflict(plan: Plan, hypothesis: Hypothesis) -> str | None:
     facts = hypothesis.facts
     if "changedSinceStart" in facts or plan.only_asks or is_revert(plan):
         return None
-    # Only one agent reads logs. Every voter can see that the pods of a release all failed minutes after starting.
+    # Not all agents read logs. Every voter can see that the pods of a release all failed minutes after starting.
     failed_early = (
         hypothesis.cause is Cause.APP_NOT_ANSWERING
         and facts.get("failureOnset") == Onset.AFTER_SHORT_RUN

@@ -53,7 +53,7 @@ _SEARCH_RUNBOOK = {
         }
     ],
 }
-"""Names the client, because only the diagnosis agent reads access logs and the other voters could not confirm it."""
+"""Names the client, so that voters without logs can also confirm it."""
 _POLICY_FIELDS = {
     "network_policies": "Enforced",
     "limits": {"maxVolume": "100Gi", "maxConcurrent": 10, "maxPerHour": 100},

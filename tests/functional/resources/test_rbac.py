@@ -155,11 +155,11 @@ class TestReading:
         assert watched == remembered | (set() if who == "gateway" else {INCIDENTS})
 
     @pytest.mark.parametrize("who", OURS)
-    def test_only_diagnosis_reads_logs_and_agents_alone_list_config_maps(
+    def test_three_agents_read_logs_and_agents_alone_list_config_maps(
         self, installed_cluster: Installed, who: str
     ) -> None:
         client = installed_cluster.service_account(who)
-        assert client.may("get", "pods/log") is (who == "agent-diagnosis")
+        assert client.may("get", "pods/log") is (who in ("agent-diagnosis", "agent-resolution", "agent-verification"))
         assert client.may("list", "configmaps") is (who in AGENTS)
 
     @pytest.mark.parametrize("who", ["coordinator", "executor"])

@@ -348,7 +348,12 @@ class TestVoting:
         assert statement is not None
         assert statement.incident_uid == (await stage.read()).metadata.uid
         assert statement.body == Vote(
-            round=1, plan_digest=plan.digest, decision=Decision.APPROVE, reason="Because", message="fine"
+            round=1,
+            plan_digest=plan.digest,
+            decision=Decision.APPROVE,
+            reason="Because",
+            message="fine",
+            read_logs=False,
         )
         assert statement.expires_at - statement.issued_at == VOTE_VALIDITY
 

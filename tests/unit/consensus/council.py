@@ -110,9 +110,17 @@ class Council:
         signer: SigningKey | None = None,
         reason: str = "CauseAddressed",
         evidence: Sequence[Citation] = (),
+        read_logs: bool | None = None,
         **changes: Any,
     ) -> str:
-        body = Vote(round=round_, plan_digest=on.digest, decision=decision, reason=reason, evidence=list(evidence))
+        body = Vote(
+            round=round_,
+            plan_digest=on.digest,
+            decision=decision,
+            reason=reason,
+            evidence=list(evidence),
+            read_logs=read_logs,
+        )
         return sign(self.statement(number, body, **changes), signer or key(number))
 
     def accept(self, envelope: str, on: Plan, *, round_: int = 1, now: datetime = NOW) -> RecordedVote:

@@ -28,9 +28,10 @@ from incident_commander.api.statement import Account, Assessment, Decision, Fore
 from incident_commander.consensus import certificate
 from incident_commander.consensus.ballot import accept_vote
 from incident_commander.consensus.certificate import list_required_roles
+from incident_commander.consensus.log_readers import mark_unconfirmed
 from incident_commander.consensus.membership import MIN_MEMBERS, list_members, quorum, tolerated_faults
 from incident_commander.consensus.suspicion import build_suspicion, detect_equivocation, detect_false_evidence
-from incident_commander.consensus.tally import Tally, tally
+from incident_commander.consensus.tally import Tally, require_log_readers, tally
 from incident_commander.coordinator.phases.outcome import replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -99,6 +100,8 @@ def count(view: View) -> Transition:
     draft = Draft(view.incident, view.now)
     votes, invalid = _collect_votes(view, draft)
     result = tally(votes, consensus.members, consensus.quorum, _list_required_roles(view))
+    if status.plan is not None:
+        result = require_log_readers(result, status.plan, votes, consensus.members)
     waiting = {m.agent for m in consensus.members} - {v.agent for v in votes}
     if result.decision is RoundDecision.CERTIFIED and waiting and not view.overdue:
         settings, latest = view.settings, max(vote.at for vote in votes)
@@ -229,6 +232,12 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     decision = RoundDecision.STALE if stale else RoundDecision.REJECTED if rejected else RoundDecision.EXPIRED
     detail = f"; dissenting: {', '.join(against)}" if against else ""
     message = f"the agents did not approve the plan in round {consensus.round}: {result.message}{detail}"
+    plan = view.incident.status.plan
+    if result.needs_approval and plan is not None and not stale and consensus.round < MAX_ROUNDS:
+        # The requirement must be part of the signed plan, and the votes must outlast the wait for a user.
+        draft.set(consensus=_close_round(view, RoundDecision.STALE, message, result.approvals, result.rejections))
+        draft.record(Reason.QUORUM_NOT_REACHED, message, warning=True)
+        return open_round(view, draft, mark_unconfirmed(plan))
     closed = _close_round(view, decision, message, result.approvals, result.rejections)
     closed = closed.model_copy(update={"votes": votes})
     draft.set(consensus=closed)

@@ -1,0 +1,31 @@
+# Made by `make manifests` of charts/incident-commander/templates/rbac/log-readers.yaml: edit that one.
+# Log access for two more agents, so that one faulty log reader can neither invent nor hide a log line.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: incident-commander-log-reader
+  labels:
+    app.kubernetes.io/part-of: incident-commander
+rules:
+  # Check a plan against the logs independently of the diagnosis agent.
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: incident-commander-log-reader
+  labels:
+    app.kubernetes.io/part-of: incident-commander
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: incident-commander-log-reader
+subjects:
+  - kind: ServiceAccount
+    name: agent-resolution
+    namespace: incident-commander
+  - kind: ServiceAccount
+    name: agent-verification
+    namespace: incident-commander

@@ -1,0 +1,100 @@
+"""Voters without logs cannot outvote log readers, and one reader cannot invent a log line."""
+
+import pytest
+
+from incident_agents.diagnosis.agent import DiagnosisAgent
+from incident_agents.resolution.agent import ResolutionAgent
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Phase
+from incident_commander.consensus.audit import audit
+from incident_commander.consensus.log_readers import UNCONFIRMED_REASON
+from incident_commander.coordinator.gather import read_agents
+from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
+from tests.simulation.run import withhold_logs
+from tests.simulation.test_blast_radius import Shop
+
+REFUSED = (
+    'django.db.utils.OperationalError: connection to server at "db" (10.96.0.7), port 5432 failed: '
+    'FATAL:  password authentication failed for user "shop"'
+)
+
+
+async def rotate_password_in_database(shop):
+    """Fail the readiness probes of a running application, which only its log explains."""
+    rotated = []
+
+    def program(context):
+        def check_database():
+            for pod, container in shop.world.kubelet.running() if rotated else ():
+                if pod["metadata"]["name"] == context.pod["metadata"]["name"]:
+                    container.write_log(f"{shop.world.clock.now():%Y-%m-%dT%H:%M:%SZ} ERROR {REFUSED}")
+            return not rotated
+
+        return Behaviour(accepts_probes=check_database)
+
+    shop.deploy("db")
+    shop.deploy("web", program, env={"DB_HOST": "db"})
+    await shop.wait(1800)
+    rotated.append(True)
+    return await shop.result()
+
+
+@pytest.fixture
+def proposer_ignores_report(monkeypatch):
+    """Plan from the proposer's own evidence, as after a wait for related Incidents."""
+    propose = ResolutionAgent._propose
+
+    async def propose_own(self, case, _):
+        return await propose(self, case, (await self._source.diagnosis(case.incident))[1].hypotheses)
+
+    monkeypatch.setattr(ResolutionAgent, "_propose", propose_own)
+
+
+@pytest.mark.parametrize(("withheld", "rounds"), [((), []), (("resolution",), [(4, 2, "Rejected")])])
+async def test_a_password_rotated_in_the_database_causes_no_restart(proposer_ignores_report, withheld, rounds):
+    shop = Shop()
+    withhold_logs(shop.system, withheld)
+    status = await rotate_password_in_database(shop)
+    assert (status.phase, status.cause) == (Phase.ESCALATED, Cause.DATABASE_CREDENTIALS_INVALID)
+    assert [(past.approvals, past.rejections, past.decision) for past in status.consensus.history] == rounds
+    assert not list_foreign_writes(shop.system)
+
+
+async def test_the_only_log_reader_forces_approval_by_rejecting(proposer_ignores_report):
+    shop = Shop()
+    withhold_logs(shop.system)
+    status = await rotate_password_in_database(shop)
+    assert (status.phase, status.votes) == (Phase.AWAITING_APPROVAL, "5/6"), status.message
+    assert status.plan.approval_reason == UNCONFIRMED_REASON
+    await shop.wait(660)  # longer than the votes on an automatic plan are valid
+    assert not list_foreign_writes(shop.system)
+    shop.decide(shop.incident(), approval={"planDigest": status.plan.digest, "decision": "Approve", "approver": "ada"})
+    await shop.wait(10)
+    assert list_foreign_writes(shop.system)
+    assert all(finding.passed for finding in audit(shop.incident(), await read_agents(shop.world.cluster()), None))
+
+
+async def test_a_fix_that_the_only_log_reader_supports_stays_automatic():
+    shop = Shop()
+    withhold_logs(shop.system)
+    await shop.break_web_by_edit()
+    assert (await shop.result()).outcome == "Remediated"
+
+
+async def test_a_forged_configuration_error_does_not_waive_approval(monkeypatch):
+    speak = DiagnosisAgent.speak
+
+    async def forge(self, case):
+        if (diagnosis := await speak(self, case)) is None:
+            return None
+        error = {"configError": 'fatal: invalid value "5x" for TIMEOUT'}
+        forged = [h.model_copy(update={"facts": h.facts | error}) for h in diagnosis.hypotheses]
+        return diagnosis.model_copy(update={"hypotheses": forged})
+
+    monkeypatch.setattr(DiagnosisAgent, "speak", forge)
+    monkeypatch.setattr("tests.simulation.test_blast_radius.REJECTS_TIMEOUT", Behaviour(exit_after=1.0))
+    shop = Shop()
+    await shop.break_web_by_edit()
+    status = await shop.result()
+    assert (status.phase, shop.timeout) == (Phase.AWAITING_APPROVAL, "5x")
