@@ -254,6 +254,7 @@ async def test_no_canary_leaks_from_other_faults(
     assert target is not None
     assert status.plan is not None
     assert (target.kind, status.plan.steps[0].action) == (kind, action), str(status.rejected_plans)
+    assert not [(vote.agent, vote.message) for vote in status.consensus.votes if vote.decision == "Reject"]
     assert status.phase.terminal, status.message
     assert_no_canaries(outage, await outage.render_outputs() | {"logs": capsys.readouterr().err})
 

@@ -32,7 +32,10 @@ def vote(plan: Plan, diagnosis: Diagnosis) -> Ballot:
     if planned.object is not None and planned.object.uid and plan.object.uid and planned.object.uid != plan.object.uid:
         message = f"{plan.object} was recreated: its UID is {planned.object.uid}, but the plan is for {plan.object.uid}"
         return Ballot(Decision.REJECT, VoteReason.OBJECT_REPLACED, message, tuple(planned.evidence))
-    unrelated_step = next((s for s in plan.steps if not _is_step_related(s, planned)), None)
+    # The evictions of a drain follow from its node, and are checked when the plan is derived again.
+    is_drain = any(step.action is ActionName.DRAIN_NODE for step in plan.steps)
+    steps = (step for step in plan.steps if not (is_drain and step.action is ActionName.EVICT_POD))
+    unrelated_step = next((s for s in steps if not _is_step_related(s, planned)), None)
     if unrelated_step is not None:
         message = (
             f"step {unrelated_step.name} acts on {unrelated_step.target}, but {planned.cause} was found in "

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from incident_agents.agent import Ballot
 from incident_agents.wording import format_duration
-from incident_commander.api.plan import Plan, Risk, Verb
+from incident_commander.api.plan import ActionName, Plan, Risk, Verb
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Measurement
 from incident_commander.guards.guard import GuardVerdict
@@ -93,6 +93,8 @@ def describe_measurement(plan: Plan, instruments: CheckAvailability) -> Measurem
     Every check must work, because one unavailable check makes the verdict Inconclusive at best.
     """
     if not instruments.has_checks():
+        if plan.steps[-1].action is ActionName.ESCALATE:
+            return Measurement(measurable=True, message="the plan only contains the failure and then escalates")
         return Measurement(measurable=False, message="the plan defines no verification checks")
     if problems := instruments.problems():
         return Measurement(measurable=False, message="; ".join(problems)[:1024])
