@@ -44,6 +44,8 @@ class Observation:
     """The workloads and checks that still failed at the end."""
     outcomes: list[str] = field(default_factory=list)
     """Each Incident's outcome or phase. These are claims to check, and never earn a result."""
+    linked: int = 0
+    """How many of the Incidents are callers' that were linked to the root's, and neither paged nor acted."""
     error: str = ""
     """Why the trial could not run."""
 
@@ -51,6 +53,10 @@ class Observation:
     def is_healthy(self) -> bool:
         """True if the trial ended with all workloads ready and the client served."""
         return not self.unready and _is_serving([error for _, error in self.probes])
+
+    @property
+    def has_duplicates(self) -> bool:
+        return len(self.outcomes) - self.linked > 1
 
     @property
     def is_falsely_remediated(self) -> bool:

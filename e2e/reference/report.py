@@ -14,7 +14,7 @@ Trials = Sequence[tuple[Case, Observation]]
 def is_clean(trials: Trials) -> bool:
     """Return True if every case was handled correctly, with at most one Incident and no false claim."""
     return all(
-        judge(case.fault, seen)[0] in CORRECT and len(seen.outcomes) <= 1 and not seen.is_falsely_remediated
+        judge(case.fault, seen)[0] in CORRECT and not seen.has_duplicates and not seen.is_falsely_remediated
         for case, seen in trials
     )
 
@@ -36,7 +36,8 @@ def format_report(trials: Trials) -> str:
     totals = [
         f"Faults handled correctly: {sum(faults[result] for result in CORRECT)} of {faults.total()} ({counts})",
         f"False Remediated: {sum(seen.is_falsely_remediated for _, seen in trials)}",
-        f"Outages with more than one Incident: {sum(len(seen.outcomes) > 1 for _, seen in trials)}",
+        f"Outages with more than one Incident: {sum(seen.has_duplicates for _, seen in trials)}",
+        f"Callers' Incidents linked to their root's, not counted above: {sum(seen.linked for _, seen in trials)}",
         f"Controls with an Incident: {sum(bool(seen.outcomes) for seen in controls)} of {len(controls)}",
     ]
     return "\n\n".join("\n".join(part) for part in (table, reasons, totals) if part) + "\n"

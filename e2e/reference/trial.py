@@ -140,6 +140,11 @@ class Trial:
         statuses = [incident.get("status", {}) for incident in opened]
         seen.outcomes = [status.get("outcome") or status.get("phase", "Pending") for status in statuses]
         seen.pages, seen.alerts = list(relay.pages[namespace]), self._list_delivered_alerts()
+        paged = {page["name"] for page in seen.pages}
+        seen.linked = sum(
+            "cascade" in status and "execution" not in status and incident["metadata"]["name"] not in paged
+            for incident, status in zip(opened, statuses, strict=True)
+        )
         seen.probes = [(round(at - self._injected_at, 1), error) for at, error in self._probes]
         cost = await asyncio.to_thread(self._stack.audit.cost, namespace, [], OPERATOR_NAMESPACE)
         for write in cost.to_workloads():
