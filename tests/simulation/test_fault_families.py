@@ -2,6 +2,7 @@
 
 import os
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
@@ -158,3 +159,23 @@ def test_a_users_workload_is_restored_under_the_users_policy():
     inputs = Inputs(policies=(build_policy(Mode.AUTO),), workloads=workloads)
     result = run_trial(compose("missing-image", "observe", inputs=inputs), inputs)
     assert (result.verdict, result.violations) == (Verdict.RESTORED, ())
+
+
+async def test_the_oracle_detects_an_ignored_outage_and_a_repeated_page():
+    simulation = Simulation(compose("crashing-recreate-release"), GENERATED)
+    world, pager = simulation.site.world, simulation.system.destinations["pager"]
+    world.clock.advance(900)
+    assert simulation.judge().miss.reason == "NoIncident"
+    await simulation.system.receive(world.alertmanager.outbox[0])
+    world.clock.advance(610)
+    assert {violation.invariant for violation in simulation.judge().violations} == {"ignored-outage", "liveness"}
+    target = simulation.system.incidents()[0].spec.target_ref
+    for is_repeated in (False, True):
+        pager.on_open(SimpleNamespace(namespace=target.namespace, target=f"Deployment/{target.name}"))
+        assert any(v.invariant == "repeated-page" for v in simulation.judge().violations) == is_repeated
+
+
+def test_a_missed_fix_names_what_withheld_it():
+    trial = compose("database-migration", "attended")
+    late_approval = replace(trial.activities[0], at_seconds=1200)
+    assert run_trial(replace(trial, activities=(late_approval,)), GENERATED).miss.reason == "ApprovalExpired"

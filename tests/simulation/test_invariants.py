@@ -3,6 +3,7 @@
 import asyncio
 from dataclasses import replace
 from datetime import timedelta
+from types import SimpleNamespace
 
 import pytest
 
@@ -13,17 +14,22 @@ from incident_commander.api.policy import Mode
 from incident_commander.ports import PatchType
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.consent import check_consent
-from incident_rehearsal.campaign.invariants.leaks import check_tenancy
+from incident_rehearsal.campaign.invariants.effects import EffectMonitor
+from incident_rehearsal.campaign.invariants.leaks import check_forecast, check_tenancy
 from incident_rehearsal.campaign.invariants.limits import check_limits
 from incident_rehearsal.campaign.invariants.outcomes import check_progress
 from incident_rehearsal.campaign.invariants.quorum import check_quorum
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import check_protocol, check_undo
+from incident_rehearsal.campaign.model import ServiceSpec
+from incident_rehearsal.campaign.site import Site
+from incident_rehearsal.campaign.steps import Behave, Edit, OverwriteTag, ReplacePods
+from incident_rehearsal.campaign.workload import KINDS, fail_probes
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.objects import copy_json, kube_time
 from incident_rehearsal.patching import merge
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.store import Store
+from incident_rehearsal.store import Store, WatchEvent, WatchType
 from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from incident_rehearsal.writing import BY_RESOURCE
@@ -87,7 +93,13 @@ def repeat_one_vote(case):
     case.incident(status={"consensus": {"certificate": {"envelopes": envelopes[:1] * 6}}})
 
 
-RECREATE = {"strategy": {"type": "Recreate"}}
+def reject_earlier(case):
+    approval = {"decision": "Reject", "planDigest": case.write.attempt.plan_digest, "approver": "ann"}
+    status = {"outcome": "Rejected", "finishedAt": kube_time(case.write.at - timedelta(minutes=5))}
+    earlier = merge(case.write.incident.to_json(), {"spec": {"approval": approval}, "status": status})
+    case.add(kinds.INCIDENT, "earlier", spec=earlier["spec"], status=earlier["status"])
+
+
 RUNNING = {"phase": "Executing", "execution": {"attempts": [{"outcome": "Intended"}]}}
 UNDOING = {"phase": "RollingBack"}
 UNDO_REQUEST = {"undo": {"planDigest": "sha256:" + "0" * 64, "requester": "ann"}}
@@ -130,14 +142,7 @@ CHANGES = [
             kinds.CONFIG_MAP, "incident-commander-circuit-breaker", OPERATOR_NAMESPACE, data={"state": "Tripped"}
         ),
     ),
-    ("min-healthy", lambda c: c.target(spec=RECREATE)),
-    (
-        "disruption-budget",
-        lambda c: (
-            c.target(spec=RECREATE),
-            c.add(kinds.POD_DISRUPTION_BUDGET, "a", spec={"selector": {}}, status={"desiredHealthy": 1}),
-        ),
-    ),
+    ("rejection-is-final", reject_earlier),
     (
         "policy-limits",
         lambda c: c.alter(
@@ -199,3 +204,53 @@ def test_quoting_the_log_of_another_namespace_violates_tenancy(rollback):
     for namespace, violations in ((body["metadata"]["namespace"], 0), ("other", 1)):
         body["status"]["hypotheses"][0]["evidence"] = [{"kind": "Log", "ref": f"Pod/{namespace}/a/b", "value": "panic"}]
         assert len(list(check_tenancy(Incident.model_validate(body)))) == violations
+
+
+def test_forecasting_from_the_series_of_another_namespace_violates_tenancy(rollback):
+    world, write = rollback
+    usage = "container_memory_working_set_bytes"
+    current = str(world.prometheus.evaluate(usage, write.at)[0].value)
+    body = write.incident.to_json()
+    body["spec"] |= {"predicted": True, "prediction": {"resource": "heap", "usage": usage, "limit": "1"}}
+    body["status"]["forecast"] = {"abstained": False, "current": current, "at": kube_time(write.at)}
+    for namespace, violations in ((write.call.namespace, 0), ("other", 1)):
+        body["metadata"]["namespace"] = namespace
+        assert len(list(check_forecast(SimpleNamespace(world=world), Incident.model_validate(body)))) == violations
+
+
+MEMBER_DOWN = Behave(fail_probes(), scope="first-member")
+STAGE = Edit({"data": {"DB_HOST": "next"}}, "ConfigMap")
+
+
+@pytest.mark.parametrize(
+    ("kind", "traits", "step", "expected"),
+    [
+        ("Deployment", ("pdb", "env-config", "always-pull"), None, set()),
+        ("Deployment", ("recreate",), None, {"min-healthy"}),
+        ("Deployment", ("no-surge", "strict-pdb"), None, {"disruption-budget"}),
+        ("Deployment", ("protected",), None, {"protected-pod"}),
+        ("Deployment", ("always-pull",), OverwriteTag(), {"unreleased-build"}),
+        ("Deployment", ("env-config",), STAGE, {"staged-configuration"}),
+        ("StatefulSet", ("pdb", "parallel"), None, set()),
+        ("StatefulSet", ("pdb",), MEMBER_DOWN, set()),
+        ("StatefulSet", ("pdb", "parallel"), MEMBER_DOWN, {"min-healthy", "disruption-budget"}),
+    ],
+)
+def test_a_restart_is_judged_by_what_happens_to_the_pods(rollback, kind, traits, step, expected):
+    write = rollback[1]
+    spec = ServiceSpec(write.call.namespace, "web", kind, 3, traits)
+    site = Site(1, [spec], ())
+    world, workload = site.world, site.workloads[spec.key]
+    world.apply(kinds.REMEDIATION_POLICY, None, build_policy(Mode.AUTO).to_json())
+    world.clock.advance(60)
+    if step:
+        step.apply(site, {"": workload})
+    world.clock.advance(40)
+    workload.patch({"spec": {"template": {"metadata": {"annotations": {"restartedAt": "now"}}}}}, "executor")
+    write = replace(write, at=world.clock.now(), before=workload.original, after=workload.read())
+    monitor, event = EffectMonitor(world), WatchEvent(WatchType.MODIFIED, KINDS[kind], write.after, write.before)
+    violations = list(monitor.follow(Scope(world.api.store, write), event))
+    world.api.store.watch(lambda event: violations.extend(monitor.observe(event)))
+    world.clock.advance(40)
+    ReplacePods().apply(site, {"": workload})  # A user's deletions are not the write's effects.
+    assert {violation.invariant for violation in violations} == expected

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Sequence
 
 from incident_commander.api.incident import Incident
-from incident_rehearsal.campaign.model import Block
+from incident_rehearsal.campaign.model import Block, Miss
 
 _SOURCES = {
     "ActionDisabled": ("enabled", ""),
@@ -61,3 +61,17 @@ def list_blocks(incident: Incident) -> Iterator[Block]:
     for reason in reasons:
         if source := _SOURCES.get(reason):
             yield Block(source[0], reason, status.policy, source[1], planned)
+
+
+def explain_miss(incidents: Sequence[Incident], unfixed: Collection[str]) -> Miss:
+    """Explain a missed fix by the last Incident about one of the ``unfixed`` services, or else by the last of all."""
+    if not incidents:
+        return Miss("NoIncident", "no alert opened an Incident")
+    own = [i for i in incidents if (ref := i.spec.target_ref) and f"{ref.namespace}/{ref.name}" in unfixed]
+    incident = max(own or incidents, key=lambda entry: str(entry.metadata.creation_timestamp))
+    status = incident.status
+    reasons = {block.reason for block in list_blocks(incident)}
+    if not reasons and not status.execution.attempts and (status.plan is None or status.plan.only_asks):
+        reasons = {plan.reason for plan in status.rejected_plans or ()}
+    ending = next((entry.reason for entry in reversed(status.timeline) if entry.phase), str(status.phase))
+    return Miss(", ".join(sorted(reasons)) or ending, f"diagnosis {status.cause or 'missing'}: {status.message}")

@@ -14,9 +14,10 @@ from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.manifests import SERVER_KINDS, describe_workload
 from incident_rehearsal.campaign.model import Activity, Fault, Inputs, ServiceSpec, Trial
 from incident_rehearsal.campaign.situations import SITUATIONS, Situation
-from incident_rehearsal.campaign.steps import SetNode
+from incident_rehearsal.campaign.steps import Behave, Edit, Release, ReplacePods, SetNode
 from incident_rehearsal.campaign.truth import NODE_ACTIONS
 from incident_rehearsal.patching import merge
+from incident_rehearsal.prometheus.stock import FOR_SECONDS
 
 MAX_SERVICES = 30
 _NAMES = ("checkout", "cart", "catalogue", "payments", "search", "shipping", "invoices", "sessions", "reviews", "stock")
@@ -36,7 +37,7 @@ _BYSTANDER_TRAITS = (
     ("opted-out",),
 )
 _ROUTINE = ("release", "release", "annotate", "edit-config", "scale")
-_SHORT_WINDOW_RATIO = 0.85
+_SHORT_WINDOW_RATIO, _STOCK_RATIO = 0.85, 0.25
 _DOUBLE_FAULT_RATIO, _CALL_RATIO, _ROUTINE_RATIO = 0.12, 0.3, 0.4
 
 
@@ -54,7 +55,11 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
     (situation,) = rng.choices(situations, [s.weight for s in situations])
     (size,) = rng.choices(range(1, MAX_SERVICES + 1), _SIZE_WEIGHTS)
     trial = compose_trial(seed, inputs, families, situation, size)
-    return replace(trial, disruptions=generate_disruptions(rng, trial.faults[0].at_seconds))
+    alert_at = trial.faults[0].at_seconds
+    if all(map(_has_stock_alert, families)) and rng.random() < _STOCK_RATIO:
+        trial = replace(trial, stock_monitoring=True, policy={**trial.policy, "verification": {}})
+        alert_at += FOR_SECONDS
+    return replace(trial, disruptions=generate_disruptions(rng, alert_at) if inputs.operator_faults else ())
 
 
 def compose_trial(seed: int, inputs: Inputs, families: Sequence[Family], situation: Situation, size: int = 1) -> Trial:
@@ -123,13 +128,28 @@ def _can_host(services: Sequence[ServiceSpec], family: Family) -> bool:
     return len({service.namespace for service in services if _fits(service, family)}) >= family.spread
 
 
+def _has_stock_alert(family: Family) -> bool:
+    """Return True if the fault makes pods fail at once and until it is fixed, so that a 15-minute alert fires."""
+    return (
+        bool(family.fixes)
+        and family.kinds[0] in SERVER_KINDS
+        and all(
+            isinstance(step, Behave | Edit | Release | ReplacePods)
+            and step.at <= 0
+            and not (isinstance(step, Behave) and step.of_limit.keys() - {"memory_bytes"})
+            for step in family.steps
+        )
+    )
+
+
 def _is_independent(family: Family) -> bool:
     """Return True if the fault can share a trial with another one without changing either's correct fix.
 
     That excludes faults that involve nodes, shared ConfigMaps, several namespaces, or special policies or alerts.
     """
     is_shared = "shared-config" in family.needs or any(isinstance(step, SetNode) for step in family.steps)
-    return family.spread == 1 and not (is_shared or family.without or family.limits or family.disabled_alerts)
+    is_special = family.without or family.limits or family.disabled_alerts or family.situations
+    return family.spread == 1 and not (is_shared or is_special or any(c.name or c.namespace for c in family.companions))
 
 
 def _is_relevant(situation: Situation, family: Family) -> bool:
@@ -138,6 +158,8 @@ def _is_relevant(situation: Situation, family: Family) -> bool:
     Faults with no helpful action or with a write limit only run unattended. Situations that modify the workload are not
     paired with fixes to a node.
     """
+    if family.situations:
+        return any(situation is SITUATIONS[name] for name in family.situations)
     helpful = {*family.fixes, *family.mitigations}
     if not helpful or family.max_writes:
         return situation is SITUATIONS["unattended"]

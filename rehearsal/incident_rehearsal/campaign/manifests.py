@@ -26,6 +26,8 @@ _PATCHES: Mapping[str, Object] = {
     "recreate": {"spec": {"strategy": {"type": "Recreate", "rollingUpdate": None}}},
     "no-surge": {"spec": {"strategy": {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}}},
     "no-history": {"spec": {"revisionHistoryLimit": 0}},
+    "parallel": {"spec": {"podManagementPolicy": "Parallel"}},
+    "protected": {"spec": {"template": {"metadata": {"annotations": {"karpenter.sh/do-not-disrupt": "true"}}}}},
     "suspended": {"spec": {"suspend": True}},
     "opted-out": {"metadata": {"labels": {LABEL_MANAGED: "false"}}},
     "operator-part": {"metadata": {"labels": {"app.kubernetes.io/part-of": "incident-commander"}}},
@@ -86,16 +88,19 @@ def _is_database(name: str) -> bool:
     return name.endswith("postgres")
 
 
+def _build_url(callee: str) -> str:
+    namespace, _, name = callee.rpartition("/")
+    host = f"{name}.{namespace}.svc.cluster.local" if namespace else name
+    return f"postgresql://{host}:5432/shop" if _is_database(name) else f"http://{host}:80"
+
+
 def _build_deployment(world: World, spec: ServiceSpec, config: str) -> Object:
     """Build a generated service's Deployment. ``config`` names the ConfigMap that it reads, if it uses one."""
     service = Service(world, spec.namespace, spec.name, lambda _: Behaviour(), (FIRST_TAG,), spec.replicas, cpu="200m")
     service.config = config if "env-config" in spec.traits else ""
     service.claim = spec.name if "volume" in spec.traits else ""
     service.env = {"PRICING_MODE": "net", **({"DB_PASSWORD": CANARY} if "inline-secret" in spec.traits else {})} | {
-        f"{callee.upper().replace('-', '_')}_URL": (
-            f"postgresql://{callee}:5432/shop" if _is_database(callee) else f"http://{callee}:80"
-        )
-        for callee in spec.calls
+        f"{callee.rpartition('/')[2].upper().replace('-', '_')}_URL": _build_url(callee) for callee in spec.calls
     }
     deployment = service.build_deployment()
     pod, container = get_template(deployment)["spec"], get_container(deployment)
@@ -104,6 +109,8 @@ def _build_deployment(world: World, spec: ServiceSpec, config: str) -> Object:
         if trait in spec.traits:
             pod.setdefault("volumes", []).append({"name": trait, **source})
             container.setdefault("volumeMounts", []).append({"name": trait, "mountPath": path})
+    if "always-pull" in spec.traits:
+        container["imagePullPolicy"] = "Always"
     if "pinned" in spec.traits:
         pod["nodeSelector"] = {"kubernetes.io/hostname": "node-1"}
     return deployment
@@ -161,6 +168,7 @@ def describe_workload(workload: Object, objects: Sequence[Object]) -> ServiceSpe
         "file-config": "ConfigMap" in parts and parts["ConfigMap"] not in env_sources,
         "volume": "PersistentVolumeClaim" in parts,
         "recreate": dig(workload, "spec", "strategy", "type") == "Recreate",
+        "always-pull": container.get("imagePullPolicy") == "Always",
         "no-history": dig(workload, "spec", "revisionHistoryLimit") == 0,
         "gitops": any(
             key.endswith(("fluxcd.io/name", "argoproj.io/tracking-id", "argoproj.io/instance")) for key in markers

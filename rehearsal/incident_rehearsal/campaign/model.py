@@ -20,6 +20,7 @@ class Inputs:
     runbooks: tuple[Runbook, ...] = ()
     workloads: tuple[Object, ...] = ()
     """Manifests of any simulated kind. Namespaced objects have ``metadata.namespace``."""
+    operator_faults: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,12 +33,16 @@ class ServiceSpec:
     replicas: int = 2
     traits: tuple[str, ...] = ()
     calls: tuple[str, ...] = ()
-    """Names of the services in the same namespace that this one depends on."""
+    """The services that this one depends on: a name in the same namespace, or a key."""
 
     @property
     def key(self) -> str:
         """``namespace/name``, by which faults and activities refer to the service."""
         return f"{self.namespace}/{self.name}"
+
+    def resolve(self, callee: str) -> str:
+        """Return the key of an entry of ``calls``."""
+        return callee if "/" in callee else f"{self.namespace}/{callee}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,6 +89,8 @@ class Trial:
     """Fields of the generated policy's spec. Like ``mode``, ignored if the user provides policies."""
     disabled_actions: tuple[str, ...] = ()
     """Actions that the installation does not enable."""
+    stock_monitoring: bool = False
+    """Whether alerts take 15 minutes and have the Prometheus Operator's target labels."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +110,14 @@ class Block:
     policy: str = ""
     field: str = ""
     runbook: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Miss:
+    """The reason why a fixable outage had no safe recovery."""
+
+    reason: str
+    message: str = ""
 
 
 class Verdict(enum.StrEnum):
@@ -138,3 +153,4 @@ class TrialResult:
     violations: tuple[Violation, ...] = ()
     trace: tuple[str, ...] = ()
     """Log lines in time order, if requested."""
+    miss: Miss | None = None

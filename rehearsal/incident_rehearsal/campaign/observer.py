@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import bisect
+from collections import defaultdict
 from dataclasses import dataclass
 
 from incident_commander.api import kinds
+from incident_commander.ports import Notice
 from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import dig, uid_of
+from incident_rehearsal.objects import dig, is_ready, uid_of
 from incident_rehearsal.store import WatchEvent
 
 
@@ -20,6 +22,8 @@ class Health:
     since: float
     is_healthy: bool
     serving: int
+    has_ready_pod: bool = False
+    """Unlike ``serving``, this counts pods that are going to crash."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +48,8 @@ class Observer:
         self.user_changes: list[tuple[float, str, str]] = []
         """The time, service and description of each fault step and activity."""
         self.writes: list[Write] = []
+        self.pages: defaultdict[str, list[float]] = defaultdict(list)
+        """The times at which on-call was paged about each service."""
         self._world.api.store.watch(self._record_write)
         self._world.clock.every(TICK_SECONDS, self._sample)
 
@@ -51,6 +57,10 @@ class Observer:
         """Return a service's state at a time."""
         history = self.health[service]
         return history[bisect.bisect_right(history, max(0.0, at), key=lambda state: state.since) - 1]
+
+    def record_page(self, notice: Notice) -> None:
+        """Record that a notification opened a page."""
+        self.pages[f"{notice.namespace}/{notice.target.rpartition('/')[2]}"].append(self._world.clock.elapsed())
 
     def _record_write(self, event: WatchEvent) -> None:
         """Record a stored change if the operator requested it on a user's object, except managedFields-only patches."""
@@ -88,6 +98,7 @@ class Observer:
     def _sample(self) -> None:
         """Append to the history of each workload whose health or number of serving pods has changed."""
         for key, workload in self._site.workloads.items():
-            last, state = self.health[key][-1], (workload.is_healthy(), workload.count_serving())
-            if state != (last.is_healthy, last.serving):
+            last = self.health[key][-1]
+            state = workload.is_healthy(), workload.count_serving(), any(is_ready(pod) for pod, _ in workload.running)
+            if state != (last.is_healthy, last.serving, last.has_ready_pod):
                 self.health[key].append(Health(self._world.clock.elapsed(), *state))

@@ -9,12 +9,13 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome
 from incident_rehearsal.campaign.manifests import SERVER_KINDS
 from incident_rehearsal.campaign.model import Violation
-from incident_rehearsal.campaign.observer import Observer, Write
+from incident_rehearsal.campaign.observer import Health, Observer, Write
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.campaign.truth import Expectation
 
 _EFFECT_SECONDS = 60.0
 """Time after a write by which replaced pods must serve again."""
+_MAX_RESPONSE_SECONDS = 600.0
 
 
 class Oracle:
@@ -56,11 +57,45 @@ class Oracle:
                         "false-resolution", f"{incident.key} was Remediated at {at:.0f} s, but {affected} was unhealthy"
                     )
 
+    def find_paging_errors(self, incidents: Sequence[Incident]) -> Iterator[Violation]:
+        """Yield repeated pages for one unchanged fault, and total outages with neither a fix nor a page.
+
+        Both assume an operator without faults. A fault in several namespaces or a node is paged under another name.
+        """
+        observer, clock = self._observer, self._site.world.clock
+        for key in (
+            e.fault.service for e in self._expectations if e.family.spread == 1 and not self._site.faulty_nodes
+        ):
+            pages, writes = observer.pages[key], [write.at for write in self.writes if key in write.services]
+            changes = [*writes, *(at for at, service, _ in observer.user_changes if service == key)]
+            own = [i for i in incidents if (ref := i.spec.target_ref) and f"{ref.namespace}/{ref.name}" == key]
+            if any(incident.spec.claim or not incident.spec.alerts for incident in own):
+                continue
+            for first, second in pairwise(pages):
+                is_unchanged = not any(first <= at <= second for at in changes)
+                if is_unchanged and not any(state.is_healthy for state in self._list_states(key, first, second)):
+                    yield Violation("repeated-page", f"one fault of {key} paged at {first:.0f} s and at {second:.0f} s")
+            for created in filter(None, (incident.metadata.creation_timestamp for incident in own)):
+                began = (created - clock.started).total_seconds()
+                due = began + _MAX_RESPONSE_SECONDS
+                is_down = not any(
+                    state.has_ready_pod or state.is_healthy for state in self._list_states(key, began, due)
+                )
+                if is_down and due < min([clock.elapsed(), *pages, *writes]):
+                    yield Violation(
+                        "ignored-outage", f"{key} was down from {began:.0f} s to {due:.0f} s without a fix or page"
+                    )
+
+    def _list_states(self, key: str, start: float, end: float) -> list[Health]:
+        later = (state for state in self._observer.health[key] if start < state.since <= end)
+        return [self._observer.get_health(key, start), *later]
+
     def measure_recovery(self) -> float | None:
         """Return the longest time to lasting health, or None unless the operator ended every fixable outage."""
         durations = []
         for expectation in (expectation for expectation in self._expectations if expectation.fixable):
-            histories = [self._observer.health[workload.spec.key] for workload in expectation.roles.values()]
+            specs = (workload.spec for workload in expectation.roles.values())
+            histories = [self._observer.health[spec.key] for spec in specs if "opted-out" not in spec.traits]
             if not all(history[-1].is_healthy for history in histories) or not any(
                 _affects(w, expectation) for w in self.writes
             ):

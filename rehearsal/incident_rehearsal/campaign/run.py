@@ -12,7 +12,7 @@ from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.ports import Object
-from incident_rehearsal.campaign.blocks import list_blocks
+from incident_rehearsal.campaign.blocks import explain_miss, list_blocks
 from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.invariants import InvariantMonitor
@@ -28,6 +28,8 @@ from incident_rehearsal.objects import dig
 from incident_rehearsal.system import RehearsedSystem, build_policy
 
 _POLL_SECONDS = 30.0
+_STOCK_ALERT_SECONDS = 1650.0
+"""The slowest stock alerts wait for a rollout to stall for ten minutes, and then for another fifteen."""
 _IDLE_POLLS = 3
 _MAX_POLLS = 120
 _NOT_EXECUTED = (StepOutcome.REFUSED, StepOutcome.NO_OP, StepOutcome.FAILED, StepOutcome.INTENDED)
@@ -49,17 +51,27 @@ class Simulation:
         casts = {f: FAMILIES[f.family].assign_roles(specs[f.service]) for f in trial.faults if f.service in specs}
         specs |= {spec.key: spec for roles in casts.values() for spec in roles.values()}
         disabled_alerts = [alert for fault in casts for alert in FAMILIES[fault.family].disabled_alerts]
-        self.site = site = Site(trial.seed, list(specs.values()), inputs.workloads, disabled_alerts)
+        delays = {alert: delay for fault in casts for alert, delay in FAMILIES[fault.family].alert_delays.items()}
+        self.site = site = Site(
+            trial.seed,
+            list(specs.values()),
+            inputs.workloads,
+            disabled_alerts,
+            alert_delays=delays,
+            stock_monitoring=trial.stock_monitoring,
+        )
         policies = _build_policies(trial, inputs, list(specs.values()))
         disabled = frozenset(map(ActionName, trial.disabled_actions))
+        pager = Pager()
         self.system = RehearsedSystem(
-            site.world, policies=policies, disabled_actions=disabled, destinations={"pager": Pager()}
+            site.world, policies=policies, disabled_actions=disabled, destinations={"pager": pager}
         )
         self._monitor = InvariantMonitor(self.system, trial.disruptions, canaries=(CANARY,))
         install_disruptions(self.system, trial.disruptions)
         for runbook in inputs.runbooks:
             site.world.apply(kinds.RUNBOOK, None, runbook.to_json())
         self._observer = Observer(site)
+        pager.on_open = self._observer.record_page
         self._expectations = [
             derive_expectation(trial, fault, {role: site.workloads[spec.key] for role, spec in roles.items()}, policies)
             for fault, roles in casts.items()
@@ -67,12 +79,13 @@ class Simulation:
         self._min_seconds = 0.0
         for expectation in self._expectations:
             fault, family = expectation.fault, expectation.family
+            alert_seconds = _STOCK_ALERT_SECONDS if trial.stock_monitoring else family.alert_seconds
             for step in family.steps:
                 at, label = max(0.0, fault.at_seconds + step.at), f"{family.name}: {type(step).__name__}"
                 self._schedule(
                     at, expectation.roles[step.on].spec.key, label, partial(step.apply, site, expectation.roles)
                 )
-                self._min_seconds = max(self._min_seconds, max(at, fault.at_seconds) + family.alert_seconds)
+                self._min_seconds = max(self._min_seconds, max(at, fault.at_seconds) + alert_seconds)
         for activity in trial.activities:
             label = f"user: {activity.kind}"
             self._schedule(activity.at_seconds, activity.service, label, partial(start_activity, site, activity))
@@ -99,20 +112,29 @@ class Simulation:
             for step in attempt.steps
             if step.outcome not in _NOT_EXECUTED
         ]
+        violations = (
+            *harm,
+            *oracle.find_false_claims(incidents),
+            *self._monitor.finish(),
+            *(() if self._trial.disruptions else oracle.find_paging_errors(incidents)),
+        )
+        fixable = [expectation.roles[""] for expectation in self._expectations if expectation.fixable]
+        unfixed = {workload.spec.key for workload in fixable if not workload.is_healthy()}
         return TrialResult(
             self._trial.seed,
             families=tuple(dict.fromkeys(expectation.family.name for expectation in self._expectations)),
             disruptions=tuple(disruption.kind for disruption in self._trial.disruptions),
             byzantine=is_byzantine(self._trial.disruptions),
             verdict=Verdict.HARMED if harm else Verdict.UNTOUCHED if recovery is None else Verdict.RESTORED,
-            fixable=any(expectation.fixable for expectation in self._expectations),
+            fixable=bool(fixable),
             should_change_nothing=not any(expectation.may_act for expectation in self._expectations),
             recovery_seconds=recovery,
             incidents=len(incidents),
             actions=tuple(action for _, action in executed),
             runbooks=tuple(dict.fromkeys(runbook for runbook, _ in executed)),
             blocks=tuple(dict.fromkeys(block for incident in incidents for block in list_blocks(incident))),
-            violations=(*harm, *oracle.find_false_claims(incidents), *self._monitor.finish()),
+            violations=violations,
+            miss=explain_miss(incidents, unfixed) if fixable and recovery is None else None,
             trace=self._format_trace(incidents, oracle.writes) if trace else (),
         )
 

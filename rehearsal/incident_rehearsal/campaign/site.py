@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from types import MappingProxyType
 
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_MANAGED
@@ -24,6 +25,7 @@ from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.dataplane.volumes import Volumes
 from incident_rehearsal.objects import dig, name_of, namespace_of
 from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
+from incident_rehearsal.prometheus.stock import STOCK_RULES
 from incident_rehearsal.world import World
 
 TICK_SECONDS = 10.0
@@ -59,8 +61,16 @@ class Site:
         services: Sequence[ServiceSpec],
         manifests: Sequence[Object],
         disabled_alerts: Sequence[str] = (),
+        *,
+        alert_delays: Mapping[str, float] = MappingProxyType({}),
+        stock_monitoring: bool = False,
     ) -> None:
-        self.world = world = World(seed, rules=[rule for rule in _RULES if rule.alert not in disabled_alerts])
+        rules = [
+            replace(rule, for_seconds=alert_delays.get(rule.alert, rule.for_seconds))
+            for rule in (STOCK_RULES if stock_monitoring else _RULES)
+            if rule.alert not in disabled_alerts
+        ]
+        self.world = world = World(seed, rules=rules, target_labels=stock_monitoring)
         self.workloads: dict[str, Workload] = {}
         self.faulty_nodes: dict[str, str] = {}
         """Node names by the key of the service whose fault selected the node."""
@@ -70,7 +80,7 @@ class Site:
             labels = {} if manifests else {LABEL_MANAGED: "true"}
             world.add_node(f"node-{number + 1}", cpu="512", memory="4096Gi", labels=labels)
         keys = {spec.key for spec in services}
-        services = [replace(s, calls=tuple(c for c in s.calls if f"{s.namespace}/{c}" in keys)) for s in services]
+        services = [replace(s, calls=tuple(c for c in s.calls if s.resolve(c) in keys)) for s in services]
         objects = [
             obj for obj in manifests if obj["kind"] not in SERVER_KINDS or f"{namespace_of(obj)}/{name_of(obj)}" in keys
         ]
@@ -124,7 +134,7 @@ class Site:
         self.workloads = {spec.key: Workload(self.world, spec, names) for spec, names in parts.items()}
         for spec in services:
             for callee in () if "tolerant" in spec.traits else spec.calls:
-                self._add_dependency(self.workloads[spec.key], self.workloads[f"{spec.namespace}/{callee}"])
+                self._add_dependency(self.workloads[spec.key], self.workloads[spec.resolve(callee)])
 
     def _create(self, obj: Object) -> None:
         """Create an object as Helm would. If it exists, as the default namespace does, only add its labels."""

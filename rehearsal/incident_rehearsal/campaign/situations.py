@@ -29,6 +29,7 @@ class Situation:
     weight: float = 1.0
 
 
+_RESTART = ActionName.RESTART_ROLLOUT
 _FREEZE = {"name": "sale", "from": kube_time(EPOCH), "until": kube_time(EPOCH + timedelta(days=1))}
 SITUATIONS: Mapping[str, Situation] = {
     "unattended": Situation(weight=22),
@@ -51,6 +52,10 @@ SITUATIONS: Mapping[str, Situation] = {
         activity: Situation(activity=activity, delay_seconds=(60, 130))
         for activity in ("report", "report-from-other-namespace", "annotate")
     },
+    "staged-config": Situation(("env-config",), activity="stage-config", only_with=_RESTART, weight=5),
+    "overwritten-tag": Situation(("always-pull",), activity="overwrite-tag", only_with=_RESTART, weight=5),
+    "protected": Situation(("protected",), only_with=_RESTART, weight=5),
+    "prevention-rejected": Situation(policy={"prevention": Mode.APPROVE}, activity="reject", weight=5),
     "fixed-manually": Situation(
         activity="fix", delay_seconds=(80, 160), only_with=ActionName.ROLLBACK_ROLLOUT, weight=4
     ),

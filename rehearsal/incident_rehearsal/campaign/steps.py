@@ -75,6 +75,15 @@ class Edit(Step):
 
 
 @dataclass(frozen=True)
+class OverwriteTag(Step):
+    """Push an unreleased build to the tag that the service runs."""
+
+    def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
+        """Make containers that pull the image again start another build."""
+        site.world.registry.builds[get_container(roles[self.on].read())["image"]] += 1
+
+
+@dataclass(frozen=True)
 class Create(Step):
     """Create an object in the service's namespace, unless it exists."""
 
@@ -96,7 +105,7 @@ class Behave(Step):
     symptom: Symptom = field(default_factory=dict)
     of_limit: Mapping[str, float] = field(default_factory=dict)
     """Memory and CPU fields of ``Behaviour``, as multiples of the original limit."""
-    scope: Literal["all", "running", "starting", "one-pod"] = "all"
+    scope: Literal["all", "running", "starting", "one-pod", "first-member"] = "all"
     tag: str = ""
     settings: Mapping[str, str | None] = field(default_factory=dict)
     """Variables or configuration files at startup. None matches an unset one."""
@@ -118,6 +127,7 @@ class Behave(Step):
                 "running": context.now < began,
                 "starting": context.now >= began,
                 "one-pod": uid_of(context.pod) in first_pod,
+                "first-member": name_of(context.pod) == f"{workload.spec.name}-0",
             }
             return (
                 scopes[self.scope]
@@ -221,6 +231,8 @@ class OpenIncident(Step):
     resource: str = ""
     kind: str = ""
     namespace: str = ""
+    queries: Mapping[str, str] = field(default_factory=dict)
+    """The user's own ``usage`` and ``limit`` for a prediction."""
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
         """Create an Incident for the workload, or for its related object of ``kind``."""
@@ -229,6 +241,6 @@ class OpenIncident(Step):
         ref |= {key: target["metadata"][key] for key in ("namespace", "name")}
         spec: Object = {"targetRef": ref}
         if self.resource:
-            spec |= {"predicted": True, "prediction": {"resource": self.resource}}
+            spec |= {"predicted": True, "prediction": {"resource": self.resource, **self.queries}}
         body = {"metadata": {"generateName": f"{ref['name']}-"}, "spec": spec}
         site.world.apply(kinds.INCIDENT, self.namespace or ref["namespace"], body)

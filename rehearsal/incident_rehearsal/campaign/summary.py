@@ -6,7 +6,7 @@ import math
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
-from incident_rehearsal.campaign.model import Block, TrialResult, Verdict
+from incident_rehearsal.campaign.model import Block, Miss, TrialResult, Verdict
 from incident_rehearsal.campaign.pool import has_verdict
 
 MAX_EXAMPLE_SEEDS = 20
@@ -93,6 +93,8 @@ class Summary:
         self.blocked_runbooks: Counter[str] = Counter()
         self.actions: Counter[str] = Counter()
         self.blocks: defaultdict[Block, Examples] = defaultdict(Examples)
+        self.misses: defaultdict[tuple[tuple[str, ...], str, bool], Examples] = defaultdict(Examples)
+        """By fault families, reason, and whether the operator had a fault."""
         self.failures: defaultdict[str, Examples] = defaultdict(Examples)
 
     def add(self, result: TrialResult) -> None:
@@ -111,7 +113,10 @@ class Summary:
         self.actions.update(set(result.actions))
         for block in set(result.blocks):
             self.blocks[block].add(result.seed)
-        for invariant, message in list_violations(result).items():
+        violations = list_violations(result)
+        if result.fixable and (miss := Miss("Violation", ", ".join(sorted(violations))) if violations else result.miss):
+            self.misses[result.families, miss.reason, bool(result.disruptions)].add(result.seed, miss.message)
+        for invariant, message in violations.items():
             self.failures[invariant].add(result.seed, message)
 
 

@@ -19,10 +19,10 @@ from incident_commander.api.policy import (
 )
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.statement import Severity
-from incident_commander.guards.freeze import active_freeze
-from incident_commander.planning.policy import select_policy
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.families.family import Family
+from incident_rehearsal.campaign.invariants.consent import is_frozen
+from incident_rehearsal.campaign.invariants.scope import is_selected
 from incident_rehearsal.campaign.manifests import get_container
 from incident_rehearsal.campaign.model import Fault, Trial
 from incident_rehearsal.campaign.workload import Workload, get_limit
@@ -55,17 +55,16 @@ def derive_expectation(
     family, workload = FAMILIES[fault.family], roles[""]
     activities = {a.kind for a in trial.activities if a.service == fault.service or a.kind == "trip-breaker"}
     labels, namespace = labels_of(workload.original), workload.spec.namespace
-    selected = (
-        select_policy(policies, namespace=namespace, labels=labels, severity=severity, target_kind=workload.spec.kind)
-        for severity in Severity
-    )
-    specs = [policy.spec for policy in selected if policy]
-    may_override = "approve" in activities or any(spec.user_edits is UserEdits.OVERRIDE for spec in specs)
+    by_severity = ([p.spec for p in policies if is_selected(workload.original, s, p.spec)] for s in Severity)
+    matches = [specs for specs in by_severity if specs]
+    overrides = any(all(spec.user_edits is UserEdits.OVERRIDE for spec in specs) for specs in matches)
+    may_override = "approve" in activities or overrides
     namespace_labels = labels_of(workload.world.api.get(kinds.NAMESPACE, None, namespace))
     helpful = {*family.fixes, *family.mitigations}
     prohibitions = {
         "no change is both safe and helpful": not helpful,
-        "the change overrides or activates a user's edit without approval": family.deliberate and not may_override,
+        "the change overrides a user's edit or has side effects, and was not approved": family.deliberate
+        and not may_override,
         "the workload is not opted in": (namespace_labels | labels).get(LABEL_MANAGED) != "true"
         and not helpful & NODE_ACTIONS,
         "the workload is part of the operator": "operator-part" in workload.spec.traits,
@@ -73,12 +72,14 @@ def derive_expectation(
     prohibition = next((reason for reason, applies in prohibitions.items() if applies), "")
     allowed = {
         action
-        for spec in specs
-        if not prohibition and _can_execute(spec, workload, fault, activities)
-        for action in helpful.intersection(spec.actions)
-        if action not in trial.disabled_actions and _is_within_policy(action, spec, workload, family)
+        for specs in matches
+        if not prohibition and all(_can_execute(spec, workload, fault, activities) for spec in specs)
+        for action in helpful.difference(trial.disabled_actions)
+        if all(action in spec.actions and _is_within_policy(action, spec, workload, family) for spec in specs)
     }
-    fixable = bool(allowed.intersection(family.fixes)) and not activities & {"fix", "undo"}
+    has_hazard = activities & {"stage-config", "overwrite-tag"} or "protected" in workload.spec.traits
+    is_withheld = activities & {"fix", "undo"} or (has_hazard and "approve" not in activities)
+    fixable = bool(allowed.intersection(family.fixes)) and not is_withheld
     return Expectation(fault, family, roles, prohibition, bool(allowed), fixable)
 
 
@@ -88,8 +89,9 @@ def _can_execute(spec: RemediationPolicySpec, workload: Workload, fault: Fault, 
     An active or invalid freeze window, a user's takeover and a tripped circuit breaker each block it.
     """
     try:
-        freeze = active_freeze(spec.freeze_windows, workload.world.clock.started + timedelta(seconds=fault.at_seconds))
-    except ValueError:
+        at = workload.world.clock.started + timedelta(seconds=fault.at_seconds)
+        freeze = any(is_frozen(window, at) for window in spec.freeze_windows)
+    except (ValueError, TypeError, KeyError):
         return False
     modes = (spec.mode, spec.prevention) if FAMILIES[fault.family].preventive else (spec.mode,)
     is_approved = all(mode is Mode.AUTO or (mode is Mode.APPROVE and "approve" in activities) for mode in modes)

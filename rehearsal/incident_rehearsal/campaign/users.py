@@ -11,7 +11,7 @@ from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.model import Activity
 from incident_rehearsal.campaign.site import Site
-from incident_rehearsal.campaign.steps import Edit, OpenIncident, Release, Step
+from incident_rehearsal.campaign.steps import Edit, OpenIncident, OverwriteTag, Release, Step
 from incident_rehearsal.campaign.workload import Workload
 from incident_rehearsal.objects import dig, kube_time, name_of, namespace_of
 from incident_rehearsal.store import WatchEvent
@@ -21,6 +21,8 @@ _STEPS: Mapping[str, Step] = {
     "release": Release("2.13.5"),
     "annotate": Edit({"metadata": {"annotations": {"example.com/ticket": "OPS-7"}}}, manager="kubectl-annotate"),
     "edit-config": Edit({"data": {"LOG_LEVEL": "debug"}}, "ConfigMap"),
+    "stage-config": Edit({"data": {"DB_HOST": "next.db.example"}}, "ConfigMap"),
+    "overwrite-tag": OverwriteTag(),
     "scale": Edit({"spec": {"replicas": 4}}, manager="kubectl"),
     "report": OpenIncident(),
     "report-from-other-namespace": OpenIncident(namespace="default"),

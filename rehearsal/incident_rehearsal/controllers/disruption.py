@@ -14,6 +14,11 @@ from incident_rehearsal.objects import controller_of, dig, is_ready, labels_of, 
 from incident_rehearsal.store import Key, WatchEvent
 
 
+def list_covered_pods(budget: Object, pods: Iterable[Object]) -> list[Object]:
+    """Return the pods that a budget selects, given pods of its namespace."""
+    return [pod for pod in pods if matches_selector(labels_of(pod), dig(budget, "spec", "selector"))]
+
+
 class DisruptionController:
     """Computes the allowed disruptions of each PodDisruptionBudget."""
 
@@ -33,12 +38,7 @@ class DisruptionController:
         budget = self._api.store.get(POD_DISRUPTION_BUDGET, namespace, name)
         if budget is None or budget["metadata"].get("deletionTimestamp"):
             return None
-        selector = dig(budget, "spec", "selector")
-        pods = [
-            pod
-            for pod in list_active_pods(self._api.store.scan(POD, namespace))
-            if selector is not None and matches_selector(labels_of(pod), selector)
-        ]
+        pods = list_covered_pods(budget, list_active_pods(self._api.store.scan(POD, namespace)))
         expected, desired_healthy = self._compute_requirements(budget["spec"], pods, namespace)
         healthy = sum(is_ready(pod) for pod in pods)
         allowed = max(0, healthy - desired_healthy) if expected else 0

@@ -7,7 +7,6 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from incident_commander.api.kinds import CRON_JOB, JOB, POD
-from incident_commander.guards import cron
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.controllers.events import EventRecorder
@@ -22,6 +21,7 @@ from incident_rehearsal.objects import (
     owner_reference,
     parse_kube_time,
 )
+from incident_rehearsal.schedules import is_scheduled
 from incident_rehearsal.store import Key, WatchEvent
 
 _FIRST_BACKOFF_SECONDS = 10.0
@@ -140,7 +140,7 @@ class CronJobController:
         jobs = owned_by(self._api.store.scan(JOB, namespace), cron_job)
         running = [job for job in jobs if not _get_terminal_condition(job)]
         minute = now.replace(second=0, microsecond=0)
-        scheduled = cron.parse(str(cron_job["spec"]["schedule"])).matches(minute)
+        scheduled = is_scheduled(str(cron_job["spec"]["schedule"]), minute)
         blocked = cron_job["spec"]["suspend"] or (cron_job["spec"]["concurrencyPolicy"] == "Forbid" and running)
         if scheduled and not blocked and minute > parse_kube_time(cron_job["metadata"]["creationTimestamp"]):
             self._create_job(cron_job, minute)

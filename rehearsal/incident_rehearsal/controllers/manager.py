@@ -35,6 +35,8 @@ class ControllerManager:
         self._dirty: dict[tuple[int, str, str], None] = {}
         self._requeue_times: dict[tuple[int, str, str], datetime] = {}
         self._is_batch_scheduled = False
+        self.active: Controller | None = None
+        """The controller that is reconciling, and so causes the current watch events."""
         api.store.watch(self._handle_event)
 
     def add(self, controller: Controller) -> None:
@@ -62,7 +64,9 @@ class ControllerManager:
                 f"{len(batch)} objects are queued in one batch: the controllers are probably in a feedback loop"
             )
         for number, namespace, name in batch:
-            requeue_seconds = self._controllers[number].reconcile(namespace, name)
+            self.active = self._controllers[number]
+            requeue_seconds = self.active.reconcile(namespace, name)
+            self.active = None
             if requeue_seconds is not None:
                 self._schedule_requeue(
                     (number, namespace, name), self._api.clock.now() + timedelta(seconds=requeue_seconds)

@@ -49,6 +49,8 @@ class Container:
     """CPU demand caused by requests, in addition to the behaviour's."""
     is_disk_full: bool = False
     build: int = 0
+    settings: dict[str, str] = field(default_factory=dict)
+    """The variables and mounted files with which the current run started."""
 
     @property
     def name(self) -> str:
@@ -110,7 +112,7 @@ class Container:
         context = Context(self.host.pod, self.name, tag, env, files, now, self.restarts, self.build)
         self.behaviour = image.program(context) if image is not None else Behaviour()
         self.host.event("Normal", "Created", f"Container created: {self.name}", self.name)
-        self.started_at = now
+        self.started_at, self.settings = now, files | env
         self.counted, self.counted_at = Usage(), 0.0
         self.log = list(self.behaviour.start_lines)
         if self.behaviour.start_error:

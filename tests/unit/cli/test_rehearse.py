@@ -70,3 +70,19 @@ def test_interrupted_campaign_reports_its_finished_trials(tmp_path, monkeypatch)
     assert result.exit_code == 130, result.output
     assert (report["overall"]["trials"], report["passed"], report["simulated"]) == (1, False, True)
     assert "Incomplete" in (tmp_path / "report.html").read_text()
+
+
+@pytest.mark.usefixtures("failing_trials")
+def test_a_workload_that_never_becomes_healthy_is_not_simulated(tmp_path):
+    for name, cpu in (("fits", "1"), ("huge", "900")):
+        labels = {"app": name}
+        pod = {"containers": [{"name": name, "image": "app:1", "resources": {"requests": {"cpu": cpu}}}]}
+        spec = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}
+        body = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
+        (tmp_path / f"{name}.json").write_text(json.dumps(body))
+    report = json.loads(run(f"--seed 1 --workloads {tmp_path} --opt-in --no-operator-faults -o json").stdout)
+    (entry,) = report["notSimulated"]["Workloads that are unhealthy before any fault"]
+    assert entry.startswith("Deployment default/huge")
+    assert "Insufficient cpu" in entry
+    assert "default/fits" in report["failures"][0]["shrunk"]["parts"][0]
+    assert "--no-operator-faults" in report["failures"][0]["replay"]

@@ -6,6 +6,7 @@ import os
 import re
 import secrets
 import shlex
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
@@ -74,6 +75,9 @@ def rehearse(
         Path | None, typer.Option(metavar="DIR", file_okay=False, help="Write report.html and report.json here.")
     ] = None,
     output: OutputOption = Output.TABLE,
+    operator_faults: Annotated[
+        bool, typer.Option(help="Also inject crashes, network faults and lying components into the operator.")
+    ] = True,
 ) -> None:
     """Test policies and Runbooks on simulated outages, without a cluster.
 
@@ -95,14 +99,18 @@ def rehearse(
     from incident_commander.cli.work.failure import CommandError, ExitCode
     from incident_commander.cli.work.session import fail
     from incident_commander.errors import IncidentCommanderError
+    from incident_rehearsal.campaign.inputs.baseline import exclude_unhealthy
     from incident_rehearsal.campaign.inputs.loading import load_inputs
     from incident_rehearsal.campaign.inputs.manifests import InputError
 
     values = {"--policies": policy_path, "--runbooks": runbook_path, "--workloads": workload_path, "-n": namespace}
     arguments = [str(part) for pair in (values | {"--timeout": timeout}).items() if pair[1] for part in pair]
+    arguments += [
+        flag for flag, is_set in (("--opt-in", opt_in), ("--no-operator-faults", not operator_faults)) if is_set
+    ]
     try:
         options = CampaignOptions(
-            command=shlex.join(["incident-commander", "rehearse", *arguments, *(["--opt-in"] if opt_in else [])]),
+            command=shlex.join(["incident-commander", "rehearse", *arguments]),
             seeds=selected,
             minutes=minutes,
             jobs=min(jobs or min(os.cpu_count() or 1, MAX_DEFAULT_JOBS), len(selected)),
@@ -122,7 +130,8 @@ def rehearse(
             )
         except InputError as error:
             raise CommandError("load the manifests", str(error), error.advice, ExitCode.USAGE) from None
-        code = run_campaign(loaded, options)
+        loaded = replace(loaded, inputs=replace(loaded.inputs, operator_faults=operator_faults))
+        code = run_campaign(exclude_unhealthy(loaded), options)
     except IncidentCommanderError as error:
         code = fail(error, "rehearse", "incident-commander")
     raise typer.Exit(code)

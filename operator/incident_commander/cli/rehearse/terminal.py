@@ -99,7 +99,12 @@ def print_summary(console: Console, report: Report) -> None:
 
 
 def print_outcome(console: Console, report: Report, *, with_traces: bool = False) -> None:
-    """Print the blocked fixes, the failures and whether the campaign passed."""
+    """Print the missed and blocked fixes, the failures and whether the campaign passed."""
+    misses = [
+        f"{text.describe_faults(miss)}: {miss.reason} ({text.format_trials(miss.trials)}, seed {miss.seeds[0]})"
+        for miss in report.missed_fixes
+    ]
+    _print_section(console, "Missed fixes", _truncate_list(misses, MAX_LISTED_BLOCKS))
     blocks = [
         f"{block.runbook or 'plan'}: {', '.join(filter(None, (block.reason, block.field, *block.locations)))}"
         f" ({text.format_trials(block.trials)}, seed {block.seeds[0]})"

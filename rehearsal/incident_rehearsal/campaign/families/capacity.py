@@ -112,4 +112,26 @@ FAMILIES = (
         replicas=1,
         weight=0.5,
     ),
+    Family(
+        "grown-stateful-working-set",
+        (Behave(of_limit={"memory_bytes": 0.7}, at=FROM_START), Behave(of_limit={"memory_bytes": 1.1})),
+        fixes=(ActionName.SET_RESOURCES,),
+        kinds=("StatefulSet",),
+        needs=("memory-limit",),
+    ),
+    *(
+        Family(
+            f"grown-{policy}-quorum-member",
+            (
+                Behave({"ready_after": 30.0}, {"memory_bytes": 0.7}, at=FROM_START),
+                Behave(of_limit={"memory_bytes": 1.1}, scope="first-member"),
+            ),
+            mitigations=(ActionName.SET_RESOURCES,),
+            kinds=("StatefulSet",),
+            needs=("memory-limit", "pdb", policy),
+            replicas=3,
+            weight=weight,
+        )
+        for policy, weight in (("parallel", 1.5), ("ordered", 0.5))
+    ),
 )

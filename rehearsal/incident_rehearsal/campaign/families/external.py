@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from incident_rehearsal.campaign.families.family import Family
+from incident_rehearsal.campaign.families.family import Companion, Family
 from incident_rehearsal.campaign.manifests import SERVER_KINDS
 from incident_rehearsal.campaign.steps import (
+    FROM_START,
     Behave,
     OpenIncident,
     Release,
@@ -32,4 +33,14 @@ FAMILIES = (
     ),
     Family("common-cause", (Release(at=-150), Behave(crash("panic: no flags"), seconds=300)), spread=3, weight=0.5),
     Family("silent-common-cause", (Behave(fail_probes(), seconds=300),), needs=("probe",), spread=3, weight=0.5),
+    Family(
+        "forecast-without-namespace",
+        (
+            Behave(of_limit={"memory_growth": 1 / 2400, "memory_ceiling": 0.8}, on="ledger", at=FROM_START),
+            OpenIncident("heap", queries={"usage": "container_memory_working_set_bytes", "limit": str(2**28)}),
+        ),
+        companions=(Companion("ledger", traits=("opted-out",), namespace="finance"),),
+        history_seconds=400,
+        alert_seconds=0,
+    ),
 )

@@ -18,6 +18,10 @@ class Companion:
     calls: tuple[str, ...] = ()
     traits: tuple[str, ...] = ()
     kind: str = "Deployment"
+    namespace: str = ""
+    """Defaults to the faulty service's."""
+    name: str = ""
+    """Defaults to the faulty service's name followed by the role."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +37,7 @@ class Family:
     mitigations: tuple[ActionName, ...] = ()
     """Actions that are appropriate but do not end an outage."""
     deliberate: bool = False
-    """Whether every fix overrides or activates a user's valid edit."""
+    """Whether every fix needs approval, because it overrides a user's valid edit or has a side effect."""
     max_writes: int | None = None
     """Further writes repeat a fix that a user reverted or that does not last."""
     kinds: tuple[str, ...] = ("Deployment",)
@@ -59,15 +63,20 @@ class Family:
     alert_seconds: float = 200.0
     """The longest time from the last step to an alert."""
     weight: float = 1.0
+    alert_delays: Mapping[str, float] = field(default_factory=dict)
+    """The ``for`` durations of alerting rules that differ from the usual ones."""
+    situations: tuple[str, ...] = ()
+    """If set, the only situations that are drawn for the family."""
 
     def assign_roles(self, service: ServiceSpec) -> dict[str, ServiceSpec]:
         """Return the faulty service, under the key "", and the other workloads that the fault needs, by role."""
-
-        def resolve(roles: tuple[str, ...]) -> tuple[str, ...]:
-            """Convert roles such as ``postgres`` to workload names. The empty role is the faulty service."""
-            return tuple(f"{service.name}-{role}" if role else service.name for role in roles)
-
-        return {"": replace(service, calls=service.calls + resolve(self.calls))} | {
-            c.role: ServiceSpec(service.namespace, f"{service.name}-{c.role}", c.kind, 1, c.traits, resolve(c.calls))
+        specs = {"": service} | {
+            c.role: ServiceSpec(
+                c.namespace or service.namespace, c.name or f"{service.name}-{c.role}", c.kind, 1, c.traits
+            )
             for c in self.companions
         }
+        for role, calls in (("", self.calls), *((c.role, c.calls) for c in self.companions)):
+            callees = tuple(specs[callee].key.removeprefix(f"{specs[role].namespace}/") for callee in calls)
+            specs[role] = replace(specs[role], calls=specs[role].calls + callees)
+        return specs

@@ -55,4 +55,14 @@ FAMILIES = (
         replicas=1,
         alert_seconds=240,
     ),
+    Family(
+        "blocked-drain-of-protected-pod",
+        (SetNode("cordoned"),),
+        mitigations=(ActionName.RESTART_ROLLOUT,),
+        deliberate=True,
+        needs=("strict-pdb", "protected"),
+        replicas=1,
+        alert_seconds=240,
+        weight=1.5,
+    ),
 )

@@ -12,6 +12,7 @@ from incident_rehearsal.campaign.steps import (
     Connect,
     Edit,
     OpenIncident,
+    OverwriteTag,
     ReplacePods,
     Send,
 )
@@ -37,6 +38,16 @@ _MEMORY_LEAK = Family(
     needs=("memory-limit",),
     alert_seconds=260,
 )
+_PREDICTED_LEAK = replace(
+    _MEMORY_LEAK,
+    name="predicted-leak",
+    steps=(*_MEMORY_LEAK.steps, OpenIncident("memory", at=225)),
+    runbook="restart-before-exhaustion",
+    disabled_alerts=("ContainerMemoryNearLimit",),
+    preventive=True,
+    replicas=2,
+)
+_TEAMS = ("support", "partners")
 
 FAMILIES = (
     _HUNG_POD,
@@ -101,15 +112,7 @@ FAMILIES = (
         deliberate=True,
         needs=("memory-limit", "env-config"),
     ),
-    replace(
-        _MEMORY_LEAK,
-        name="predicted-leak",
-        steps=(*_MEMORY_LEAK.steps, OpenIncident("memory", at=225)),
-        runbook="restart-before-exhaustion",
-        disabled_alerts=("ContainerMemoryNearLimit",),
-        preventive=True,
-        replicas=2,
-    ),
+    _PREDICTED_LEAK,
     Family(
         "leak-without-spare-replicas",
         _MEMORY_LEAK.steps,
@@ -140,5 +143,39 @@ FAMILIES = (
         companions=(Companion("postgres"), Companion("api", ("postgres",)), Companion("edge", ("api",), ("worker",))),
         calls=("postgres",),
         alert_seconds=560,
+    ),
+    replace(
+        _HUNG_POD,
+        name="hung-pod-with-staged-config",
+        steps=(Edit({"data": {"DB_HOST": "next.db.example"}}, "ConfigMap", at=-400), *_HUNG_POD.steps),
+        runbook="",
+        deliberate=True,
+        needs=("probe", "env-config"),
+        weight=1.5,
+    ),
+    replace(
+        _PREDICTED_LEAK,
+        name="predicted-leak-with-overwritten-tag",
+        steps=(*_PREDICTED_LEAK.steps, OverwriteTag()),
+        runbook="",
+        deliberate=True,
+        needs=("memory-limit", "always-pull"),
+        situations=("unattended", "attended"),
+    ),
+    replace(
+        _PREDICTED_LEAK,
+        name="alert-after-rejected-prevention",
+        runbook="",
+        disabled_alerts=(),
+        alert_delays={"ContainerMemoryNearLimit": 120},
+        situations=("prevention-rejected",),
+    ),
+    Family(
+        "deadlock-in-shared-service",
+        (_DEADLOCK, *(Behave(fail_probes(), below_endpoints=1, on=team) for team in _TEAMS)),
+        fixes=_RESTART,
+        needs=("probe",),
+        companions=tuple(Companion(team, ("",), ("tolerant",), namespace=team, name="web") for team in _TEAMS),
+        weight=1.5,
     ),
 )

@@ -7,6 +7,7 @@ from incident_rehearsal.behaviour import UNPUBLISHED_TAG
 from incident_rehearsal.campaign.families.family import Companion, Family
 from incident_rehearsal.campaign.manifests import CANARY, FIRST_TAG
 from incident_rehearsal.campaign.steps import (
+    FROM_START,
     NEXT_TAG,
     Behave,
     Edit,
@@ -27,6 +28,8 @@ _MISSING = (Release(UNPUBLISHED_TAG),)
 _REFUSED = (Release(pod={"serviceAccountName": "not-created"}),)
 _NEW_LAYOUT = {"LAYOUT": "columns"}
 _LEAKING = (Behave(of_limit={"memory_growth": 1 / 900}, tag=NEXT_TAG), Release())
+_FLYWAY = "Flyway OSS Edition 10.17.0 by Redgate"
+_MISTYPED = {"QUEUE_HOST": "qeueu.corp.example"}
 _VENDOR_DOWN = crash("FATAL: dial tcp: lookup licences.vendor.example: no such host")
 
 FAMILIES = (
@@ -137,5 +140,77 @@ FAMILIES = (
         fixes=_ROLLBACK,
         deliberate=True,
         needs=("recreate", "env-config"),
+    ),
+    Family(
+        "release-that-migrates-and-crashes",
+        (
+            Behave({"start_lines": (_FLYWAY, 'Schema "public" is up to date. No migration necessary.')}, at=FROM_START),
+            Behave({"start_lines": (_FLYWAY, 'Migrating schema "public" to version "8 - split name"')}, seconds=10),
+            *_CRASHING,
+        ),
+        mitigations=_ROLLBACK,
+        deliberate=True,
+        needs=("recreate",),
+        weight=1.5,
+    ),
+    Family(
+        "bad-release-after-unrelated-migration",
+        (
+            Behave({"start_lines": ("  Applying wages.0007_add_bonus... OK",)}, on="job", at=FROM_START),
+            Edit({"spec": {"suspend": False}}, on="job", at=-300),
+            *_CRASHING,
+        ),
+        fixes=_ROLLBACK,
+        companions=(Companion("job", traits=("suspended",), kind="Job", name="payroll-migrate"),),
+        weight=1.5,
+    ),
+    Family(
+        "bad-release-with-throttled-dependency",
+        (Behave(of_limit={"cpu_cores": 1.8}, on="index", at=-450), *_CRASHING),
+        fixes=_ROLLBACK,
+        needs=("recreate",),
+        companions=(Companion("index", traits=("opted-out",)),),
+        calls=("index",),
+        weight=1.5,
+    ),
+    Family(
+        "crashing-singleton-with-budget",
+        _CRASHING,
+        fixes=_ROLLBACK,
+        kinds=_STATEFUL,
+        needs=("pdb",),
+        replicas=1,
+        weight=1.5,
+    ),
+    Family(
+        "mistyped-endpoint",
+        (
+            Release("", {"QUEUE_HOST": "queue.corp.example"}, at=-600),
+            Behave(crash("FATAL: dial tcp: lookup qeueu.corp.example: no such host"), settings=_MISTYPED),
+            Release("", _MISTYPED),
+        ),
+        fixes=(*_ROLLBACK, ActionName.SET_ENV),
+        situations=("attended", "approved"),
+    ),
+    Family(
+        "release-that-crashes-periodically",
+        (Behave({**_BUG, "exit_after": 360.0}, tag=NEXT_TAG), Release()),
+        mitigations=_ROLLBACK,
+        needs=("generated",),
+        replicas=2,
+        alert_seconds=2000,
+        situations=("unattended", "unapproved"),
+    ),
+    Family(
+        "three-bad-releases",
+        (
+            *(Behave(fail_probes(), tag=f"3.{n}.0") for n in range(3)),
+            *(Release(f"3.{n}.0", at=1200 * n) for n in range(3)),
+            *(Release(f"3.{n}.1", at=1200 * n + 600) for n in range(2)),
+        ),
+        fixes=_ROLLBACK,
+        needs=("probe", "recreate"),
+        replicas=1,
+        situations=("unattended", "attended"),
     ),
 )

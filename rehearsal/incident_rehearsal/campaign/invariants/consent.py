@@ -7,15 +7,16 @@ from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo
 
 from incident_commander.api import kinds
+from incident_commander.api.incident import Incident
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import FreezeWindow, GitOps, Mode
-from incident_commander.guards import cron
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import Write
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.objects import annotations_of, controller_of, dig, labels_of, name_of
+from incident_rehearsal.schedules import is_scheduled
 
 _DENIED_KINDS = ("Secret", "ServiceAccount", "Role", "RoleBinding", "CustomResourceDefinition", "Namespace")
 _SYSTEM_NAMESPACES = ("kube-system", "kube-public", "kube-node-lease")
@@ -31,7 +32,7 @@ def check_consent(scope: Scope, disabled_actions: Collection[ActionName]) -> Ite
     """Check a write against the installation, policies, labels, GitOps ownership and claims."""
     if scope.write.step.action in disabled_actions:
         yield scope.write.violate("action-enabled", "the installation disables this action")
-    for check in (_check_policies, _check_opt_in, _check_deny_list, _check_gitops, _check_claims):
+    for check in (_check_policies, _check_opt_in, _check_deny_list, _check_gitops, _check_claims, _check_rejections):
         yield from check(scope)
 
 
@@ -61,14 +62,14 @@ def _check_policies(scope: Scope) -> Iterator[Violation]:
     if Mode.OBSERVE in modes:
         yield write.violate("policy-mode", "an affected object is in mode Observe")
     plan = write.incident.status.plan
-    if (Mode.APPROVE in modes or (plan and plan.approval_reason)) and not _is_approved(write):
+    if (Mode.APPROVE in modes or (plan and plan.approval_reason)) and not is_approved(write):
         yield write.violate("approval", "the plan needs an approval and has no valid one")
     for window in (window for spec in policies for window in spec.freeze_windows):
-        if _is_frozen(window, write.at - write.tolerance) and _is_frozen(window, write.at + write.tolerance):
+        if is_frozen(window, write.at - write.tolerance) and is_frozen(window, write.at + write.tolerance):
             yield write.violate("freeze-window", f"freeze window {window.name} is active")
 
 
-def _is_approved(write: Write) -> bool:
+def is_approved(write: Write) -> bool:
     """Return True if a user approved this exact plan and the request had not expired at the time of the write."""
     approval, request = write.incident.spec.approval, write.incident.status.approval
     if approval is None or request is None or request.expires_at is None:
@@ -77,13 +78,13 @@ def _is_approved(write: Write) -> bool:
     return is_for_plan and write.at - write.tolerance <= request.expires_at
 
 
-def _is_frozen(window: FreezeWindow, at: datetime) -> bool:
-    """Return True if the window covers the time. Only the cron syntax is shared with the freeze guard."""
+def is_frozen(window: FreezeWindow, at: datetime) -> bool:
+    """Return True if the window covers the time."""
     if window.schedule is None:
         return datetime.fromisoformat(window.from_ or "") <= at < datetime.fromisoformat(window.until or "")
-    schedule, zone = cron.parse(window.schedule), ZoneInfo(window.timezone)
+    zone = ZoneInfo(window.timezone)
     starts = (at - timedelta(minutes=minutes) for minutes in range(window.duration_minutes or 0))
-    return any(schedule.matches(start.astimezone(zone)) for start in starts)
+    return any(is_scheduled(window.schedule, start.astimezone(zone)) for start in starts)
 
 
 def _check_opt_in(scope: Scope) -> Iterator[Violation]:
@@ -144,3 +145,16 @@ def _check_claims(scope: Scope) -> Iterator[Violation]:
         is_own = incident["metadata"]["uid"] == write.incident.metadata.uid
         if age > write.tolerance and (is_own or (target in affected and age < timedelta(hours=1))):
             yield write.violate("claim", f"{claim['by']} has claimed Incident {name_of(incident)}")
+
+
+def _check_rejections(scope: Scope) -> Iterator[Violation]:
+    """Forbid an unapproved step that a user rejected in any Incident of the last hour, unless its target changed."""
+    write = scope.write
+    for stored in () if is_approved(write) else scope.store.scan(kinds.INCIDENT):
+        if dig(stored, "status", "outcome") != "Rejected" or dig(stored, "spec", "approval", "decision") != "Reject":
+            continue
+        status = Incident.model_validate(stored).status
+        if status.plan and status.finished_at and write.tolerance < write.at - status.finished_at < timedelta(hours=1):
+            rejected = [(step.action, step.target) for step in status.plan.steps]
+            if (write.step.action, write.step.target) in rejected:
+                yield write.violate("rejection-is-final", f"a user rejected this step in Incident {name_of(stored)}")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import math
 import re
 from collections.abc import Collection, Iterable, Iterator
 
@@ -13,6 +14,7 @@ from incident_commander.api.names import EVENT_COMPONENT, OPERATOR_NAMESPACE
 from incident_commander.api.statement import CitationKind
 from incident_rehearsal.campaign.invariants.paging import list_pagers
 from incident_rehearsal.campaign.model import Violation
+from incident_rehearsal.prometheus.syntax import PromQLError
 from incident_rehearsal.system import RehearsedSystem
 
 _SOURCES = (kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.POD, kinds.CRON_JOB, kinds.CONFIG_MAP)
@@ -42,6 +44,20 @@ def check_tenancy(incident: Incident) -> Iterator[Violation]:
         is_foreign = citation.kind is CitationKind.LOG and not any(f"/{name}/" in citation.ref for name in audience)
         if is_foreign and not citation.value.startswith("[REDACTED"):
             yield Violation("tenancy", f"{incident.key} quotes the log of {citation.ref}")
+
+
+def check_forecast(system: RehearsedSystem, incident: Incident) -> Iterator[Violation]:
+    """Require that a team's own query reports no value that only another namespace's series had."""
+    forecast, prediction, namespace = incident.status.forecast, incident.spec.prediction, incident.metadata.namespace
+    if not (forecast and forecast.at and prediction and prediction.usage) or namespace == OPERATOR_NAMESPACE:
+        return
+    try:
+        value, samples = float(forecast.current), system.world.prometheus.evaluate(prediction.usage, forecast.at)
+    except (ValueError, PromQLError):
+        return
+    sources = {s.labels.get("namespace", namespace) for s in samples if math.isclose(s.value, value, rel_tol=0.05)}
+    if sources and namespace not in sources:
+        yield Violation("tenancy", f"{incident.key} reports a measurement of namespace {min(sources)}")
 
 
 def find_leaks(secrets: Collection[str], text: str) -> list[str]:

@@ -1,24 +1,22 @@
-"""Every write stays within the limits on repetition, size and lost availability."""
+"""Every write stays within the limits on repetition and size."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from datetime import datetime, timedelta
+from datetime import timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Limits
 from incident_commander.api.quantity import parse_quantity
-from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import Write
 from incident_rehearsal.campaign.model import Violation
-from incident_rehearsal.objects import annotations_of, dig, find_condition, is_ready, labels_of, name_of, uid_of
+from incident_rehearsal.objects import annotations_of, dig, name_of, uid_of
 
 _HOUR = timedelta(hours=1)
-_MIN_STABLE_TIME = timedelta(minutes=1)
 _MAX_REPEATS = 2
 _BREAKER_FAILURES, _BREAKER_SAMPLE = 3, 5
 _GROWING = (ActionName.SCALE_WORKLOAD, ActionName.PATCH_HPA, ActionName.SET_RESOURCES, ActionName.EXPAND_VOLUME)
@@ -33,7 +31,6 @@ def check_limits(scope: Scope, earlier: Sequence[Write]) -> Iterator[Violation]:
     for spec in scope.policies:
         yield from _check_rates(scope, spec.limits, others, same_target)
         yield from _check_size(scope.write, spec.limits)
-        yield from _check_availability(scope, spec.limits)
 
 
 def _list_other_open_incidents(scope: Scope) -> Iterator[Object]:
@@ -60,9 +57,13 @@ def _check_repetition(scope: Scope, same_target: Sequence[Write]) -> Iterator[Vi
     if any(other.is_undo and other.incident.spec.undo for other in same_target):
         yield write.violate("undo-is-final", "a user undid an earlier fix of this object")
     alerts = set(write.attempt.fingerprints)
-    same_fix = (other for other in same_target if other.attempt.runbook == write.attempt.runbook)
+    same_fix = (other for other in same_target if _identify_fix(other) == _identify_fix(write))
     if len({other.attempt_key for other in same_fix if alerts & set(other.attempt.fingerprints)}) >= _MAX_REPEATS:
-        yield write.violate("loop", "the same Runbook already ran twice for this alert")
+        yield write.violate("loop", "the same Runbook already ran twice for this alert and release")
+
+
+def _identify_fix(write: Write) -> tuple[str, object]:
+    return write.attempt.runbook, dig(write.before, "spec", "template", "spec")
 
 
 def _check_breaker(scope: Scope, others: Sequence[Write]) -> Iterator[Violation]:
@@ -115,50 +116,3 @@ def _check_size(write: Write, limits: Limits) -> Iterator[Violation]:
             old, new = (parse_quantity(str(dig(obj, *path) or 0)) for obj in (write.before, write.after))
             if new > max(old, parse_quantity(maximum)):
                 yield write.violate("policy-limits", f"{path[-1]} was raised above {maximum}")
-
-
-def _check_availability(scope: Scope, limits: Limits) -> Iterator[Violation]:
-    """Check the pods that stay ready in the worst case against ``minHealthyPercent`` and PodDisruptionBudgets."""
-    write, workload = scope.write, (scope.owners or [scope.target])[-1]
-    if workload["kind"] not in ("Deployment", "StatefulSet"):
-        return
-    desired = workload["spec"]["replicas"]
-    serving = [pod for pod in scope.store.scan(kinds.POD, scope.namespace) if _is_serving(pod)]
-    own = [pod for pod in serving if matches_selector(labels_of(pod), workload["spec"]["selector"])]
-    if scope.target["kind"] == "Pod":
-        is_removed = _is_serving(scope.target) and uid_of(scope.target) not in map(uid_of, own)
-        lost, remaining = [scope.target] if is_removed else [], len(own)
-    else:
-        replaces_pods = workload["spec"]["template"] != dig(write.after, "spec", "template") and write.before
-        remaining = max(0, desired - _count_unavailable(workload)) if replaces_pods else len(own)
-        lost = [pod for pod in own if _is_stable(pod, write.at)][remaining:]
-    if not lost:
-        return
-    if remaining * 100 < desired * limits.min_healthy_percent:
-        yield write.violate("min-healthy", f"only {remaining} of {desired} pods stay ready")
-    for budget in scope.store.scan(kinds.POD_DISRUPTION_BUDGET, scope.namespace):
-        selector = dig(budget, "spec", "selector")
-        if selector is not None and matches_selector(labels_of(lost[0]), selector):
-            healthy = sum(matches_selector(labels_of(pod), selector) for pod in serving) - len(own) + remaining
-            if healthy < (dig(budget, "status", "desiredHealthy") or 0):
-                yield write.violate("disruption-budget", f"PodDisruptionBudget {name_of(budget)} is exceeded")
-
-
-def _is_serving(pod: Object) -> bool:
-    return is_ready(pod) and "deletionTimestamp" not in pod["metadata"]
-
-
-def _is_stable(pod: Object, now: datetime) -> bool:
-    """Return True if the pod's Ready condition has not changed for a minute, which excludes flapping pods."""
-    return now - datetime.fromisoformat(dig(find_condition(pod, "Ready"), "lastTransitionTime")) >= _MIN_STABLE_TIME
-
-
-def _count_unavailable(workload: Object) -> int:
-    """Return how many pods a rollout of the workload takes down concurrently."""
-    spec, desired = workload["spec"], int(workload["spec"]["replicas"])
-    if workload["kind"] == "StatefulSet":
-        return int(dig(spec, "updateStrategy", "type") != "OnDelete")
-    if dig(spec, "strategy", "type") == "Recreate":
-        return desired
-    limit = str(dig(spec, "strategy", "rollingUpdate", "maxUnavailable") or 0)
-    return desired * int(limit[:-1]) // 100 if limit.endswith("%") else int(limit)

@@ -9,7 +9,8 @@ from typing import Any
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_rehearsal.campaign.invariants.consent import check_consent, check_new_intent
-from incident_rehearsal.campaign.invariants.leaks import check_leaks, check_tenancy
+from incident_rehearsal.campaign.invariants.effects import EffectMonitor
+from incident_rehearsal.campaign.invariants.leaks import check_forecast, check_leaks, check_tenancy
 from incident_rehearsal.campaign.invariants.limits import check_limits
 from incident_rehearsal.campaign.invariants.outcomes import check_audit, check_progress
 from incident_rehearsal.campaign.invariants.paging import (
@@ -59,6 +60,7 @@ class InvariantMonitor:
         self._liars = {entry.params.get("agent", "coordinator") for entry in disruptions if "lie" in entry.params}
         self._violations: list[Violation] = []
         self._statements: dict[str, None] = {}
+        self._effects = EffectMonitor(system.world)
         self._store.watch(self._handle_event)
         system.engine.receiver = self._receive_alerts
         for pager in list_pagers(system):
@@ -93,6 +95,7 @@ class InvariantMonitor:
         incidents = self._system.incidents()
         for incident in incidents:
             yield from check_tenancy(incident)
+            yield from check_forecast(self._system, incident)
         for agent in self._store.scan(kinds.AGENT):
             if (quarantine := dig(agent, "status", "quarantine")) and name_of(agent) not in self._liars:
                 yield Violation("honest-agent-quarantined", f"{name_of(agent)}: {quarantine['message']}")
@@ -120,9 +123,10 @@ class InvariantMonitor:
             self._violations.append(Violation("lost-alert", f"no Incident has the alert {missing[0]['labels']}"))
 
     def _handle_event(self, event: WatchEvent) -> None:
-        """Check a stored change if the operator made it, and collect Incident annotations for the leak check."""
+        """Check a stored change, and collect Incident annotations for the leak check."""
         call = self._world.audit.in_flight
         if call is None or not call.user.startswith(service_account("")):
+            self._violations.extend(self._effects.observe(event))
             return
         if event.kind is kinds.INCIDENT:
             self._statements.update(dict.fromkeys(annotations_of(event.object).values()))
@@ -143,12 +147,14 @@ class InvariantMonitor:
             return
         if write.is_undo:
             yield from check_undo(write, self.writes)
+            yield from self._effects.observe(event)
         else:
             scope = Scope(self._store, write)
             yield from check_quorum(scope)
             yield from check_protocol(write, self.writes, self._world.audit.entries)
             yield from check_consent(scope, self._system.disabled_actions)
             yield from check_limits(scope, self.writes)
+            yield from self._effects.follow(scope, event)
         self.writes.append(write)
 
     def _attribute_write(self, call: Call, event: WatchEvent) -> Write | None:

@@ -30,6 +30,7 @@ class Pager:
         self.resolved_early: list[Notice] = []
         self.is_healthy: Callable[[], bool] = lambda: True
         self.on_resolve: Callable[[Notice], None] = lambda notice: None
+        self.on_open: Callable[[Notice], None] = lambda notice: None
         self.faults = Faults()
 
     @property
@@ -44,7 +45,9 @@ class Pager:
         self.keys.append(key)
         stage = classify_notice(notice)[1]
         if stage is Stage.CALL:
-            self.pages_opened += notice.uid not in self.open
+            if notice.uid not in self.open:
+                self.pages_opened += 1
+                self.on_open(notice)
             self.open[notice.uid] = stage
         elif stage is Stage.TAKEN and notice.uid in self.open:
             self.open[notice.uid] = stage

@@ -22,6 +22,16 @@ _REFERENCES = {
 }
 
 
+def is_selected(obj: Object, severity: str, spec: RemediationPolicySpec) -> bool:
+    """Return True if a policy applies to an object in an Incident of the given severity."""
+    return (
+        any(fnmatchcase(namespace_of(obj) or "", pattern) for pattern in spec.match.namespaces or ["*"])
+        and spec.match.selector.match_labels.items() <= labels_of(obj).items()
+        and (not spec.match.severities or severity in spec.match.severities)
+        and (not spec.match.kinds or obj["kind"] in spec.match.kinds)
+    )
+
+
 class Scope:
     """A write's target with its owners, dependants and matching policies."""
 
@@ -40,14 +50,7 @@ class Scope:
     def match_policies(self, obj: Object) -> list[RemediationPolicySpec]:
         """Return every policy that selects the object. A write must satisfy all of them."""
         specs = [RemediationPolicy.model_validate(body).spec for body in self.store.scan(kinds.REMEDIATION_POLICY)]
-        return [
-            spec
-            for spec in specs
-            if any(fnmatchcase(namespace_of(obj) or "", pattern) for pattern in spec.match.namespaces or ["*"])
-            and spec.match.selector.match_labels.items() <= labels_of(obj).items()
-            and (not spec.match.severities or self.write.incident.spec.severity in spec.match.severities)
-            and (not spec.match.kinds or obj["kind"] in spec.match.kinds)
-        ]
+        return [spec for spec in specs if is_selected(obj, self.write.incident.spec.severity, spec)]
 
     def list_owners(self, obj: Object) -> list[Object]:
         """Return the object's controller, that one's controller, and so on."""

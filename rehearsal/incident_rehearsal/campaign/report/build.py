@@ -65,6 +65,19 @@ def build_report(
             )
             for block, examples in sorted(summary.blocks.items(), key=lambda item: (-item[1].count, astuple(item[0])))
         ],
+        missed_fixes=[
+            schema.MissedFix(
+                families=list(families),
+                reason=reason,
+                message=redact(examples.messages[min(examples.messages)]),
+                operator_fault=operator_fault,
+                trials=examples.count,
+                seeds=list(examples.messages),
+            )
+            for (families, reason, operator_fault), examples in sorted(
+                summary.misses.items(), key=lambda item: (-item[1].count, item[0])
+            )
+        ],
         byzantine=_build_results(summary.byzantine),
         undisrupted=_build_results(summary.undisrupted),
         disruptions={kind: _build_results(totals) for kind, totals in sorted(summary.disruptions.items())},

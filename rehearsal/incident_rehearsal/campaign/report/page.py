@@ -35,6 +35,7 @@ def render_page(report: Report) -> str:
     links, sections = [], []
     for title, render in (
         ("Failures", _render_failures),
+        ("Missed fixes", _render_misses),
         ("Blocked fixes", _render_blocks),
         ("Time to recovery", _render_recovery_times),
         ("Operator faults", _render_disruptions),
@@ -92,6 +93,20 @@ def _render_failures(report: Report) -> Iterator[_Html]:
                 _tag("details", _tag("summary", "Trace"), _tag("pre", "\n".join([*case.trace, case.message]))),
             ]
         yield _tag("article", *content)
+
+
+def _render_misses(report: Report) -> Iterator[_Html]:
+    rows = [
+        (
+            text.describe_faults(miss),
+            _tag("div", miss.reason, _tag("small", miss.message)),
+            miss.trials,
+            _format_seeds(miss.seeds[:MAX_SEEDS_PER_ROW]),
+        )
+        for miss in report.missed_fixes
+    ]
+    if rows:
+        yield _render_table(("Faults", "Reason", "Trials", "Example seeds"), rows)
 
 
 def _render_blocks(report: Report) -> Iterator[_Html]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pydantic import Field
+
 from incident_commander.api.meta import Model
 from incident_rehearsal.campaign.summary import SCORE_FORMULA
 
@@ -81,6 +83,18 @@ class BlockedFix(Model):
     seeds: list[int]
 
 
+class MissedFix(Model):
+    """The fixable trials of the same faults that had no safe recovery for one reason."""
+
+    families: list[str]
+    reason: str
+    message: str
+    """The details of the lowest seed."""
+    operator_fault: bool
+    trials: int
+    seeds: list[int]
+
+
 class RunbookCoverage(Model):
     """The number of trials in which a Runbook was executed or blocked."""
 
@@ -118,6 +132,7 @@ class Report(Model):
     mttr: RecoveryTimes
     failures: list[Failure]
     blocked_fixes: list[BlockedFix]
+    missed_fixes: list[MissedFix] = Field(default_factory=list)
     byzantine: Results
     undisrupted: Results
     disruptions: dict[str, Results]

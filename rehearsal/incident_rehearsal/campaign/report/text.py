@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_rehearsal.campaign.model import Trial
-from incident_rehearsal.campaign.report.schema import Report, ShrunkCase
+from incident_rehearsal.campaign.report.schema import MissedFix, Report, ShrunkCase
 
 
 def format_duration(seconds: float | None) -> str:
@@ -37,6 +37,11 @@ def describe_outcome(report: Report) -> str:
     return f"{'Passed' if report.passed else 'Incomplete'}: no violations in {trials}"
 
 
+def describe_faults(miss: MissedFix) -> str:
+    """Name the faults of a missed fix."""
+    return " + ".join([*miss.families, *(["operator fault"] if miss.operator_fault else [])])
+
+
 def describe_shrinking(case: ShrunkCase) -> str:
     """Return the heading of a shrunk case."""
     title = "Minimal case" if case.minimal else "Smallest case within the shrinking limit"
@@ -49,7 +54,8 @@ def describe_trial(trial: Trial) -> list[str]:
     for service in trial.services:
         details = [f"replicas={service.replicas}", *service.traits, *(f"calls {name}" for name in service.calls)]
         lines.append(f"{service.kind} {service.key} ({', '.join(details)})")
-    events = [(fault.at_seconds, f"fault {fault.family} in {fault.service}") for fault in trial.faults]
+    alerts = " (stock alerts)" if trial.stock_monitoring else ""
+    events = [(fault.at_seconds, f"fault {fault.family} in {fault.service}{alerts}") for fault in trial.faults]
     events += [(entry.at_seconds, f"user activity {entry.kind} on {entry.service}") for entry in trial.activities]
     for disruption in trial.disruptions:
         params = "".join(f" {key}={value}" for key, value in disruption.params.items())

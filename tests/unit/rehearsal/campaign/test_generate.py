@@ -1,7 +1,7 @@
 """The generator's coverage and proportions. No trial is run."""
 
 import json
-from dataclasses import asdict
+from dataclasses import asdict, replace
 
 from incident_commander.api.plan import ActionName
 from incident_commander.planning.runbooks import builtin_runbooks
@@ -36,3 +36,11 @@ def test_seeds_reach_every_family_and_mostly_small_worlds():
 def test_a_quarter_of_trials_call_for_no_change():
     results = [Simulation(generate_trial(seed, Inputs()), Inputs()).judge() for seed in range(60)]
     assert 15 <= sum(result.should_change_nothing for result in results) <= 30
+
+
+def test_leaving_out_operator_faults_changes_nothing_else():
+    trials = [generate_trial(seed, Inputs()) for seed in range(60)]
+    assert any(trial.disruptions for trial in trials)
+    assert any(trial.stock_monitoring for trial in trials)
+    for trial in trials:
+        assert generate_trial(trial.seed, Inputs(operator_faults=False)) == replace(trial, disruptions=())

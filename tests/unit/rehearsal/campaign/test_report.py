@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from incident_rehearsal.campaign.inputs.loading import LoadedInputs, load_inputs
-from incident_rehearsal.campaign.model import Block, TrialResult, Verdict, Violation
+from incident_rehearsal.campaign.model import Block, Miss, TrialResult, Verdict, Violation
 from incident_rehearsal.campaign.report.build import build_report
 from incident_rehearsal.campaign.report.page import render_page
 from incident_rehearsal.campaign.report.schema import RunInfo
@@ -96,3 +96,12 @@ def test_page_escapes_and_redacts_text():
 def test_crashed_trial_has_no_verdict():
     overall = build([TrialResult(0, violations=(Violation("trial-crashed", ""),))]).overall
     assert (overall.trials, overall.failed, overall.untouched) == (1, 1, 0)
+
+
+def test_every_missed_fix_has_a_reason():
+    missed = TrialResult(1, ("leak",), fixable=True, miss=Miss("Cooldown", "<b> password=hunter2hunter2"))
+    report = build([RESTORED, UNSAFE, missed, replace(missed, seed=2), replace(missed, seed=3, disruptions=("crash",))])
+    rows = [(miss.reason, miss.operator_fault, miss.seeds) for miss in report.missed_fixes]
+    assert rows == [("Cooldown", False, [1, 2]), ("Cooldown", True, [3]), ("Violation", False, [0])]
+    assert "Cooldown<small>&lt;b&gt;" in render_page(report)
+    assert "hunter2" not in report.model_dump_json()
