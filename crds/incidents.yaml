@@ -1108,6 +1108,10 @@ spec:
                         Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides.
                       type: string
                       maxLength: 1024
+                    revertsInvalidEdit:
+                      description: >-
+                        True if the plan reverts a demonstrably invalid edit, which an automatic undo must not restore.
+                      type: boolean
                     blastRadius:
                       description: >-
                         Everything a plan affects besides the objects that its steps write. Empty fields are omitted.

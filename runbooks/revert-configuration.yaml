@@ -5,7 +5,7 @@ metadata:
 spec:
   description: >-
     Reverts a ConfigMap edit that made pods fail, using the last applied configuration or the change journals. Only the
-    edited keys are written. Pods that mount the ConfigMap pick up the change automatically.
+    edited keys are written. Running pods that mount the ConfigMap pick up the change; pods in back-off are replaced.
   match:
     causes: [ConfigurationChanged, ConfigMissing, DependencyAddressWrong, DatabaseCredentialsInvalid]
     kinds: [Deployment, StatefulSet, DaemonSet]

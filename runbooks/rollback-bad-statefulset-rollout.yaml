@@ -4,8 +4,8 @@ metadata:
   name: rollback-bad-statefulset-rollout
 spec:
   description: >-
-    Like rollback-bad-rollout, for a StatefulSet. Also deletes the broken pod, because the controller waits for it to become
-    ready even during a rollback ("Forced rollback" in the Kubernetes documentation).
+    Like rollback-bad-rollout, for a StatefulSet. The policy should also allow DeletePod, because the controller waits for a
+    broken pod even during a rollback ("Forced rollback" in the Kubernetes documentation).
   match:
     causes: [ImageNotFound, ImagePullUnauthorized, BadCommand, CrashAfterRollout, ConfigMissing, ProbeMisconfigured]
     kinds: [StatefulSet]
@@ -18,9 +18,6 @@ spec:
       actOn: Object
       parameters:
         toRevision: ${facts.servedRevision}
-    - name: replace-broken-pod
-      action: DeletePod
-      actOn: Pod
   verification:
     windowSeconds: 900
     settleSeconds: 90

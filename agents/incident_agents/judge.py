@@ -232,6 +232,8 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
     """Raise ``Refusal`` if the plans differ in more than wording and timestamps."""
     if (plan.verification, plan.proposal_only) != (expected.verification, expected.proposal_only):
         raise Refusal("Differs", "the plan's verification or proposalOnly setting differs")
+    if expected.reverts_invalid_edit and not plan.reverts_invalid_edit:
+        raise Refusal("Differs", "the plan would let an undo restore an invalid edit")
     if expected.approval_reason and not plan.approval_reason:
         raise Refusal("Differs", f"the plan must require approval: {expected.approval_reason}")
     recorded, derived = plan.blast_radius or BlastRadius(), expected.blast_radius or BlastRadius()

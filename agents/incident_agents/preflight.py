@@ -29,6 +29,7 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence import fields
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
 from incident_commander.guards.enabled import explain_disabled_action, how_to_enable
@@ -45,6 +46,7 @@ from incident_commander.planning.planner import (
     match_runbooks,
 )
 from incident_commander.planning.policy import get_mode, select_policy
+from incident_commander.planning.stuck_pods import list_stuck_pods
 from incident_commander.ports import ChangeHistory, Cluster, Object
 from incident_commander.ports.freshness import may_reuse, stamp_read
 
@@ -265,16 +267,19 @@ class RulebookReader:
         rulebook = await self.read(incident, refs, now)
         if pods := list_drained_pods(incident, hypotheses, runbooks, tried, rulebook.situations):
             rulebook = await self.read(incident, [*refs, *pods], now)
-        derived = derive_candidates(
+        derive = partial(
+            derive_candidates,
             incident=incident,
             hypotheses=hypotheses,
             runbooks=runbooks,
-            situations=rulebook.situations,
             policy=rulebook.policy,
             now=issued_at,
             tried=tried,
-            check=rulebook.refuse,
         )
+        derived = derive(situations=rulebook.situations, check=rulebook.refuse)
+        if derived.plans and (stuck := list_stuck_pods(derived.plans[0], rulebook.situations)):
+            rulebook = await self.read(incident, [*refs, *pods, *map(build_target_ref, stuck)], now)
+            derived = derive(situations=rulebook.situations, check=rulebook.refuse)
         names = dict.fromkeys(
             runbook.metadata.name for _, runbook in match_runbooks(incident, hypotheses, disabled, tried)
         )

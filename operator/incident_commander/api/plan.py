@@ -139,6 +139,21 @@ class Step(Model):
     """Low is undoable and local, High interrupts service or cannot be undone."""
     summary: Message = ""
 
+    @property
+    def changes_pod_template(self) -> bool:
+        """Whether the step writes a workload's pod template."""
+        return self.verb is Verb.PATCH and any(op.path.startswith("/spec/template") for op in self.operations)
+
+    @property
+    def replaces_stuck_pod(self) -> bool:
+        """Whether the planner added the step to deliver the fix to a failing pod. The executor may skip it."""
+        return self.action is ActionName.DELETE_POD and self.name == name_replacement_step(self.target)
+
+
+def name_replacement_step(pod: TargetRef) -> str:
+    """Return the name of the step that replaces a stuck pod."""
+    return f"replace Pod/{pod.name[-240:]}"
+
 
 class PromQLCheck(Model):
     """A PromQL check that must pass. An empty result is Inconclusive."""
@@ -204,6 +219,8 @@ class Plan(Model):
     """Why the plan is only a proposal."""
     approval_reason: Text | None = None
     """Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides."""
+    reverts_invalid_edit: bool | None = None
+    """True if the plan reverts a demonstrably invalid edit, which an automatic undo must not restore."""
     blast_radius: BlastRadius | None = None
     summary: LongText = ""
     """Human-readable summary. Not included in the digest."""

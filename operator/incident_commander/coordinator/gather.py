@@ -208,6 +208,8 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
     plan = incident.status.plan
     stale = ""
     for step in plan.steps if plan is not None else ():
+        if step.replaces_stuck_pod:
+            continue
         try:
             obj, step_state = await _read_target(cluster, step.target)
         except Forbidden:

@@ -22,6 +22,7 @@ from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance
 from incident_commander.planning.recompute import confirm_step
+from incident_commander.planning.stuck_pods import require_still_stuck
 from incident_commander.ports import ChangeHistory, Cluster, Object
 
 
@@ -106,6 +107,8 @@ async def read_step(
         read_breaker(cluster, operator_namespace),
     )
     confirmed = confirm_step(plan, step, surroundings.situation, get_bounds(surroundings.policy))
+    if step.replaces_stuck_pod:
+        require_still_stuck(plan, step, surroundings.situation)
     return Reading(confirmed, surroundings, breaker)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from datetime import timedelta
+from itertools import takewhile
 from typing import TypeVar
 
 from incident_commander.actions.helm_drift import find_outdated_release
@@ -70,7 +71,9 @@ class Clearance:
             snapshot, unverified = cache_reads(self._cluster), incident.status.plan
             if unverified is not None:
                 # Prefetch concurrently. No result is used until the certificate has been verified.
-                step_reads = (self._read_step(snapshot, incident, unverified, step) for step in unverified.steps)
+                step_reads = (
+                    self._read_step(snapshot, incident, unverified, step) for step in _list_required_steps(unverified)
+                )
                 other_reads = (gather.read_agents(snapshot), read_runbook(snapshot, unverified.runbook))
                 targets = (incident.spec.target_ref, unverified.object, *(step.target for step in unverified.steps))
                 await asyncio.gather(
@@ -78,7 +81,7 @@ class Clearance:
                     self._ledger.recall(filter(None, targets)),
                 )
             plan = await verify_plan(snapshot, incident, self._clock.now())
-            return plan, [await self._read_step(snapshot, incident, plan, step) for step in plan.steps]
+            return plan, [await self._read_step(snapshot, incident, plan, step) for step in _list_required_steps(plan)]
 
         def decide(inputs: tuple[Plan, list[Reading]]) -> tuple[Plan, Attempt, list[Cleared]]:
             """Evaluate the guards for every step, then create the attempt and reserve its targets."""
@@ -137,3 +140,8 @@ class Clearance:
         return evaluate_guards(
             reading, incident, plan, history, now, self._operator_namespace, self._disabled, taken_over
         )
+
+
+def _list_required_steps(plan: Plan) -> list[Step]:
+    """Return the steps before the trailing pod replacements, which can only be cleared once the fix is written."""
+    return [plan.steps[0], *takewhile(lambda step: not step.replaces_stuck_pod, plan.steps[1:])]

@@ -15,14 +15,18 @@ from incident_commander.api.incident import (
     attempt_id,
 )
 from incident_commander.api.meta import format_time
-from incident_commander.api.plan import Plan, Step, Verb
+from incident_commander.api.plan import Plan, Step, Verb, name_replacement_step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
+from incident_commander.planning.stuck_pods import TEMPLATE_NOT_OBSERVED
 
 EVICTION_PAUSE = 10.0
 """Seconds between retries of a refused eviction. ``kubectl drain`` also retries."""
 EVICTION_TIMEOUT = timedelta(minutes=5)
 """How long a drain waits for replacement pods to become ready before it is undone. Below the execution timeout."""
+CONTROLLER_POLL_SECONDS = 2.0
+CONTROLLER_TIMEOUT = timedelta(minutes=1)
+"""How long to wait for a workload's controller to observe a new pod template."""
 _RETRYABLE_REASONS = frozenset({"DisruptionBudgetSpent", "DisruptionBudgetsUnknown", "BelowHealthyFloor"})
 
 
@@ -81,8 +85,25 @@ def should_retry_eviction(attempt: Attempt, step: Step, values: Mapping[str, obj
     return step.verb is Verb.EVICT and refused_for_now and begun and now < attempt.started_at + EVICTION_TIMEOUT
 
 
+def find_retry_delay(attempt: Attempt, step: Step, values: Mapping[str, object], now: datetime) -> float | None:
+    """Return the seconds after which a temporarily refused step is tried again, or None if its outcome is final."""
+    written_at = max(
+        (s.finished_at for s in attempt.steps if s.finished_at and s.operations), default=attempt.started_at
+    )
+    if values.get("reason") == TEMPLATE_NOT_OBSERVED and now < written_at + CONTROLLER_TIMEOUT:
+        return CONTROLLER_POLL_SECONDS
+    return EVICTION_PAUSE if should_retry_eviction(attempt, step, values, now) else None
+
+
+def skip_refused_replacement(step: Step | StepRecord, values: Mapping[str, object]) -> Mapping[str, object]:
+    """Record the refused replacement of a stuck pod as NoOp, so that the fix is verified rather than undone."""
+    if step.name != name_replacement_step(step.target) or values["outcome"] is StepOutcome.APPLIED:
+        return values
+    return {**values, "outcome": StepOutcome.NO_OP, "message": f"replacement skipped: {values['message']}"[:1024]}
+
+
 def mark_waiting(attempt: Attempt, step: Step, values: Mapping[str, object], now: datetime) -> Attempt:
-    """Return the attempt with a message stating what blocks its next eviction, and since when."""
+    """Return the attempt with a message stating what blocks its next step, and since when."""
     message = f"waiting since {format_time(now)} for {step.target}: {values['message']}"
     return attempt.model_copy(update={"reason": str(values["reason"])[:256], "message": message[:1024]})
 

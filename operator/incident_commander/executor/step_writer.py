@@ -39,7 +39,7 @@ class StepWriter:
         """Write the remaining steps, then store the outcome.
 
         ``cleared`` is the fresh clearance of the first step, or None when resuming. Returns a requeue delay in seconds
-        if an eviction awaits new pods. Raises ``AttemptSuperseded`` or ``ClusterError``; completed writes are
+        if a step awaits a controller. Raises ``AttemptSuperseded`` or ``ClusterError``; completed writes are
         then rediscovered from the cluster.
         """
         before, resumed = attempt, cleared is None
@@ -48,11 +48,12 @@ class StepWriter:
                 continue
             values = await self._execute_step(incident, plan, step, cleared, resumed=resumed)
             cleared = None
-            if record.should_retry_eviction(attempt, step, values, self._clock.now()):
+            if (delay := record.find_retry_delay(attempt, step, values, self._clock.now())) is not None:
                 if attempt != before or attempt.reason != values["reason"]:
                     await self._store(incident, record.mark_waiting(attempt, step, values, self._clock.now()))
-                return record.EVICTION_PAUSE
-            attempt = record.with_step(attempt, index, finished_at=self._clock.now(), **values)
+                return delay
+            final = record.skip_refused_replacement(step, values)
+            attempt = record.with_step(attempt, index, finished_at=self._clock.now(), **final)
             done = attempt.steps[index]
             _log.info(
                 done.message,
@@ -72,8 +73,8 @@ class StepWriter:
         for index, step in enumerate(attempt.steps):
             if step.outcome is not StepOutcome.INTENDED:
                 continue
-            values = await self._find_applied(step)
-            attempt = record.with_step(attempt, index, finished_at=self._clock.now(), **(values or refused))
+            values = await self._find_applied(step) or record.skip_refused_replacement(step, refused)
+            attempt = record.with_step(attempt, index, finished_at=self._clock.now(), **values)
         _log.warning(str(refusal), incident=incident.key, step="resume", reason=refusal.reason)
         await self._conclude(incident, attempt)
 

@@ -246,7 +246,11 @@ def _describe_next_step(
         )
     if event == Event.ACTING and plan is not None:
         verification = f"verified for {format_age(timedelta(seconds=plan.verification.window_seconds))}"
-        undone = ", and undone if it does not help" if all(step.undo.possible for step in plan.steps) else ""
+        undone = (
+            ", and undone if it does not help"
+            if all(step.undo.possible or step.replaces_stuck_pod for step in plan.steps)
+            else ""
+        )
         return f"No action needed: the fix is applied now, then {verification}{undone}."
     return "No action needed yet: diagnosis is in progress." if event == Event.OPENED else ""
 

@@ -35,6 +35,18 @@ def find_intent_conflict(
     return None
 
 
+def reverts_invalid_edit(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> bool:
+    """Return True if the plan reverts an edit that its reader rejects, or that left a Service without backends."""
+    workload = situations.get(str(plan.object))
+    services = workload.related.get(kinds.SERVICE.resource, ()) if workload is not None else ()
+    reverts = ((step, situations[str(step.target)]) for step in plan.steps if step.action is ActionName.REVERT_CHANGE)
+    return any(
+        may_be_invalid(step, situation)
+        and (step.target.kind == "Service" or is_rejected(step, situation, hypothesis, services))
+        for step, situation in reverts
+    )
+
+
 def find_step_conflict(step: Step, situation: Situation, policy: RemediationPolicy | None, now: datetime) -> str | None:
     """Describe the user edit that a step overrides, from the objects alone. The executor repeats this check."""
     if _allows_override(policy) or step.verb is Verb.NONE:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 
 from incident_commander.actions.action import Situation
 from incident_commander.actions.catalogue import CATALOGUE
@@ -14,7 +15,16 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import API_VERSION
-from incident_commander.api.plan import MAX_PROMQL_CHECKS, ActionName, Plan, PromQLCheck, Risk, Step, VerificationPlan
+from incident_commander.api.plan import (
+    MAX_PROMQL_CHECKS,
+    ActionName,
+    Plan,
+    PromQLCheck,
+    Risk,
+    Step,
+    VerificationPlan,
+    name_replacement_step,
+)
 from incident_commander.api.policy import GitOps, Mode, RemediationPolicy
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.runbook import Runbook, RunbookStep
@@ -26,7 +36,7 @@ from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning import template
 from incident_commander.planning.blast_radius import compute_blast_radius, explain_pending_config
 from incident_commander.planning.data import explain_data_loss, require_data_kept
-from incident_commander.planning.intent import find_intent_conflict, is_substitute
+from incident_commander.planning.intent import find_intent_conflict, is_substitute, reverts_invalid_edit
 from incident_commander.planning.onset import find_dependency_conflict, find_onset_conflict
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.preconditions import require
@@ -34,6 +44,7 @@ from incident_commander.planning.prevention import check_prevention, extend_veri
 from incident_commander.planning.provenance import BY_FACT, eviction_name
 from incident_commander.planning.restart_hazards import explain_restart_hazards
 from incident_commander.planning.stakes import require_confidence
+from incident_commander.planning.stuck_pods import list_stuck_pods
 from incident_commander.ports import Object
 
 MAX_PLANS = 4
@@ -161,10 +172,28 @@ def derive_candidates(
     _prefer_keeping_edits(plans, situations)
     _demote_failed_fixes(plans, incident.status.doubts)
     chosen: list[Plan] = []
-    for _, _, plan in plans:
+    for hypothesis, runbook, plan in plans:
         if not (plan.only_asks and any(other.only_asks for other in chosen)):
-            chosen.append(plan)
+            chosen.append(
+                _add_replacements(
+                    plan, partial(derive, incident, hypothesis, runbook, situations, policy, now), situations, check
+                )
+            )
     return Candidates(tuple(chosen[:MAX_PLANS]), tuple(declined))
+
+
+def _add_replacements(
+    plan: Plan, derive_with: Callable[[Sequence[Object]], Plan], situations: Situations, check: Callable[[Plan], None]
+) -> Plan:
+    """Extend a plan to replace its stuck pods, unless that would get the fix refused or make it wait for approval."""
+    if not (stuck := list_stuck_pods(plan, situations)):
+        return plan
+    try:
+        extended = derive_with(stuck)
+        check(extended)
+    except Refusal:
+        return plan
+    return plan if extended.approval_reason and not plan.approval_reason else extended
 
 
 def _prefer_keeping_edits(plans: list[tuple[Hypothesis, Runbook, Plan]], situations: Situations) -> None:
@@ -245,8 +274,9 @@ def derive(
     situations: Situations,
     policy: RemediationPolicy | None,
     issued_at: datetime,
+    stuck_pods: Sequence[Object] = (),
 ) -> Plan:
-    """Derive the plan that a Runbook yields for a hypothesis. The result is deterministic.
+    """Derive the plan that a Runbook yields for a hypothesis, then replace ``stuck_pods``. Deterministic.
 
     Raises ``Refusal`` if a precondition fails, a fact or an object is missing, an action refuses, or the confidence is
     too low for the plan's risk.
@@ -266,6 +296,7 @@ def derive(
         if steps[-1].action is ActionName.DRAIN_NODE:
             _require_allowed(policy, ActionName.EVICT_POD)
             steps += _build_evictions(_require_situation(situations, steps[-1].target), situations, policy, issued_at)
+    steps += (_build_replacement(build_target_ref(pod), situations, policy, issued_at) for pod in stuck_pods)
     proposal = _explain_proposal_only(steps, situations)
     plan = Plan(
         incident_uid=incident.metadata.uid,
@@ -281,6 +312,7 @@ def derive(
         summary=_summarize(steps),
     )
     plan = extend_verification(incident, plan)
+    plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
     require_data_kept(plan, hypothesis, situations, policy)
     require_confidence(plan, hypothesis, situations, policy)
     plan = plan.model_copy(update={"blast_radius": compute_blast_radius(plan, situations)})
@@ -364,6 +396,14 @@ def _build_evictions(
         name = eviction_name(build_target_ref(pod))
         steps.append(evict.plan(situation, {}, bounds=bounds, issued_at=now, step_name=name))
     return steps
+
+
+def _build_replacement(pod: TargetRef, situations: Situations, policy: RemediationPolicy | None, now: datetime) -> Step:
+    _require_allowed(policy, ActionName.DELETE_POD)
+    situation, name = _require_situation(situations, pod), name_replacement_step(pod)
+    return CATALOGUE[ActionName.DELETE_POD].plan(
+        situation, {}, bounds=get_bounds(policy), issued_at=now, step_name=name
+    )
 
 
 def _resolve_target(incident: Incident, hypothesis: Hypothesis, step: RunbookStep) -> TargetRef | None:

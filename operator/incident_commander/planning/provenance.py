@@ -53,7 +53,8 @@ def require_provenance(incident: Incident, plan: Plan, runbook: Runbook | None) 
         facts += _pair_parameters(incident, plan, expected, step)
         if step.action is ActionName.DRAIN_NODE:
             remaining = remaining[_count_evictions(remaining) :]
-    if remaining:
+    # Each replacement is checked against the live pod before it is written.
+    if remaining := [step for step in remaining if not step.replaces_stuck_pod]:
         raise _build_refusal(
             plan, f"the Runbook has no step {remaining[0].name} ({remaining[0].action} on {remaining[0].target})"
         )

@@ -45,7 +45,7 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
         yield "Blast radius", radius
     if plan.approval_reason:
         yield "Caution", plan.approval_reason
-    irreversible = next((step for step in steps if not step.undo.possible), None)
+    irreversible = next((step for step in steps if not (step.undo.possible or step.replaces_stuck_pod)), None)
     seconds = plan.verification.window_seconds
     window = f"{seconds} s" if seconds % 60 else f"{seconds // 60} min"
     undo = f"undone automatically if it does not help within {window}"

@@ -1,0 +1,104 @@
+"""Select the failing pods that a fix would not reach, so that its plan can replace them. Pure.
+
+A StatefulSet does not update a pod while one is unready, and the kubelet waits up to five minutes before it restarts a
+container with a corrected ConfigMap. Deployments and DaemonSets replace failing pods of an old template themselves.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from incident_commander.actions.action import Situation
+from incident_commander.actions.rollback_rollout import select_revisions
+from incident_commander.api import kinds
+from incident_commander.api.plan import ActionName, Plan, Step
+from incident_commander.api.reasons import Reason
+from incident_commander.errors import Refusal
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.config_state import edited_at, has_started_since
+from incident_commander.evidence.evidence import build_target_ref, reference
+from incident_commander.evidence.mounts import pod_spec, read_by
+from incident_commander.evidence.owners import list_owner_chain
+from incident_commander.evidence.revisions import is_in_newest_revision, pods_of_revision
+from incident_commander.ports import Object
+
+MAX_REPLACED_PODS = 10
+TEMPLATE_NOT_OBSERVED = "TemplateNotObserved"
+
+
+def list_stuck_pods(plan: Plan, situations: Mapping[str, Situation]) -> list[Object]:
+    """Return the failing pods of the plan's workload that get its fix late or never, in ordinal order."""
+    workload = situations.get(str(plan.object))
+    if workload is None or plan.proposal_only or plan.object.kind not in ("Deployment", "StatefulSet", "DaemonSet"):
+        return []
+    planned = {str(step.target) for step in plan.steps}
+    failing = (pod for pod in workload.related.get(kinds.POD.resource, ()) if is_failing(pod))
+    stuck = [pod for pod in failing if str(build_target_ref(pod)) not in planned and _is_stuck(pod, plan, situations)]
+    return sorted(stuck, key=lambda pod: (len(fields.name(pod)), fields.name(pod)))[:MAX_REPLACED_PODS]
+
+
+def require_still_stuck(plan: Plan, step: Step, situation: Situation) -> None:
+    """Raise ``Refusal`` unless deleting the step's pod now delivers the fix that the earlier steps wrote."""
+    pod = situation.target
+    owner = list_owner_chain(pod, situation.related)[-1]
+    if reference(owner) != str(plan.object):
+        raise Refusal("NotTied", f"{step.target} does not belong to {plan.object}")
+    if not is_failing(pod):
+        raise Refusal(Reason.NO_OP, f"{step.target} is no longer failing")
+    if plan.object.kind == "StatefulSet" and _find_rollout(plan) is not None:
+        if not is_generation_observed(owner):
+            # The controller would recreate the pod from the previous template.
+            raise Refusal(TEMPLATE_NOT_OBSERVED, f"the controller has not observed the new template of {plan.object}")
+        if is_in_newest_revision(pod, owner, ()) is False:
+            return
+    if not _list_config_steps(plan, pod):
+        raise Refusal(Reason.NO_OP, f"a new pod would not differ from {step.target}")
+
+
+def is_generation_observed(workload: Object) -> bool:
+    """Return True if the workload's controller has processed its current spec."""
+    observed = fields.integer(workload, "status", "observedGeneration") or 0
+    return observed >= (fields.integer(workload, "metadata", "generation") or 0)
+
+
+def is_failing(pod: Object) -> bool:
+    """Return True for a live, unready pod that has a container problem or is still Pending."""
+    if pods.is_ready(pod) or pods.is_terminating(pod) or pods.is_finished(pod):
+        return False
+    return pods.phase(pod) == "Pending" or bool(pods.find_container_problems(pod))
+
+
+def _is_stuck(pod: Object, plan: Plan, situations: Mapping[str, Situation]) -> bool:
+    """Return True if the plan changes what a failing pod runs with, and no controller would replace the pod."""
+    is_crashing = any(problem.restarts or problem.reason != "NotReady" for problem in pods.find_container_problems(pod))
+    rollout = _find_rollout(plan)
+    if rollout is not None and _is_outdated_by(rollout, pod, situations[str(plan.object)]):
+        # A member that is only unready may be replaying its log, which a higher limit must not interrupt.
+        return plan.object.kind == "StatefulSet" and (is_crashing or rollout.action is not ActionName.SET_RESOURCES)
+    edits = [edited_at(situations[str(step.target)].target, pod) for step in _list_config_steps(plan, pod)]
+    # A container that failed without restarting has reloaded the edit, and will reload the revert.
+    return any(is_crashing or (at is not None and has_started_since(pod, at)) for at in edits)
+
+
+def _is_outdated_by(rollout: Step, pod: Object, workload: Situation) -> bool:
+    """Return False for a pod below a StatefulSet's partition, or of the revision that a rollback restores."""
+    partition = fields.integer(workload.target, "spec", "updateStrategy", "rollingUpdate", "partition") or 0
+    first = fields.integer(workload.target, "spec", "ordinals", "start") or 0
+    ordinal = fields.name(pod).rpartition("-")[2]
+    if ordinal.isdigit() and int(ordinal) - first < partition:
+        return False
+    if rollout.action is not ActionName.ROLLBACK_ROLLOUT:
+        return True
+    number = rollout.parameters.get("toRevision", "")
+    return not pods_of_revision(select_revisions(workload, int(number) if number.isdigit() else None)[1], [pod])
+
+
+def _find_rollout(plan: Plan) -> Step | None:
+    return next((s for s in plan.steps if s.changes_pod_template and str(s.target) == str(plan.object)), None)
+
+
+def _list_config_steps(plan: Plan, pod: Object) -> list[Step]:
+    """Return the steps that write a ConfigMap which the pod reads."""
+    sources = read_by(pod_spec(pod))
+    written = (step for step in plan.steps if step.target.kind == "ConfigMap" and step.operations)
+    return [step for step in written if (kinds.CONFIG_MAP, step.target.name) in sources]
