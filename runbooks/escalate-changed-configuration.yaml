@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} has been failing since ${facts.changedBy} edited ConfigMap ${facts.changedConfigMap} (${facts.changedKeys}). Reapply the ConfigMap from its source, and restart the pods.
+          ${object.kind} ${object.name} has been failing since ${facts.changedBy} edited ConfigMap ${facts.changedConfigMap} (${facts.changedKeys}). Correct that edit, also in its source, and restart the pods.

@@ -527,7 +527,7 @@ class Cause(enum.StrEnum):
             "changed-configuration",
             "An automatic revert needs the last applied configuration, or matching entries in both change journals.",
             "${object.kind} ${object.name} has been failing since ${facts.changedBy} edited ConfigMap "
-            "${facts.changedConfigMap} (${facts.changedKeys}). Reapply the ConfigMap from its source, and restart "
+            "${facts.changedConfigMap} (${facts.changedKeys}). Correct that edit, also in its source, and restart "
             "the pods.",
         ),
         avoid="a rollback of the workload: every revision reads the edited configuration",

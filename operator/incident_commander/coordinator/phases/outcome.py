@@ -9,9 +9,11 @@ from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import MAX_ROUNDS, Incident, Outcome, Phase, RoundDecision, StepOutcome
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
+from incident_commander.planning import template
 from incident_commander.planning.tried import list_final_rounds, tried_runbooks
 
 
@@ -32,7 +34,8 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str) -
         used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
         if outdated:
             used += f", and {outdated} plans became outdated before a decision"
-        return escalate(draft, reason, f"{message}; {used}. Investigate and fix the problem manually")
+        advice = _advise_on_diagnosis(draft) or "Investigate and fix the problem manually"
+        return escalate(draft, reason, f"{message}; {used}. {advice}")
     tried = tried_runbooks(consensus.history, status.execution.attempts)
     runbook = status.plan.runbook if status.plan else ""
     # Retry the same Runbook only if its plan was outdated or the round had too few votes.
@@ -65,13 +68,25 @@ def escalate_as_planned(draft: Draft, plan: Plan, declined: str, *, after: str =
     ``declined`` explains why other Runbooks were rejected. ``after`` is the result of the previous plan, if any.
     """
     incident, draft.actor = draft.incident, "coordinator"
-    message = plan.steps[0].summary or plan.summary
+    correction = _advise_on_diagnosis(draft, plan)
+    message = correction or plan.steps[0].summary or plan.summary
     detail = f"{message.rstrip('.')}. Not proposed: {declined}" if declined else message
-    if incident.status.consensus.certificate is None:
+    if incident.status.consensus.certificate is None and not correction:
         # A certified plan must remain auditable, so an escalation never replaces it.
         draft.set(plan=plan, action=plan.steps[0].action.value)
     draft.condition(ConditionType.PLANNED, True, Reason.ESCALATION_PLANNED, detail)
     return escalate(draft, Reason.ESCALATION_PLANNED, f"{after}. {message}" if after else message)
+
+
+def _advise_on_diagnosis(draft: Draft, escalation: Plan | None = None) -> str:
+    """Return the advice for the top hypothesis; empty if that is uncertain or ``escalation`` already addresses it."""
+    hypotheses = draft.fields.get("hypotheses", draft.incident.status.hypotheses)
+    if not hypotheses or (top := hypotheses[0]).confidence < MIN_CONFIDENCE:
+        return ""
+    if escalation and any(h.cause is escalation.cause and h.confidence >= top.confidence for h in hypotheses):
+        return ""
+    advice = template.expand_for_display(top.cause.record.advice.message, template.build_values(draft.incident, top))
+    return ". ".join(filter(None, (top.facts.get("remedy", "").rstrip("."), advice)))
 
 
 def is_acceptable(plan: Plan, incident: Incident) -> bool:
