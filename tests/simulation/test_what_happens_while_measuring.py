@@ -138,6 +138,7 @@ async def test_a_rollback_that_helped_stays_whatever_else_happens(
     status = (await first_end(shop.system)).status
     assert [attempt.outcome for attempt in status.execution.attempts] == [StepOutcome.APPLIED], status.message
     assert (status.outcome, words in status.message) == (outcome, True), status.message
+    assert (status.phase is Phase.CLOSED) is (befalls is Shop.scale_to_zero)
 
 
 async def test_a_restart_is_not_undone_into_settings_that_a_person_has_broken_again() -> None:

@@ -18,6 +18,7 @@ from incident_agents.diagnosis.analysers.startup import image_reference
 from incident_agents.diagnosis.analysers.startup.config import iter_missing_sources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import run_diagnosis
+from incident_agents.diagnosis.ongoing_errors import find_ongoing_errors
 from incident_agents.diagnosis.refutation.still_true import exists_now
 from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
 from incident_agents.diagnosis.vote import is_about
@@ -70,7 +71,8 @@ def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime)
     next_failure = _find_missing_reference(evidence, plan.object, verification.started_at)
     pending_edit = _find_pending_edit(after.case, original, restored) if original is not None else None
     after.case.close()
-    hypotheses = [*filter(None, (masked, next_failure, pending_edit)), *after.diagnosis.hypotheses][:8]
+    errors = find_ongoing_errors(evidence, incident, after.diagnosis.hypotheses, now)
+    hypotheses = [*filter(None, (masked, next_failure, pending_edit, errors)), *after.diagnosis.hypotheses][:8]
     return after.diagnosis.model_copy(update={"hypotheses": hypotheses, "after": verification.attempt_id})
 
 

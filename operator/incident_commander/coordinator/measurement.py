@@ -34,6 +34,8 @@ from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
+from incident_commander.verification.delivery import is_fix_untested
+from incident_commander.verification.lookback import measure_alert_lookback, measure_lookback
 from incident_commander.verification.observation import (
     CHANGE_IN_PLACE,
     WORKLOAD_HEALTHY,
@@ -73,6 +75,9 @@ async def observe(
             scope=build_polling_scope(target),
         )
         observation = _add_health_check(observation, target, evidence.objects, since, window, clock.now())
+        is_stalled = observation.progress in (RolloutProgress.FAILING, RolloutProgress.WAITING)
+        if attempt is not None and is_stalled and is_fix_untested(attempt, plan, target, evidence.objects):
+            observation = replace(observation, progress=RolloutProgress.UNTESTED, failed_permanently=False)
     if (
         attempt is not None
         and since is not None
@@ -93,10 +98,13 @@ async def observe(
             if metrics is None:
                 raise MetricsUnavailable("no Prometheus is configured")
             series = await metrics.query(queries.expression(check.name, check.query), clock.now())
-            checks.append(check_promql(check, [s.points[-1][1] for s in series if s.points]))
+            result = check_promql(check, [s.points[-1][1] for s in series if s.points])
+            if result.result is CheckResult.FAIL and since and clock.now() - since < measure_lookback(check.query):
+                result = check_promql(check, None, f"{result.message}, but the query's range begins before the fix")
+            checks.append(result)
         except MetricsUnavailable as error:
             checks.append(check_promql(check, None, str(error)))
-    return replace(observation, checks=tuple(checks))
+    return replace(observation, checks=tuple(checks), alert_lookback=measure_alert_lookback(incident.spec.alerts))
 
 
 async def _observe_bystanders(

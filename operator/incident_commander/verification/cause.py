@@ -5,13 +5,18 @@ It runs after all other checks pass, because old pods, a restart or low traffic 
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Check, CheckResult, Verification
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
-from incident_commander.api.statement import Diagnosis, Hypothesis
+from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Diagnosis, Hypothesis
 
 CAUSE_GONE = "CauseGone"
+SERVICE_RESTORED = "ServiceRestored"
+ONGOING_ERRORS = "ongoing_errors"
+"""The analyser name of a follow-up hypothesis about errors that continue after the fix."""
 _STARTUP_CAUSES = frozenset({Cause.CONFIG_MISSING, Cause.CONFIGURATION_CHANGED})
 """Causes that can break the next pod to start, regardless of the plan's cause."""
 CAUSE_CHECK_PENDING = Check(
@@ -40,6 +45,23 @@ def cause_check(plan: Plan, seen: Diagnosis | None, min_confidence: int) -> Chec
         )
         return Check(name=CAUSE_GONE, result=CheckResult.FAIL, message=message[:1024])
     return Check(name=CAUSE_GONE, result=CheckResult.PASS, message=f"no sign of {plan.cause} since the change")
+
+
+def check_service_restored(before: Sequence[Hypothesis], after: Diagnosis) -> Check:
+    """Fail if pods keep logging new errors, or if a likely cause from before the fix is diagnosed again.
+
+    A hypothesis that quotes logs may rest on routine noise, so only the search for ongoing errors decides on those.
+    """
+    likely = {(h.cause, str(h.object)) for h in before if h.confidence >= MIN_CONFIDENCE}
+    for hypothesis in after.hypotheses:
+        sources = {citation.kind for citation in hypothesis.evidence} - {CitationKind.ALERT}
+        is_observed = bool(sources) and CitationKind.LOG not in sources and hypothesis.confidence >= MIN_CONFIDENCE
+        if hypothesis.analyser == ONGOING_ERRORS or (
+            is_observed and (hypothesis.cause, str(hypothesis.object)) in likely
+        ):
+            message = ". ".join(filter(None, (hypothesis.summary, hypothesis.facts.get("remedy"))))
+            return Check(name=SERVICE_RESTORED, result=CheckResult.FAIL, message=message[:1024])
+    return Check(name=SERVICE_RESTORED, result=CheckResult.PASS, message="no new errors or other cause found")
 
 
 def find_remaining_cause(plan: Plan, seen: Diagnosis, min_confidence: int) -> Hypothesis | None:

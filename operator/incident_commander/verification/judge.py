@@ -12,10 +12,14 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import CheckResult
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence.health.course import RolloutProgress
-from incident_commander.verification.observation import ALERT_RESOLVED, Observation
+from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY, Observation
 
 INCONCLUSIVE_GRACE_PERIOD = timedelta(minutes=5)
 """Extra time for inconclusive checks, for example while Prometheus restarts. Capped at one window."""
+_UNDECIDED = {
+    RolloutProgress.ADVANCING: "the rollout is still in progress",
+    RolloutProgress.UNTESTED: "the failing pods have not started with the change",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,8 +41,8 @@ def decide_verdict(
 
     A healthy workload whose alert still fires gets a second window, because alert rules cover past data. The result is
     then Inconclusive, since undoing a working fix is worse than escalating. A recovering workload also gets a second
-    window, after which a progressing rollout is Inconclusive. ``helped`` means that the workload was healthy for a
-    while after the change.
+    window, after which a progressing rollout, or a change that no failing pod has run, is Inconclusive. ``helped``
+    means that the workload was healthy for a while after the change.
     """
     settled_at = started_at + timedelta(seconds=min(plan.settle_seconds, plan.window_seconds))
     ends_at = started_at + timedelta(seconds=plan.window_seconds)
@@ -53,16 +57,14 @@ def decide_verdict(
     if _may_recover(observation, helped):
         if now < ends_at + window:
             return _poll_again(plan, ends_at + window - now, "waiting for the workload to become healthy")
-        if observation.progress is RolloutProgress.ADVANCING:
-            return Verdict(
-                CheckResult.INCONCLUSIVE,
-                f"the rollout is still in progress: {_format_checks(observation, CheckResult.FAIL)}",
-            )
-    if observation.fails_only(ALERT_RESOLVED):
-        if now < ends_at + window:
-            return _poll_again(plan, ends_at + window - now, "the workload is healthy; waiting for the alert to clear")
+        if reason := _UNDECIDED.get(observation.progress):
+            return Verdict(CheckResult.INCONCLUSIVE, f"{reason}: {_format_checks(observation, CheckResult.FAIL)}")
+    if observation.failing == {ALERT_RESOLVED} and (health := observation.result(WORKLOAD_HEALTHY)) is not None:
+        state = "the workload is healthy" if health is CheckResult.PASS else "the workload has not failed since the fix"
+        if now < (clears_by := ends_at + max(window, observation.alert_lookback)):
+            return _poll_again(plan, clears_by - now, f"{state}; waiting for the alert to clear")
         alert = next(check.message for check in observation.checks if check.name == ALERT_RESOLVED)
-        return Verdict(CheckResult.INCONCLUSIVE, f"the workload is healthy, but {alert}")
+        return Verdict(CheckResult.INCONCLUSIVE, f"{state}, but {alert}")
     if not observation.checks:
         return Verdict(CheckResult.INCONCLUSIVE, "no checks were available to verify the fix")
     if failed := _format_checks(observation, CheckResult.FAIL):
@@ -83,7 +85,7 @@ def _poll_again(plan: VerificationPlan, remaining: timedelta, message: str) -> V
 
 def _may_recover(observation: Observation, helped: bool) -> bool:
     """Return True if the workload may still recover. Starting or missing pods qualify only if the fix had helped."""
-    recovering = (RolloutProgress.ADVANCING, RolloutProgress.RESTARTED, *([RolloutProgress.WAITING] if helped else []))
+    recovering = (*_UNDECIDED, RolloutProgress.RESTARTED, *([RolloutProgress.WAITING] if helped else []))
     return (
         observation.unhealthy_with_change and not observation.failed_permanently and observation.progress in recovering
     )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import operator
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from datetime import timedelta
 from decimal import Decimal
 
 from incident_commander.api.incident import Attempt, Check, CheckResult, Verification
@@ -41,6 +42,8 @@ class Observation:
     """True if the workload is healthy only because it has no pods."""
     has_new_ready_pod: bool = False
     """Whether a pod of the target has started since the write and is ready."""
+    alert_lookback: timedelta = timedelta()
+    """How long the alerts can keep firing after the workload has recovered."""
 
     def result(self, name: str) -> CheckResult | None:
         """Return the result of the named check, or None if it did not run."""
@@ -53,10 +56,14 @@ class Observation:
             self.result(WORKLOAD_HEALTHY) is CheckResult.FAIL and self.result(CHANGE_IN_PLACE) is not CheckResult.FAIL
         )
 
+    @property
+    def failing(self) -> set[str]:
+        """The names of the failed checks."""
+        return {check.name for check in self.checks if check.result is CheckResult.FAIL}
+
     def fails_only(self, name: str) -> bool:
         """Return True if the workload is healthy and only the named check fails."""
-        failing = {check.name for check in self.checks if check.result is CheckResult.FAIL}
-        return failing == {name} and self.result(WORKLOAD_HEALTHY) is CheckResult.PASS
+        return self.failing == {name} and self.result(WORKLOAD_HEALTHY) is CheckResult.PASS
 
 
 def was_reverted(measured: Verification | None, attempt: Attempt) -> bool:

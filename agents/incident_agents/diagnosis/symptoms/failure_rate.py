@@ -79,13 +79,12 @@ def measure_failures(case: Case, workload: Workload) -> Failing | None:
             if probe_noise is not None and probe_noise.times.issuperset(map(parsed.get_timestamp, group.indexes)):
                 continue
             level = get_level(group.line)
-            request = _REQUEST.search(group.line) if any(verb in group.line for verb in _REQUEST_MARKERS) else None
-            if level is Level.UNKNOWN and request is None and " LOG:  " not in group.line:  # PostgreSQL's INFO
+            status = parse_http_status(group.line)
+            if level is Level.UNKNOWN and not status and " LOG:  " not in group.line:  # PostgreSQL's INFO
                 if _TIMESTAMP.match(group.line) is None:
                     continue  # a stack frame or free text
                 level = Level.ERROR if _FAILED.search(group.line) else Level.INFO
             total += group.count
-            status = (request["after"] or request["alone"] or request["before"]) if request is not None else ""
             if status.startswith("5") or (level >= Level.ERROR and not status.startswith("4")):
                 failed += group.count
                 latest = max(latest, parsed.recency(group.last))
@@ -106,6 +105,12 @@ def measure_failures(case: Case, workload: Workload) -> Failing | None:
     ordered = [errors[0], *sorted(errors[1:], key=lambda entry: get_level(entry[0].line) < Level.ERROR)]
     citations = tuple(citing.cite_log(parsed.log, group.line) for group, parsed in ordered[:2])
     return Failing(failed / total, hourly, citations, _find_onset(top_group, top_log), top_log.started_at)
+
+
+def parse_http_status(line: str) -> str:
+    """Return the response status in an access log line, or an empty string."""
+    request = _REQUEST.search(line) if any(verb in line for verb in _REQUEST_MARKERS) else None
+    return (request["after"] or request["alone"] or request["before"]) if request is not None else ""
 
 
 def _ends_in_failures(parsed: IndexedLog, successes: int, failures: set[int]) -> bool:

@@ -16,17 +16,21 @@ from incident_commander.coordinator.view import View
 from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.guards.claim import describe_claim
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
-from incident_commander.verification.bystanders import check_new_pods_start
+from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_new_pods_start
 from incident_commander.verification.cause import (
     CAUSE_CHECK_PENDING,
+    SERVICE_RESTORED,
     cause_check,
+    check_service_restored,
     find_remaining_cause,
     is_cause_check_requested,
 )
+from incident_commander.verification.harmful_undo import explain_harmful_undo
 from incident_commander.verification.judge import Verdict, decide_verdict
 from incident_commander.verification.observation import CHANGE_IN_PLACE, WORKLOAD_HEALTHY, Observation
 
 _POLL_SECONDS = 10.0
+_IDLE = "the workload was scaled to zero, so its health is unknown until a pod starts"
 _MIN_HEALTHY_TIME = timedelta(seconds=90)
 """A workload that stays healthy this long after a change is considered to have been helped by it."""
 
@@ -53,7 +57,15 @@ def verify(view: View) -> Transition:
     if verdict.result is None:
         settled = view.now >= started + timedelta(seconds=plan.verification.settle_seconds)
         return _record_progress(draft, verification, observation, settled).build(verdict.again_seconds)
+    return _conclude(view, verification, plan, verdict, helped)
+
+
+def _conclude(view: View, verification: Verification, plan: Plan, verdict: Verdict, helped: bool) -> Transition:
+    """Act on the window's verdict, after a follow-up diagnosis if it needs one."""
+    draft, observation = Draft(view.incident, view.now), view.observation or Observation(())
     checks = list(observation.checks)
+    if _is_idle(plan, observation) and not observation.failing and not _has_escalation(plan):
+        return _close_idle(_record_verdict(draft, verification, checks, Verdict(CheckResult.INCONCLUSIVE, _IDLE)))
     relapse = verdict.result is CheckResult.FAIL and helped and observation.unhealthy_with_change
     if inconclusive_reason := _explain_inconclusive(plan, observation, verdict, relapse):
         verdict = Verdict(CheckResult.INCONCLUSIVE, inconclusive_reason)
@@ -67,9 +79,10 @@ def verify(view: View) -> Transition:
             plan, diagnosis, MIN_ACTION_CONFIDENCE
         )  # The confidence needed to act is also enough to fail the check.
         checks.append(cause)
-        if not relapse and cause.result is CheckResult.PASS and plan.blast_radius and plan.blast_radius.untested_config:
-            cause = check_new_pods_start(plan.blast_radius.untested_config, observation.has_new_ready_pod)
-            checks.append(cause)
+        if not relapse and diagnosis is not None and cause.result is CheckResult.PASS:
+            further = _list_final_checks(view, plan, diagnosis, observation)
+            checks += further
+            cause = next((check for check in further if check.result is not CheckResult.PASS), cause)
         if relapse:
             verdict = _evaluate_relapse(plan, diagnosis, cause, verdict)
         elif cause.result is not CheckResult.PASS:
@@ -77,6 +90,26 @@ def verify(view: View) -> Transition:
             if cause.result is CheckResult.FAIL:
                 return _escalate_remaining_cause(_record_verdict(draft, verification, checks, verdict), cause)
     return _apply_verdict(view, _record_verdict(draft, verification, checks, verdict), verdict)
+
+
+def _list_final_checks(view: View, plan: Plan, diagnosis: Diagnosis, observation: Observation) -> list[Check]:
+    """Return the checks that remain once the plan's cause is gone."""
+    checks = [check_service_restored(view.incident.status.hypotheses, diagnosis)]
+    if plan.blast_radius and plan.blast_radius.untested_config:
+        checks.append(check_new_pods_start(plan.blast_radius.untested_config, observation.has_new_ready_pod))
+    return checks
+
+
+def _is_idle(plan: Plan, observation: Observation) -> bool:
+    """Return True if another client, such as KEDA, has scaled the workload to zero."""
+    return observation.scaled_to_zero and not any(step.action is ActionName.SCALE_WORKLOAD for step in plan.steps)
+
+
+def _close_idle(draft: Draft) -> Transition:
+    """Close without paging. If the fix did not work, the next pod raises a new alert."""
+    reason, message = Reason.VERIFICATION_INCONCLUSIVE, f"{_IDLE}; the change was left in place"
+    draft.condition(ConditionType.VERIFIED, None, reason, _IDLE)
+    return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, reason, message, resolved=False).build()
 
 
 def _track_healthy_since(verification: Verification, observation: Observation, now: datetime) -> Verification:
@@ -91,9 +124,8 @@ def _track_healthy_since(verification: Verification, observation: Observation, n
 
 def _explain_inconclusive(plan: Plan, observation: Observation, verdict: Verdict, relapse: bool) -> str:
     """Return why the verdict cannot be attributed to the change, or an empty string if it can."""
-    scales = any(step.action is ActionName.SCALE_WORKLOAD for step in plan.steps)
-    if verdict.result is CheckResult.PASS and observation.scaled_to_zero and not scales:
-        return "the workload was scaled to zero, so its health is unknown until a pod starts"
+    if _is_idle(plan, observation) and not observation.failing & {CHANGE_IN_PLACE, BYSTANDERS_HEALTHY}:
+        return f"{_IDLE} ({verdict.message})" if observation.failing else _IDLE
     if observation.progress is RolloutProgress.BLOCKED and observation.unhealthy_with_change:
         return verdict.message
     if relapse and observation.released_by:
@@ -142,12 +174,10 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
             Phase.ESCALATED, Outcome.INCONCLUSIVE, Reason.VERIFICATION_INCONCLUSIVE, message, resolved=False
         ).build()
     draft.condition(ConditionType.VERIFIED, False, Reason.VERIFICATION_FAILED, verdict.message)
-    if (claim := view.incident.spec.claim) is not None:
+    claim, checks = view.incident.spec.claim, view.observation.checks if view.observation else ()
+    if obstacle := describe_claim(claim) if claim is not None else explain_harmful_undo(view.incident, checks):
         undo = f"To revert the change, run kubectl incident undo {view.incident.metadata.name}"
-        message = (
-            f"the fix did not help: {verdict.message}. The change was left in place because {describe_claim(claim)}. "
-            f"{undo}"
-        )
+        message = f"the fix did not help: {verdict.message}. The change was left in place because {obstacle}. {undo}"
         return escalate(draft, Reason.VERIFICATION_FAILED, message)
     # No Event here: the undo's result or timeout emits one.
     draft.record(Reason.VERIFICATION_FAILED, verdict.message, event=False)
@@ -184,7 +214,8 @@ def _handle_external_change(
 
 def _escalate_remaining_cause(draft: Draft, cause: Check) -> Transition:
     """Escalate when the change removed the symptom but not the cause. The change remains applied."""
-    message = f"the symptom is gone but may return; the change was left in place. {cause.message}"
+    state = "service is not restored" if cause.name == SERVICE_RESTORED else "the symptom is gone but may return"
+    message = f"{state}; the change was left in place. {cause.message}"
     draft.condition(ConditionType.VERIFIED, False, Reason.CAUSE_REMAINS, cause.message)
     return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.CAUSE_REMAINS, message, resolved=False).build()
 

@@ -60,6 +60,8 @@ def check_job(target: TargetRef, obj: Object, objects: Objects, since: datetime 
     failed = fields.condition(obj, "Failed")
     if failed.get("status") == "True":
         message = fields.text(failed, "message") or "the Job has failed"
+        if since is not None and (finished_at(obj) or since) < since:
+            return replace(health, reason="FailedEarlier", message=f"the Job failed before the change: {message}")
         return replace(
             health, healthy=False, failed=True, reason=fields.text(failed, "reason") or "Failed", message=message
         )

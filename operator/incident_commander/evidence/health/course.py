@@ -27,6 +27,8 @@ class RolloutProgress(enum.Enum):
     """Old pods prevent the change from taking effect."""
     RESTARTED = enum.auto()
     """All pods are ready, but a container has terminated since the change."""
+    UNTESTED = enum.auto()
+    """None of the failing pods has started with the change."""
 
 
 def assess_rollout_progress(

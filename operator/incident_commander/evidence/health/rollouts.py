@@ -6,11 +6,12 @@ Completion follows ``kubectl rollout status`` (kubectl ``pkg/polymorphichelpers/
 from __future__ import annotations
 
 from dataclasses import replace
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, pods
+from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY
 from incident_commander.evidence.health.state import WorkloadHealth, count, describe, is_status_abridged
 from incident_commander.evidence.owners import Objects, list_pods
 from incident_commander.evidence.revisions import is_in_newest_revision, list_revisions
@@ -67,10 +68,19 @@ def check_deployment(target: TargetRef, obj: Object, objects: Objects, since: da
     complete = updated >= desired and total <= updated and available >= updated
     message = f"{available} of {desired} replicas available, {updated} updated, {total - updated} old"
     health = _health_from_counts(target, message, desired=desired, ready=ready, complete=complete)
-    progressing = fields.condition(obj, "Progressing")
-    if progressing.get("status") == "False" and progressing.get("reason") == "ProgressDeadlineExceeded":
+    if _has_exceeded_deadline(obj, since):
         health = replace(health, failed=True, reason="ProgressDeadlineExceeded", rollout_complete=False)
     return _check_pods(health, obj, objects, since, f"{available} of {desired} replicas available, rollout complete")
+
+
+def _has_exceeded_deadline(deployment: Object, since: datetime | None) -> bool:
+    """Return True if the rollout timed out. With ``since``, the whole deadline must have elapsed after that time."""
+    condition = fields.condition(deployment, "Progressing")
+    if condition.get("status") != "False" or condition.get("reason") != "ProgressDeadlineExceeded":
+        return False
+    deadline = timedelta(seconds=fields.integer(deployment, "spec", "progressDeadlineSeconds") or 600)
+    exceeded_at = fields.moment(condition, "lastUpdateTime") or fields.moment(condition, "lastTransitionTime")
+    return since is None or (exceeded_at is not None and exceeded_at - deadline >= since - MAX_RECORDING_DELAY)
 
 
 def check_replica_set(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:

@@ -1,0 +1,176 @@
+"""Find errors that ready pods keep logging after a fix, and distinguish them from routine noise.
+
+A repeated error is compared with the same log before the outage. Without that baseline, it is reported only if
+requests fail or a likely hypothesis quotes it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import closing
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+
+from incident_agents.diagnosis.engine import build_case
+from incident_agents.diagnosis.symptoms.failure_rate import parse_http_status
+from incident_agents.diagnosis.topology.stores import detect_datastore
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
+from incident_commander.api.plan import ActionName
+from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis
+from incident_commander.evidence import citing, fields, pods
+from incident_commander.evidence.evidence import Evidence, build_target_ref
+from incident_commander.evidence.logs import Level
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import get_level
+from incident_commander.evidence.logs.transcript import IndexedLog
+from incident_commander.ports import Object
+from incident_commander.verification.cause import ONGOING_ERRORS
+
+_EXCEPTION = re.compile(r"[\w.]+(?:Error|Exception):")
+_MIN_OCCURRENCES = 3
+_MIN_FAILED_REQUEST_RATIO = 0.05
+_MIN_RISE_FACTOR = 5
+_MAX_ALERT_DELAY = timedelta(minutes=30)
+"""Covers a progress deadline followed by a 15-minute ``for``."""
+_CONFIDENCE = 80
+
+
+@dataclass(frozen=True, slots=True)
+class _Timeline:
+    """A log's lines on one axis: Unix time, or the line index if the log has no timestamps."""
+
+    positions: Sequence[float]
+    recent_from: float
+    end: float
+    baseline_until: float
+    is_baseline_healthy: bool
+    """False if the outage may have begun before the baseline."""
+
+    def list_recent(self, indexes: Sequence[int]) -> list[float]:
+        """Return the positions of the lines that were logged well after the fix."""
+        return [self.positions[index] for index in indexes if self.positions[index] >= self.recent_from]
+
+    def is_ongoing(self, indexes: Sequence[int]) -> bool:
+        """Return True if the lines recur throughout the recent period, rather than in a burst that has ended."""
+        recent, third = self.list_recent(indexes), (self.end - self.recent_from) / 3
+        return len(recent) >= _MIN_OCCURRENCES and self.end - recent[-1] <= third <= recent[-1] - recent[0]
+
+    def is_new(self, indexes: Sequence[int]) -> bool | None:
+        """Return whether the lines are far more frequent than before the outage, or None if that is unknown."""
+        rate = len(self.list_recent(indexes)) / max(1, self.end - self.recent_from)
+        expected = rate * (self.baseline_until - self.positions[0])
+        if expected < _MIN_RISE_FACTOR:
+            return None
+        if _MIN_RISE_FACTOR * sum(self.positions[index] < self.baseline_until for index in indexes) < expected:
+            return True
+        return False if self.is_baseline_healthy else None
+
+
+def find_ongoing_errors(
+    evidence: Evidence, incident: Incident, follow_up: Sequence[Hypothesis], now: datetime
+) -> Hypothesis | None:
+    """Return a hypothesis if the fixed workload, the target or a dependant still fails. ``evidence`` has full logs."""
+    plan = incident.status.plan
+    if plan is None:
+        return None
+    subjects = {str(plan.object), str(incident.spec.target_ref)}
+    dependants = {
+        f"{d.kind}/{d.namespace}/{d.name}" for d in (plan.blast_radius and plan.blast_radius.dependants) or ()
+    }
+    quoted = {
+        _mask_variables(citation.value): hypothesis
+        for hypothesis in (*incident.status.hypotheses, *follow_up)
+        for citation in hypothesis.evidence
+        if citation.kind is CitationKind.LOG and hypothesis.confidence >= MIN_CONFIDENCE
+    }
+    with closing(build_case(evidence, incident, now)) as case:
+        for workload in filter(None, map(case.by_ref.get, [*sorted(subjects), *sorted(dependants - subjects)])):
+            # A database also logs the mistakes of its clients and probes.
+            suspected = quoted if workload.ref in subjects and not detect_datastore(workload) else {}
+            for pod, log in ((member, log) for member in workload.active_pods for log in case.logs(member)):
+                parsed = IndexedLog(log)
+                timeline = _build_timeline(parsed, pod, incident, now)
+                if timeline is None or not (lines := list(_iter_errors(parsed, timeline, set(suspected)))):
+                    continue
+                line = next((line for line in lines if _mask_variables(line) in quoted), lines[0])
+                explanation = quoted.get(_mask_variables(line))
+                remedy = (
+                    explanation.facts.get("remedy") if explanation and explanation.cause is not plan.cause else None
+                )
+                citation = citing.cite_log(log, line)
+                return Hypothesis(
+                    cause=Cause.APPLICATION_ERROR,
+                    object=build_target_ref(workload.object),
+                    confidence=_CONFIDENCE,
+                    summary=f"{workload.short_ref} still logs errors: {extract_message(citation.value, 300)}",
+                    evidence=[citation],
+                    facts={"remedy": remedy} if remedy else {},
+                    analyser=ONGOING_ERRORS,
+                )
+    return None
+
+
+def _build_timeline(parsed: IndexedLog, pod: Object, incident: Incident, now: datetime) -> _Timeline | None:
+    """Place a running container's log relative to the outage and the fix, or return None if that is impossible."""
+    log, status = parsed.log, incident.status
+    container = pods.container(pod, log.container)
+    started = fields.moment(container.status, "state", "running", "startedAt") if container else None
+    fixed_at = status.verification.started_at if status.verification else None
+    if started is None or fixed_at is None or log.previous or not log.lines:
+        return None
+    alerted_at = min((alert.starts_at for alert in incident.spec.alerts), default=fixed_at)
+    count, is_complete = len(log.lines), bool(log.numbers)
+    first, last = parsed.started_at, parsed.get_timestamp(count - 1)
+    if first is None or last is None or last - first < timedelta(seconds=10):
+        # The last lines may predate the fix. They still apply after a rollback, which left this container as it was.
+        is_rollback = status.plan is not None and all(
+            s.action is ActionName.ROLLBACK_ROLLOUT for s in status.plan.steps
+        )
+        if started < fixed_at and not is_rollback:
+            return None
+        is_old = started < alerted_at
+        return _Timeline(
+            range(count), count * (0.75 if is_old else 0.5), count - 1, count / 4 if is_old else 0, is_complete
+        )
+    ahead = max(timedelta(), last - now)  # local time without a zone
+    positions: list[float] = []
+    for index in range(count):
+        at = parsed.get_timestamp(index)
+        positions.append(
+            (at - ahead).timestamp() if at else positions[-1] if positions else (first - ahead).timestamp()
+        )
+    first -= ahead
+    recovered_at = (status.verification and status.verification.well_since) or fixed_at
+    healthy_until = alerted_at - _MAX_ALERT_DELAY
+    baseline_until = max(healthy_until, first + (alerted_at - first) / 3)
+    recent_from = max(first, recovered_at + (now - recovered_at) / 2)
+    is_healthy = is_complete or first < healthy_until
+    return _Timeline(positions, recent_from.timestamp(), now.timestamp(), baseline_until.timestamp(), is_healthy)
+
+
+def _iter_errors(parsed: IndexedLog, timeline: _Timeline, suspected: set[str]) -> Iterator[str]:
+    """Yield the latest line of each ongoing error that is not routine, then that of failing requests."""
+    groups = [(group, parse_http_status(group.line)) for group in parsed.remarks]
+    requests = sum(len(timeline.list_recent(group.indexes)) for group, status in groups if status)
+    failed = sorted(index for group, status in groups if status.startswith("5") for index in group.indexes)
+    are_requests_failing = (
+        timeline.is_ongoing(failed)
+        and len(timeline.list_recent(failed)) >= _MIN_FAILED_REQUEST_RATIO * requests
+        and timeline.is_new(failed) is not False
+    )
+    for group, status in reversed(groups):
+        is_error = not status and (get_level(group.line) >= Level.ERROR or _EXCEPTION.match(group.line))
+        if is_error and timeline.is_ongoing(group.indexes):
+            is_new = timeline.is_new(group.indexes)
+            is_suspected = are_requests_failing or (not requests and _mask_variables(group.line) in suspected)
+            if is_new or (is_new is None and is_suspected):
+                yield group.line
+    if are_requests_failing:
+        yield parsed.log.lines[failed[-1]]
+
+
+def _mask_variables(line: str) -> str:
+    """Reduce a line or its citation to the start of its text, without times and identifiers."""
+    return " ".join(word for word in re.findall(r"\w+", citing.redact_and_truncate(line)) if word.isalpha())[:100]

@@ -1,0 +1,47 @@
+"""Decide whether a workload's failing pods have run with a fix, and so are evidence against it. Pure."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Attempt
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import VerificationPlan
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.config_state import has_started_since
+from incident_commander.evidence.owners import Objects, find, list_pods
+from incident_commander.evidence.revisions import is_in_newest_revision, list_revisions
+from incident_commander.ports import Object
+
+_VOLUME_SYNC_DELAY = timedelta(seconds=90)
+"""The kubelet's sync period with jitter. A container that restarts sooner may still read the old file."""
+
+
+def is_fix_untested(attempt: Attempt, plan: VerificationPlan, target: TargetRef, objects: Objects) -> bool:
+    """Return True if the target has failing pods, and none of them has started with the attempt's change."""
+    kind = kinds.find_kind(target.api_version, target.kind)
+    if kind is None or target.kind not in ("Deployment", "StatefulSet", "DaemonSet"):
+        return False
+    workload = find(objects, kind, target.namespace, target.name)
+    if workload is None or fields.condition(workload, "ReplicaFailure").get("status") == "True":
+        return False
+    live = (pod for pod in list_pods(workload, objects) if not pods.is_terminating(pod) and not pods.is_finished(pod))
+    failing = [pod for pod in live if not pods.is_ready(pod) or pods.count_restarts_since(pod, attempt.started_at)]
+    paths = (op.path for step in attempt.steps if str(step.target) == str(target) for op in step.operations)
+    candidates = failing
+    if any(path.startswith("/spec/template") for path in paths):
+        history = list_revisions(workload, objects)
+        candidates = [pod for pod in failing if is_in_newest_revision(pod, workload, history) is not False]
+    return bool(failing) and not any(_has_failed_with_change(pod, attempt, plan) for pod in candidates)
+
+
+def _has_failed_with_change(pod: Object, attempt: Attempt, plan: VerificationPlan) -> bool:
+    """Return False for a pod that is still being created, is in back-off, or has not loaded a reverted ConfigMap."""
+    problems, written_at = pods.find_container_problems(pod), attempt.finished_at or attempt.started_at
+    if (fields.created(pod) or written_at) >= attempt.started_at.replace(microsecond=0):
+        return bool(problems) or pods.phase(pod) != "Pending" or not fields.text(pod, "spec", "nodeName")
+    if any(step.target.kind == "ConfigMap" for step in attempt.steps):
+        return has_started_since(pod, written_at + _VOLUME_SYNC_DELAY)
+    is_in_back_off = any(problem.exit_code is not None and problem.reason != "NotReady" for problem in problems)
+    return not is_in_back_off or has_started_since(pod, written_at + timedelta(seconds=plan.settle_seconds))
