@@ -48,6 +48,10 @@ rules:
   - apiGroups: [apps]
     resources: [deployments, statefulsets]
     verbs: [patch]
+  # RestartRollout, RollbackRollout, SetEnv, SetResources.
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [patch]
   # PatchHPA, RevertChange.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]

@@ -32,6 +32,7 @@ _LEASES = "leases.coordination.k8s.io"
 _PATCHABLE = frozenset(
     {
         "deployments.apps",
+        "replicasets.apps",
         "statefulsets.apps",
         "daemonsets.apps",
         "cronjobs.batch",

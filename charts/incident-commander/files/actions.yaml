@@ -23,6 +23,7 @@ PatchHPA:
   - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [patch]}
 RestartRollout:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
+  - {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
 RevertChange:
   - {apiGroups: [""], resources: [configmaps], verbs: [patch]}
   - {apiGroups: [""], resources: [services], verbs: [patch]}
@@ -31,15 +32,18 @@ RevertChange:
   - {apiGroups: [batch], resources: [cronjobs], verbs: [patch]}
 RollbackRollout:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
+  - {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
 RunJob:
   - {apiGroups: [batch], resources: [jobs], verbs: [create, delete]}
 ScaleWorkload:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
 SetEnv:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
+  - {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
 SetResources:
   - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
+  - {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
 SuspendCronJob:
   - {apiGroups: [batch], resources: [cronjobs], verbs: [patch]}
 SuspendJob:

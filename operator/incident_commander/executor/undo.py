@@ -18,9 +18,11 @@ from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound, Refusal
 from incident_commander.executor import journal, record
 from incident_commander.executor.handover import release_fields
+from incident_commander.executor.leftovers import remove_leftover_pods
 from incident_commander.executor.write import already_written
 from incident_commander.guards.claim import describe_claim
 from incident_commander.ports import Clock, Cluster, Object
+from incident_commander.verification.harmful_undo import explain_harmful_undo
 from incident_commander.verification.observation import was_reverted
 
 _log = structlog.get_logger(__name__)
@@ -46,7 +48,7 @@ async def undo_last_attempt(cluster: Cluster, clock: Clock, incident: Incident) 
     refusal = explain_late_undo(incident, attempt, now)
     if attempt.outcome is StepOutcome.INTENDED:
         attempt = await _recover_outcomes(cluster, attempt, now)
-    refusal = refusal or _explain_claim_block(incident, attempt)
+    refusal = refusal or _explain_claim_block(incident, attempt) or _explain_kept_fix(incident, attempt)
     if refusal and is_still_applied(attempt):
         attempt = attempt.model_copy(update={"reason": Reason.NOT_TAKEN_BACK.value, "message": refusal})
     if refusal or not is_still_applied(attempt):
@@ -81,6 +83,11 @@ async def undo_last_attempt(cluster: Cluster, clock: Clock, incident: Incident) 
             finished_at=clock.now(),
         )
         undo_records.append(attempt.steps[index])
+    # Only now, so that new pods start with every value restored.
+    for index, step in enumerate(attempt.steps):
+        if step.reason == Reason.UNDONE:
+            note = await remove_leftover_pods(cluster, clock, incident, step, attempt.started_at)
+            attempt = record.with_step(attempt, index, message=(step.message + note)[:1024])
     attempt = _finish_undo(attempt, clock)
     await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
     return undo_records
@@ -120,6 +127,16 @@ def _explain_claim_block(incident: Incident, attempt: Attempt) -> str:
     if claim is None or attempt.outcome is not StepOutcome.APPLIED or incident.undo_asked(attempt):
         return ""
     return f"{describe_claim(claim)}; to revert the fix, run kubectl incident undo {incident.metadata.name}"
+
+
+def _explain_kept_fix(incident: Incident, attempt: Attempt) -> str:
+    """Return why an automatic undo, also of an interrupted attempt, would do harm, or an empty string."""
+    if attempt.outcome is StepOutcome.UNDOING or incident.undo_asked(attempt):
+        return ""
+    verification = incident.status.verification
+    checks = verification.checks if verification is not None and verification.attempt_id == attempt.id else ()
+    harm = explain_harmful_undo(incident, checks)
+    return harm and f"the change remains applied because {harm}; check the target ({attempt.message})"[:1024]
 
 
 async def _recover_outcomes(cluster: Cluster, attempt: Attempt, now: datetime) -> Attempt:

@@ -28,6 +28,7 @@ from incident_rehearsal.campaign.invariants.writes import (
     check_undo,
     is_foreign,
     list_recorded_steps,
+    removes_leftover,
 )
 from incident_rehearsal.campaign.model import Disruption, Violation
 from incident_rehearsal.engine import RESYNC_SECONDS
@@ -140,6 +141,8 @@ class InvariantMonitor:
         request = f"{call.verb} of {call.resource} {'/'.join(event.key)}"
         if call.user != service_account(EXECUTOR):
             yield Violation("executor-only", f"{request} by {call.user}")
+            return
+        if removes_leftover(call, event.old or event.object, event.object, self.writes):
             return
         write = self._attribute_write(call, event)
         if write is None:

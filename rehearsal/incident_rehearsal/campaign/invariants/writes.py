@@ -17,7 +17,7 @@ from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.cluster import AuditEntry
 from incident_rehearsal.faults import Call
 from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import dig, name_of, namespace_of, uid_of
+from incident_rehearsal.objects import dig, is_ready, kube_time, name_of, namespace_of, uid_of
 from incident_rehearsal.system import RehearsedSystem
 
 Path = tuple[str | int, ...]
@@ -126,6 +126,22 @@ def check_undo(write: Write, earlier: Sequence[Write]) -> Iterator[Violation]:
     deadline = (write.attempt.finished_at or original.at) + 2 * window + _UNDO_GRACE_PERIOD + write.tolerance
     if not is_requested and write.at > deadline and write.attempt.outcome is not StepOutcome.UNDOING:
         yield write.violate("undo-authorised", "verification had ended and no user requested the undo")
+
+
+def removes_leftover(call: Call, before: Object, after: Object, earlier: Sequence[Write]) -> bool:
+    """Return True if a write removes only unready pods of the template that their owner's latest undo replaced."""
+    owner = dig(before, "metadata", "ownerReferences", 0, "uid")
+    undo = next((write for write in reversed(earlier) if uid_of(write.after) == owner), None)
+    if undo is None or not undo.is_undo or not call.conditional:
+        return False
+    if before["kind"] == "ReplicaSet":
+        is_undone = dig(before, "spec", "template", "spec") == dig(undo.before, "spec", "template", "spec")
+        is_emptied = list(_diff(before, after, ())) == [("spec", "replicas")] and after["spec"]["replicas"] == 0
+        return is_undone and is_emptied and not dig(before, "status", "readyReplicas")
+    revision = dig(before, "metadata", "labels", "controller-revision-hash")
+    is_new = before["metadata"]["creationTimestamp"] >= kube_time(undo.attempt.started_at - undo.tolerance)
+    is_undone = revision == dig(undo.before, "status", "updateRevision")
+    return call.verb == "delete" and is_new and is_undone and not is_ready(before)
 
 
 def _has_dry_run(write: Write, audit: Sequence[AuditEntry]) -> bool:
