@@ -18,11 +18,15 @@ OBJECT_LABELS = (
 
 _STATE_METRICS = "state-metrics"
 _NODE_EXPORTERS = ("node-exporter", "windows-exporter", "smartctl-exporter", "node-problem-detector")
+_APPLICATION_EXPORTERS = re.compile(
+    "(postgres|pgbouncer|mysqld?|mongodb|redis|memcached|kafka|rabbitmq|nats|elasticsearch|opensearch|consul|"
+    "nginx|apache|haproxy|jmx|celery)-exporter"
+)
+"""Exporters that usually run in their application's namespace, or as its sidecar."""
 _EXPORTERS = re.compile(
-    f"{_STATE_METRICS}|{'|'.join(_NODE_EXPORTERS)}|"
+    f"{_STATE_METRICS}|{'|'.join(_NODE_EXPORTERS)}|{_APPLICATION_EXPORTERS.pattern}|"
     "kubelet|cadvisor|blackbox|pushgateway|metrics-server|telegraf|(otel|opentelemetry)-?collector|"
-    "(snmp|statsd|cloudwatch|stackdriver|json|sql|ssl|x509-certificate|event|process|postgres|mysqld?|mongodb|"
-    "redis|memcached|kafka|rabbitmq|nats|elasticsearch|opensearch|consul|nginx|apache|haproxy|jmx|celery)-exporter"
+    "(snmp|statsd|cloudwatch|stackdriver|json|sql|ssl|x509-certificate|event|process)-exporter"
 )
 
 
@@ -33,6 +37,8 @@ def find_exporter_labels(labels: Mapping[str, str]) -> set[str]:
         return set()
     if exporter in _NODE_EXPORTERS:
         return {"job", "namespace", "pod", "container", "service"}
+    if _APPLICATION_EXPORTERS.fullmatch(exporter):
+        return {"job", *(name for name in ("pod", "container", "service") if "exporter" in labels.get(name, ""))}
     pod, service = labels.get("pod", ""), labels.get("service", "")
     is_behind_service = bool(service) and pod.startswith(f"{service}-")
     has_own_name = exporter in pod or (exporter == _STATE_METRICS and exporter in labels.get("container", ""))

@@ -232,6 +232,11 @@ class TestLabelsOfTheExporter:
         refs = named(namespace="shop", job="db", service="db", pod="db-0", container="postgres-exporter")
         assert refs[0] == "Pod/shop/db-0"
 
+    def test_an_application_exporter_keeps_its_namespace(self) -> None:
+        candidates = get_candidates({"namespace": "shop", "job": "redis-exporter", "pod": "redis-exporter-0"})
+        assert (candidates.namespace, candidates.refs, candidates.guesses) == ("shop", (), ())
+        assert named(namespace="shop", job="redis-exporter", service="cache") == ["Service/shop/cache"]
+
     @pytest.mark.parametrize("label", ["resourcequota", "ingress", "service"])
     def test_any_namespaced_object_keeps_its_namespace(self, label: str) -> None:
         scrape = {"pod": "ksm-0", "service": "ksm", "container": "kube-state-metrics", "endpoint": "http"}
