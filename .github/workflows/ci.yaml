@@ -78,12 +78,14 @@ jobs:
           path: ~/.cache/incident-commander
           key: go-programs-${{ hashFiles('e2e/cluster/modules/*/go.sum') }}
       - run: sudo apt-get update && sudo apt-get install --yes prometheus-alertmanager && sudo systemctl disable --now prometheus-alertmanager
-      - run: mkdir -p out/kind/audit
+      - run: mkdir -p out/kind/audit && touch out/kind/audit/audit.log
       - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
         with:
           version: v0.31.0
           config: e2e/kind/cluster.yaml
           cluster_name: incident-commander
+      - name: Check that the audit log is written and readable
+        run: grep -q audit.k8s.io out/kind/audit/audit.log
       - run: make e2e
         env: {KUBECONFIG: /home/runner/.kube/config, E2E_AUDIT_LOG: out/kind/audit/audit.log}
       - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2

@@ -1,5 +1,6 @@
 # kind create cluster --config e2e/kind/cluster.yaml --name incident-commander   (from the project's root)
 # The audit log is written to out/kind/audit on this machine, so that the suite can count what an incident costs.
+# Create audit.log there first. Otherwise the API server creates it, readable only by root.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 nodes:
@@ -11,15 +12,16 @@ nodes:
         readOnly: true
       - hostPath: out/kind/audit
         containerPath: /var/log/kubernetes/audit
+    # kind v0.31 generates kubeadm v1beta3 and silently skips patches for any other version.
     kubeadmConfigPatches:
       - |
         kind: ClusterConfiguration
-        apiVersion: kubeadm.k8s.io/v1beta4
+        apiVersion: kubeadm.k8s.io/v1beta3
         apiServer:
           extraArgs:
-            - {name: audit-policy-file, value: /etc/kubernetes/audit/policy.yaml}
-            - {name: audit-log-path, value: /var/log/kubernetes/audit/audit.log}
-            - {name: audit-log-maxsize, value: "2048"}
+            audit-policy-file: /etc/kubernetes/audit/policy.yaml
+            audit-log-path: /var/log/kubernetes/audit/audit.log
+            audit-log-maxsize: "2048"
           extraVolumes:
             - name: audit-policy
               hostPath: /etc/kubernetes/audit/policy.yaml
