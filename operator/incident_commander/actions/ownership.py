@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass
 
+from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.evidence import fields
 from incident_commander.evidence.dependants import find_dependants
@@ -65,7 +66,8 @@ def get_ownership(obj: Object) -> Ownership:
         if fields.text(obj, "kind") in _GENERATED_KINDS:
             return Ownership(OwnershipKind.NONE)
         return Ownership(OwnershipKind.CONTROLLER, owner.kind, owner.name)
-    return _detect_argo(obj) or _detect_flux(obj) or _detect_helm(obj) or Ownership(OwnershipKind.NONE)
+    detectors = (_detect_argo, _detect_flux, _detect_config_sync, _detect_operator, _detect_helm)
+    return next(filter(None, (detect(obj) for detect in detectors)), Ownership(OwnershipKind.NONE))
 
 
 def find_declared_owner(target: Object, related: Objects) -> tuple[Object, Ownership]:
@@ -103,6 +105,26 @@ def _detect_flux(obj: Object) -> Ownership | None:
         if prefix == _FLUX_KUSTOMIZE and "disabled" in (labels.get(_NO_RECONCILE), annotations.get(_NO_RECONCILE)):
             continue
         return Ownership(OwnershipKind.GITOPS, tool, "/".join(filter(None, (labels.get(f"{prefix}/namespace"), name))))
+    return None
+
+
+def _detect_config_sync(obj: Object) -> Ownership | None:
+    annotations = fields.strings(obj, "metadata", "annotations")
+    is_managed = annotations.get("configmanagement.gke.io/managed") == "enabled"
+    if not is_managed or annotations.get("client.lifecycle.config.k8s.io/mutation") == "ignore":
+        return None
+    return Ownership(OwnershipKind.GITOPS, "Config Sync", annotations.get("configsync.gke.io/manager", ""))
+
+
+def _detect_operator(obj: Object) -> Ownership | None:
+    """Detect reconcilers that set no controller reference, such as Strimzi, OLM and the addon manager."""
+    if fields.text(obj, "kind") in _GENERATED_KINDS:
+        return None
+    for ref in fields.items(obj, "metadata", "ownerReferences"):
+        if kinds.custom_kind(fields.text(ref, "apiVersion"), fields.text(ref, "kind")):
+            return Ownership(OwnershipKind.CONTROLLER, fields.text(ref, "kind"), fields.text(ref, "name"))
+    if fields.text(obj, "metadata", "labels", "addonmanager.kubernetes.io/mode") == "Reconcile":
+        return Ownership(OwnershipKind.CONTROLLER, "kube-addon-manager")
     return None
 
 

@@ -10,6 +10,10 @@ from tests.unit.actions.workloads import owned_by, pod, workload
     ("labels", "annotations", "kind", "owner"),
     [
         ({}, {}, OwnershipKind.NONE, ""),
+        ({}, {"configmanagement.gke.io/managed": "enabled"}, OwnershipKind.GITOPS, "Config Sync"),
+        ({}, {"configmanagement.gke.io/managed": "disabled"}, OwnershipKind.NONE, ""),
+        ({"addonmanager.kubernetes.io/mode": "Reconcile"}, {}, OwnershipKind.CONTROLLER, "kube-addon-manager"),
+        ({"addonmanager.kubernetes.io/mode": "EnsureExists"}, {}, OwnershipKind.NONE, ""),
         ({"app.kubernetes.io/instance": "shop"}, {}, OwnershipKind.NONE, ""),
         (
             {"app.kubernetes.io/instance": "shop"},
@@ -50,7 +54,7 @@ def test_labels_and_annotations_tell(
 ) -> None:
     found = get_ownership(workload(labels=labels, annotations=annotations))
     assert (found.kind, str(found)) == (kind, owner)
-    assert found.reverts is (kind is OwnershipKind.GITOPS)
+    assert found.reverts is (kind in (OwnershipKind.GITOPS, OwnershipKind.CONTROLLER))
 
 
 def test_a_workload_that_another_controller_made_would_be_reverted() -> None:
@@ -63,3 +67,17 @@ def test_a_pod_is_its_controllers_business() -> None:
     target = pod("web-0", workload("StatefulSet"))
     target["metadata"]["annotations"] = {"argocd.argoproj.io/tracking-id": "shop:/Pod:shop/web-0"}
     assert get_ownership(target).kind is OwnershipKind.NONE
+
+
+@pytest.mark.parametrize(
+    ("kind", "api_version", "owner", "reverts"),
+    [
+        ("Deployment", "kafka.strimzi.io/v1beta2", "Kafka", True),
+        ("ConfigMap", "operators.coreos.com/v1alpha1", "ClusterServiceVersion", True),
+        ("Pod", "kafka.strimzi.io/v1beta2", "Kafka", False),
+        ("ConfigMap", "apps/v1", "Deployment", False),
+    ],
+)
+def test_a_custom_resource_reconciles_without_a_controller_reference(kind, api_version, owner, reverts):
+    reference = {"apiVersion": api_version, "kind": owner, "name": "main", "controller": False}
+    assert get_ownership({"kind": kind, "metadata": {"ownerReferences": [reference]}}).reverts is reverts
