@@ -17,6 +17,8 @@ from incident_commander.ports import Object
 
 SUFFIXES = (".json", ".yaml", ".yml")
 _MAX_DOCUMENTS = 10_000
+_MASK, _PLAIN_MASK = "***HIDDEN***", "\ue002HIDDEN\ue002"
+"""troubleshoot.sh's redaction mask, which YAML reads as an alias unless quoted, and its substitute during parsing."""
 
 
 class ObjectLoader(yaml.CSafeLoader):
@@ -27,6 +29,13 @@ ObjectLoader.yaml_implicit_resolvers = {
     first: [(tag, pattern) for tag, pattern in resolvers if not tag.endswith((":timestamp", ":value"))]
     for first, resolvers in yaml.CSafeLoader.yaml_implicit_resolvers.items()
 }
+
+
+class _MaskedLoader(ObjectLoader):
+    """Restores the redaction masks that were substituted before parsing."""
+
+    def construct_scalar(self, node: Any) -> str:
+        return str(super().construct_scalar(node)).replace(_PLAIN_MASK, _MASK)
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,9 +95,11 @@ def parse_documents(path: str, content: bytes, *, is_json: bool) -> list[Any]:
     text = decode_text(content)
     if text.count("\n") + text.count(",") > MAX_VALUES:
         raise BundleFileError(f"{path}: more than {MAX_VALUES} values")
+    loader = _MaskedLoader if _MASK in text else ObjectLoader
+    text = text.replace(_MASK, _PLAIN_MASK)
     try:
         _check_yaml_size(path, text)
-        documents = [document for document in yaml.load_all(text, Loader=ObjectLoader) if document is not None][
+        documents = [document for document in yaml.load_all(text, Loader=loader) if document is not None][
             :_MAX_DOCUMENTS
         ]
     except (yaml.YAMLError, ValueError, OverflowError, RecursionError) as error:

@@ -19,6 +19,7 @@ from incident_commander import sdk
 from incident_commander.adapters.bundle.dump.loader import open_bundle
 from incident_commander.adapters.bundle.dump.logs import PodIndex
 from incident_commander.adapters.bundle.dump.sources import DumpLimits
+from incident_commander.adapters.bundle.mixed import parse_documents
 from incident_commander.adapters.bundle.replay import read_evidence
 from incident_commander.api import kinds
 from incident_commander.cli.apps import full_app
@@ -209,3 +210,28 @@ def test_a_truncated_zip_is_reported_as_truncated(tmp_path: Path) -> None:
     path.write_bytes(path.read_bytes()[:-30])
     with pytest.raises(BundleError, match=r"zip archive is truncated.*download it again"):
         open_bundle(path)
+
+
+VOLUME = "apiVersion: longhorn.io/v1beta2\nkind: Volume\nmetadata: {name: data}\n"
+
+
+def test_unquoted_redaction_masks_are_strings() -> None:
+    mask = "***HIDDEN***"
+    text = f"a: {mask}:80\nb: [{mask}, '{mask}']\n{mask}: |\n  ip: {mask}"
+    assert parse_documents("a.yaml", text.encode(), is_json=False) == [
+        {"a": f"{mask}:80", "b": [mask, mask], mask: f"ip: {mask}"}
+    ]
+
+
+@pytest.mark.parametrize(
+    ("path", "text", "is_partial"),
+    [
+        ("longhorn/data.yaml", "kind: ''\nip: ***HIDDEN***", False),
+        ("longhorn/data.yaml", VOLUME + "spec: [", False),
+        ("cluster-resources/custom-resources/volumes.longhorn.io/a.json", '[{"apiVersion": ', False),
+        ("all.yaml", VOLUME + "---\nspec: [", True),
+        ("all.yaml", "apiVersion: v1\nkind: List\nitems: [", True),
+    ],
+)
+def test_only_a_file_that_may_hold_pods_makes_them_partial(tmp_path, path, text, is_partial) -> None:
+    assert ("pods" in read_evidence(pack(tmp_path, PODS | {path: text})).partial) is is_partial

@@ -28,6 +28,7 @@ _DEFAULT_LIMITS = DumpLimits()
 _HEAD_BYTES, _MAX_GAPS = 4096, 20
 _OBJECTS = re.compile(rb'^(?:- )?(?:apiVersion|kind|items):|"(?:apiVersion|metadata|items)"\s*:', re.MULTILINE)
 _DEFINITION = re.compile(rb"^kind: CustomResourceDefinition\s", re.MULTILINE)
+_TOP_LEVEL_TYPE = re.compile(rb"^(apiVersion|kind): *([\w./-]+)\r?$", re.MULTILINE)
 _TYPED_LIST = re.compile(r'kind"?: ?"?(Node|Pod)List\b')
 _LOG_REQUEST_ERRORS = (b"Request log error: ", b"Create log request error: ")
 _BUNDLE_FILE = re.compile(r"(?:alerts|changes|metrics/[^/]+)\.json|extra/[^/]+\.txt|logs/[^/]+/[^/]+/[^/]+\.log")
@@ -168,6 +169,7 @@ class _Loader:
             )
 
     def _read_document(self, path: str, section: Extent) -> None:
+        content = b""
         try:
             if section.size > self._limits.document_bytes:
                 raise BundleFileError(f"{path}: a document exceeds {self._limits.document_bytes:,} bytes")
@@ -182,7 +184,7 @@ class _Loader:
                     raise BundleFileError(f"{path}: the list is truncated or has malformed items")
         except BundleFileError as error:
             self._report(path, str(error))
-            if guess_kind(path) is None:
+            if guess_kind(path) is None and _may_contain_pods(path, content):
                 self._inventory.damaged.add(kinds.POD)  # rules out the verdict Healthy
 
     def _add_log(self, container: LogRef, content: Extent) -> None:
@@ -194,3 +196,13 @@ class _Loader:
         self._gaps.add(message.removeprefix(f"{path}: "), path)
         self._damaged_files.add(path)
         self._inventory.damaged.update(filter(None, [guess_kind(path)]))
+
+
+def _may_contain_pods(path: str, content: bytes) -> bool:
+    """Return False if an unparsable file is known to hold only custom resources."""
+    if "cluster-resources/custom-resources/" in path:
+        return False
+    declared = [(key.decode(), value.decode()) for key, value in _TOP_LEVEL_TYPE.findall(content)]
+    type_meta = dict(declared)
+    is_single_type = len(declared) == len(type_meta) == 2 and b"\n---" not in content
+    return not (is_single_type and kinds.custom_kind(type_meta["apiVersion"], type_meta["kind"]))
