@@ -66,3 +66,19 @@ def crossing(*args: str) -> list[str]:
 def test_what_another_namespace_has_may_be_named_only_where_that_is_permitted() -> None:
     assert "Middleware login of namespace auth" in crossing()[0]
     assert crossing("--providers.kubernetescrd.allowCrossNamespace=true") == []
+
+
+@pytest.mark.parametrize(
+    ("route", "count"),
+    [
+        ({"services": [{"name": "api@internal", "kind": "TraefikService"}]}, 0),
+        ({"services": [{"name": "weighted", "kind": "TraefikService"}]}, 0),
+        ({"middlewares": [{"name": "compress@file"}]}, 0),
+        ({"services": [{"name": "weighted", "kind": "Service"}]}, 1),
+    ],
+)
+def test_references_to_other_kinds_and_providers_are_not_dangling(route: Object, count: int) -> None:
+    made = shop()
+    made.more.append(resource("traefik.io/v1alpha1", "IngressRoute", "front", spec={"routes": [route]}))
+    made.more.append(resource("traefik.io/v1alpha1", "Middleware", "login"))
+    assert len(list(find_dangling_references(Case(made.evidence(), None, NOW)))) == count

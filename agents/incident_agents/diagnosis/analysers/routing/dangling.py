@@ -55,7 +55,10 @@ def find_dangling_references(case: Case) -> Iterator[Finding]:
         existing = _index_by_kind(case).get(entry.to)
         for obj in _list_referrers(case, entry) if existing else ():
             references = {
-                (name, namespace): path for path, name, namespace in _walk_path(obj, entry.at.split("."), "", "")
+                (name, fields.text(parent, "namespace")): path
+                for path, name, parent in _walk_path(obj, entry.at.split("."), "", {})
+                # Traefik's NAME@PROVIDER is not the name of a Kubernetes object.
+                if fields.text(parent, "kind") in ("", entry.to) and "@" not in name
             }
             for (name, namespace), path in references.items():
                 namespace = namespace or fields.namespace(obj)
@@ -98,20 +101,20 @@ def _exists(case: Case, namespace: str, entry: Reference, name: str) -> bool:
     return name == _MESH or (qualifier or namespace, short_name) in existing
 
 
-def _walk_path(value: Any, path: list[str], prefix: str, namespace: str) -> Iterator[tuple[str, str, str]]:
-    """Yield the citation path, value and sibling ``namespace`` field of each string at a path."""
+def _walk_path(value: Any, path: list[str], prefix: str, parent: Object) -> Iterator[tuple[str, str, Object]]:
+    """Yield the citation path, value and enclosing mapping of each string at a path."""
     if not path:
         if isinstance(value, str) and value:
-            yield prefix, value, namespace
+            yield prefix, value, parent
         return
     key, is_list = path[0].removesuffix("[]"), path[0].endswith("[]")
     child = value.get(key) if isinstance(value, dict) else None
     child_path = f"{prefix}.{key}".lstrip(".")
     if is_list:
         for n, item in enumerate(child if isinstance(child, list) else ()):
-            yield from _walk_path(item, path[1:], f"{child_path}[{n}]", "")
+            yield from _walk_path(item, path[1:], f"{child_path}[{n}]", {})
     else:
-        yield from _walk_path(child, path[1:], child_path, fields.text(value, "namespace"))
+        yield from _walk_path(child, path[1:], child_path, value)
 
 
 def _rate_confidence(case: Case, namespace: str, name: str) -> int:
