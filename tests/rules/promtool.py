@@ -2,9 +2,16 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
-from collections.abc import Callable
+import socket
+import subprocess
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from urllib.parse import quote
+from urllib.request import urlopen
 
 import pytest
 
@@ -38,6 +45,32 @@ def get(progress: Callable[[str], None] = print) -> str | None:
         except debian.InstallError as error:
             progress(f"promtool is missing: {error}")
     return shutil.which("promtool")
+
+
+@contextmanager
+def run_prometheus(folder: Path, samples: Iterable[str], rules: Iterable[object] = ()) -> Iterator[str]:
+    """Yield the URL of a Prometheus with backfilled OpenMetrics lines. $PROMETHEUS overrides the server binary."""
+    tool = Path(required())
+    (folder / "samples").write_text("".join(samples) + "# EOF\n")
+    (folder / "rules.yml").write_text(json.dumps({"groups": [{"name": "test", "interval": "1s", "rules": [*rules]}]}))
+    (folder / "prometheus.yml").write_text("rule_files: [rules.yml]")
+    subprocess.run([tool, "tsdb", "create-blocks-from", "openmetrics", "samples", "data"], cwd=folder, check=True)
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        address = f"127.0.0.1:{probe.getsockname()[1]}"
+    binary = os.environ.get("PROMETHEUS") or tool.with_name("prometheus")
+    options = ["--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"]
+    with subprocess.Popen([binary, *options], cwd=folder, stderr=subprocess.PIPE) as server:
+        try:
+            assert any(b"Server is ready" in line for line in server.stderr or ())
+            yield f"http://{address}"
+        finally:
+            server.kill()
+
+
+def query(url: str, promql: str) -> list[dict[str, str]]:
+    """Return the labels of each series in an instant query's result."""
+    with urlopen(f"{url}/api/v1/query?query={quote(promql)}") as response:
+        return [series["metric"] for series in json.load(response)["data"]["result"]]
 
 
 if __name__ == "__main__":

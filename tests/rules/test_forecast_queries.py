@@ -1,10 +1,7 @@
 """``forecast`` and every catalogue query against a real Prometheus with backfilled samples."""
 
 import json
-import socket
-import subprocess
 from datetime import UTC, datetime
-from pathlib import Path
 
 import pytest
 from typer.testing import CliRunner
@@ -20,10 +17,13 @@ SHOP = 'namespace="shop",'
 LEAK, SAWTOOTH = SHOP + 'pod="cart-6d5f7c9b8-x2k4q",container="app"', SHOP + 'pod="search-0",container="jvm"'
 PVC, POD, HPA = SHOP + 'persistentvolumeclaim="data-db-0"', SHOP + 'pod="db-0"', SHOP + 'horizontalpodautoscaler="web"'
 DISK, QUOTA = 'instance="node-1",mountpoint="/",fstype="ext4"', SHOP + 'resourcequota="team",resource="pods"'
+SIDECAR = SHOP + 'pod="search-0",container="proxy"'
 # Functions receive the minutes relative to NOW.
 SERIES = [
     ("container_memory_working_set_bytes", LEAK, lambda m: GI * (0.7 + max(m, -20) / 100)),
     ("container_memory_working_set_bytes", SAWTOOTH, lambda m: GI * (0.3 + (m - 2) % 20 / 40)),
+    ("container_memory_working_set_bytes", SIDECAR, lambda m: GI * (0.7 + max(m, -20) / 100)),
+    ("kube_pod_init_container_resource_limits", SIDECAR + ',resource="memory"', GI),
     ("kube_pod_container_resource_limits", LEAK + ',resource="memory"', GI),
     ("container_spec_memory_limit_bytes", SAWTOOTH, GI),
     ("kubelet_volume_stats_capacity_bytes", PVC, 10 * GI),
@@ -52,24 +52,13 @@ SERIES = [
 
 @pytest.fixture
 def prometheus_url(tmp_path):
-    tool = Path(promtool.required())
     lines = [
         f"{name}{{{labels}}} {value(offset / 60) if callable(value) else value} {NOW + offset}\n"
         for name, labels, value in SERIES
         for offset in range(-6000, 1, 30)
     ]
-    (tmp_path / "samples").write_text("".join(lines) + "# EOF\n")
-    (tmp_path / "prometheus.yml").write_text("{}")
-    subprocess.run([tool, "tsdb", "create-blocks-from", "openmetrics", "samples", "data"], cwd=tmp_path, check=True)
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        address = f"127.0.0.1:{probe.getsockname()[1]}"
-    options = ["--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"]
-    with subprocess.Popen([tool.with_name("prometheus"), *options], cwd=tmp_path, stderr=subprocess.PIPE) as server:
-        try:
-            assert any(b"Server is ready" in line for line in server.stderr)
-            yield f"http://{address}"
-        finally:
-            server.kill()
+    with promtool.run_prometheus(tmp_path, lines) as url:
+        yield url
 
 
 def test_every_resource_is_forecast(prometheus_url):
@@ -82,8 +71,10 @@ def test_every_resource_is_forecast(prometheus_url):
     forecasts = json.loads(run("-A -o json").stdout)["forecasts"]
     assert {row["resource"] for row in forecasts if row["status"] != "NoForecast"} == {r.name for r in load_catalogue()}
     warnings = {row["series"]: row["exhaustedAt"] - NOW for row in forecasts if row["status"] == "Warning"}
-    assert warnings == pytest.approx({"cart-6d5f7c9b8-x2k4q/app": 1800, "data-db-0": 7200, "tls": 86400}, rel=0.1)
-    assert "1 Exhausted, 3 Warning, 1 Watch" in run("-n shop").stdout
+    assert warnings == pytest.approx(
+        {"cart-6d5f7c9b8-x2k4q/app": 1800, "search-0/proxy": 1800, "data-db-0": 7200, "tls": 86400}, rel=0.1
+    )
+    assert "1 Exhausted, 4 Warning, 1 Watch" in run("-n shop").stdout
     assert "1 still pending" in run("-n shop --resource volume --backtest").stdout
     assert run("-n pki").exit_code == 3
     assert run("--query hikaricp_connections_active --limit hikaricp_connections_max").exit_code == 0

@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from incident_commander.api.meta import TargetRef
+from incident_commander.evidence import queries
 from incident_commander.evidence.namespace_queries import MAX_QUERIED_NODES, build_namespace_queries
 from incident_commander.ports import Query
 from incident_rehearsal.prometheus.syntax import parse
@@ -217,3 +219,30 @@ def test_the_queries_are_few_and_none_asks_for_all_nodes_of_a_large_cluster() ->
 def test_the_rehearsal_understands_them_all() -> None:
     for one in build_namespace_queries(NS, [NODE]):
         parse(one.promql)
+
+
+WEB = TargetRef(api_version="apps/v1", kind="StatefulSet", namespace=NS, name="web")
+
+
+@pytest.mark.parametrize(
+    ("promql", "metric", "expected"),
+    [
+        (queries.cpu_usage(WEB).promql, "container_cpu_usage_seconds_total", [1, 1]),
+        (query("pods_cpu_usage").promql, "container_cpu_usage_seconds_total", [2]),
+        (query("queue_messages").promql, "rabbitmq_queue_messages", [3600]),
+    ],
+    ids=["containers", "pods", "queues"],
+)
+def test_a_second_scrape_does_not_double_a_value(promql, metric, expected, tmp_path):
+    given = {
+        f'{metric}{{{POD},container="{name}",service="{service}"}}': "0+60x40" for name in "ab" for service in "xy"
+    }
+    assert evaluated(promql, given, tmp_path) == pytest.approx(expected)
+
+
+def test_restarts_include_native_sidecars(tmp_path):
+    given = {
+        f'kube_pod_{kind}_status_restarts_total{{{POD},container="{kind}"}}': "3x40"
+        for kind in ("container", "init_container")
+    }
+    assert evaluated(queries.restarts(WEB).promql, given, tmp_path) == [3, 3]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import re
 import subprocess
@@ -78,6 +79,10 @@ def test_an_alert_fires_when_it_should_and_only_then(
         usual = [case for case in cases if not case.get("dropped")]
         assert usual, "kube-prometheus-stack drops all that it asks for"
         tests += [a_test(rule, c, stored(c[kind]), fires=kind == "fires") for c in usual for kind in ("fires", "quiet")]
+    if rule["alert"].startswith("Container"):
+        for case, kind in itertools.product(cases, ("fires", "quiet")):
+            sidecar = [series.replace("kube_pod_container_", "kube_pod_init_container_") for series in case[kind]]
+            tests.append(a_test(rule, case, sidecar, fires=kind == "fires"))
     file = tmp_path / "test.yaml"
     file.write_text(yaml.safe_dump({"rule_files": [str(alone)], "evaluation_interval": "1m", "tests": tests}))
     done = subprocess.run([tool, "test", "rules", str(file)], capture_output=True, text=True, check=False)
@@ -106,6 +111,11 @@ def test_an_alert_says_how_bad_it_is_and_what_it_is_about(name: str, rule: dict[
     shown = set(re.findall(r"\$labels\.([a-z_]+)", " ".join(annotations.values())))
     for case in cases:
         assert shown <= set(case["labels"]), "a template refers to a label that the alert does not have"
+
+
+def test_only_alerts_that_need_no_action_have_the_inhibited_severity() -> None:
+    inhibited = {rule["alert"] for name in FILES for rule in rules_of(name) if rule["labels"]["severity"] == "info"}
+    assert inhibited == {"NodeCordoned", "PodDisruptionBudgetBlocks"}
 
 
 class TestOfTheOperatorItself:

@@ -254,7 +254,7 @@ groups:
       - alert: IncidentCommanderApprovalWaiting
         expr: max(incident_commander_open_incidents{phase="AwaitingApproval"}) > 0
         for: 10m
-        labels: {severity: info}
+        labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderApprovalWaiting.md
           summary: "{{ $value }} plans are awaiting approval."

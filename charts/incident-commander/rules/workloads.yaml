@@ -5,6 +5,8 @@
 # The rules assume the scrape configuration of kube-prometheus-stack or kube-prometheus, which tests/rules simulates:
 # - node_exporter series have a pod label but no node label unless relabelled; kube_pod_info supplies the node.
 # - kube-prometheus-stack drops cAdvisor's node-level series (id="/").
+# - Init containers and native sidecars are reported only as kube_pod_init_container_*.
+# - Alertmanager inhibits severity info, so alerts that need action are at least warning.
 # - An exporter's own `namespace` becomes `exported_namespace` unless honor_labels is set.
 # - From 2.18, kube-state-metrics reports EndpointSlices, named after their Service plus a five-character suffix.
 # - kube-proxy and the control plane bind to localhost by default, so a target that was never up is not reported as down.
@@ -19,6 +21,7 @@ groups:
         expr: |
           max by (namespace, pod, container) (
             max_over_time(kube_pod_container_status_waiting_reason{reason=~"ErrImagePull|ImagePullBackOff|InvalidImageName|ErrImageNeverPull"}[5m])
+            or max_over_time(kube_pod_init_container_status_waiting_reason{reason=~"ErrImagePull|ImagePullBackOff|InvalidImageName|ErrImageNeverPull"}[5m])
           ) >= 1
         for: 2m
         labels: {severity: critical}
@@ -31,6 +34,7 @@ groups:
         expr: |
           max by (namespace, pod, container) (
             max_over_time(kube_pod_container_status_waiting_reason{reason="CreateContainerConfigError"}[5m])
+            or max_over_time(kube_pod_init_container_status_waiting_reason{reason="CreateContainerConfigError"}[5m])
           ) >= 1
         for: 2m
         labels: {severity: critical}
@@ -44,7 +48,9 @@ groups:
         expr: |
           max by (namespace, pod, container) (
             max_over_time(kube_pod_container_status_waiting_reason{reason=~"CreateContainerError|RunContainerError"}[5m])
+            or max_over_time(kube_pod_init_container_status_waiting_reason{reason=~"CreateContainerError|RunContainerError"}[5m])
             or kube_pod_container_status_last_terminated_reason{reason=~"ContainerCannotRun|StartError"}
+            or kube_pod_init_container_status_last_terminated_reason{reason=~"ContainerCannotRun|StartError"}
           ) >= 1
         for: 2m
         labels: {severity: critical}
@@ -94,7 +100,7 @@ groups:
           >= on (namespace, resourcequota, resource)
           (max by (namespace, resourcequota, resource) (kube_resourcequota{type="hard"}) > 0)
         for: 15m
-        labels: {severity: info}
+        labels: {severity: warning}
         annotations:
           summary: Quota is used up.
           description: >-
@@ -108,6 +114,7 @@ groups:
         expr: |
           max by (namespace, pod, container) (
             max_over_time(kube_pod_container_status_waiting_reason{reason="CrashLoopBackOff"}[5m])
+            or max_over_time(kube_pod_init_container_status_waiting_reason{reason="CrashLoopBackOff"}[5m])
           ) >= 1
         for: 5m
         labels: {severity: warning}
@@ -123,9 +130,14 @@ groups:
           max by (namespace, pod, container) (
             kube_pod_container_status_restarts_total
             - (kube_pod_container_status_restarts_total offset 10m or kube_pod_container_status_restarts_total * 0)
+            or kube_pod_init_container_status_restarts_total
+            - (kube_pod_init_container_status_restarts_total offset 10m or kube_pod_init_container_status_restarts_total * 0)
           ) >= 1
           and on (namespace, pod, container)
-          max by (namespace, pod, container) (kube_pod_container_status_last_terminated_reason{reason="OOMKilled"}) == 1
+          max by (namespace, pod, container) (
+            kube_pod_container_status_last_terminated_reason{reason="OOMKilled"}
+            or kube_pod_init_container_status_last_terminated_reason{reason="OOMKilled"}
+          ) == 1
         labels: {severity: warning}
         annotations:
           summary: Container was killed for using more memory than its limit.
@@ -137,7 +149,10 @@ groups:
         expr: |
           max by (namespace, pod, container) (container_memory_working_set_bytes{container!=""})
           / on (namespace, pod, container)
-          max by (namespace, pod, container) (kube_pod_container_resource_limits{resource="memory"})
+          max by (namespace, pod, container) (
+            kube_pod_container_resource_limits{resource="memory"}
+            or kube_pod_init_container_resource_limits{resource="memory"}
+          )
           > 0.9
         for: 15m
         labels: {severity: warning}
@@ -217,7 +232,7 @@ groups:
           max by (namespace, deployment) (kube_deployment_spec_replicas) == 0
           and on (namespace, deployment) max by (namespace, deployment) (max_over_time(kube_deployment_spec_replicas[1h])) > 0
         for: 5m
-        labels: {severity: info}
+        labels: {severity: warning}
         annotations:
           summary: Deployment was scaled to zero.
           description: >-
@@ -346,7 +361,7 @@ groups:
               * on (namespace, pod) group_left (node) topk by (namespace, pod) (1, kube_pod_info{node!=""})
               or rate(node_cpu_seconds_total{mode!~"idle|iowait", node!=""}[5m])
             )
-            or sum by (node) (rate(container_cpu_usage_seconds_total{id="/"}[5m]))
+            or sum by (node) (max by (node, cpu) (rate(container_cpu_usage_seconds_total{id="/"}[5m])))
           )
           / on (node) max by (node) (kube_node_status_capacity{resource="cpu"})
           > 0.95
@@ -389,8 +404,12 @@ groups:
           causes: HPACannotScale
       - alert: PodPacketsDropped
         expr: |
-          sum by (namespace, pod) (rate(container_network_receive_packets_dropped_total{pod!=""}[5m]))
-          + sum by (namespace, pod) (rate(container_network_transmit_packets_dropped_total{pod!=""}[5m]))
+          sum by (namespace, pod) (
+            max by (namespace, pod, interface) (rate(container_network_receive_packets_dropped_total{pod!=""}[5m]))
+          )
+          + sum by (namespace, pod) (
+            max by (namespace, pod, interface) (rate(container_network_transmit_packets_dropped_total{pod!=""}[5m]))
+          )
           > 10
         for: 10m
         labels: {severity: warning}

@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterable, Sequence
 
 from incident_commander.evidence import fields
-from incident_commander.evidence.queries import RATE_WINDOW_SECONDS, equals, matches
+from incident_commander.evidence.queries import RATE_WINDOW_SECONDS, equals, matches, sum_once
 from incident_commander.ports import Object, Query
 
 MAX_QUERIED_NODES = 20
@@ -85,7 +85,7 @@ def build_namespace_queries(namespace: str, nodes: Sequence[Object]) -> Iterable
     yield database_sessions(namespace)
     pods = f'{equals("namespace", namespace)},container!="",container!="POD"'
     yield _build_pod_query(
-        "pods_cpu_usage", namespace, f"sum by (namespace, pod) (rate(container_cpu_usage_seconds_total{{{pods}}}[%s]))"
+        "pods_cpu_usage", namespace, sum_once(_BY_POD, f"rate(container_cpu_usage_seconds_total{{{pods}}}[%s])")
     )
     throttled, periods = (f"container_cpu_cfs_{name}periods_total{{{pods}}}[%s]" for name in ("throttled_", ""))
     by = "sum by (namespace, pod)"
@@ -96,7 +96,7 @@ def build_namespace_queries(namespace: str, nodes: Sequence[Object]) -> Iterable
         f"rate(container_network_{direction}_packets_dropped_total{{{equals('namespace', namespace)}}}[%s])"
         for direction in ("receive", "transmit")
     )
-    yield _build_pod_query("pods_packets_dropped", namespace, " + ".join(f"{by} ({rate})" for rate in dropped))
+    yield _build_pod_query("pods_packets_dropped", namespace, " + ".join(sum_once(_BY_POD, rate) for rate in dropped))
     if instances := _instance_matcher(nodes):
         idle = f'rate(node_cpu_seconds_total{{{instances},mode="idle"}}[%s])'
         yield _build_node_query("node_cpu_percent", f"100 * (1 - avg by (instance) ({idle}))", "percent")
@@ -144,7 +144,7 @@ def request_errors(namespace: str) -> Query:
 
 def queue_messages(namespace: str) -> Query:
     """Build the query for message backlog, per queue or per consumer group and topic."""
-    parts = [f"sum by ({by}) ({name}{{{equals('namespace', namespace)}}})" for name, by in _QUEUES]
+    parts = [sum_once(by, f"{name}{{{equals('namespace', namespace)}}}") for name, by in _QUEUES]
     return Query("queue_messages", " or ".join(parts), {"namespace": namespace}, "messages")
 
 

@@ -54,6 +54,11 @@ def matches(label: str, pattern: str) -> str:
     return f'{label}=~"{escape(pattern)}"'
 
 
+def sum_once(by: str, promql: str) -> str:
+    """Return the sum by the labels ``by``, counting an exporter once even if several jobs or Services scrape it."""
+    return f"max by ({by}) (sum by ({by}, job, service, instance, metrics_path, prometheus_replica) ({promql}))"
+
+
 def pod_pattern(kind: str, name: str) -> str:
     """Return an RE2 pattern for the names of a workload's current and past pods."""
     suffix = "[a-z0-9]{5}"
@@ -77,7 +82,7 @@ def memory_working_set(target: TargetRef) -> Query:
 
 def cpu_usage(target: TargetRef) -> Query:
     """Build the query for each container's CPU usage in cores."""
-    usage = "sum by (namespace, pod, container) (rate(container_cpu_usage_seconds_total{%s}[%w]))"
+    usage = sum_once("namespace, pod, container", "rate(container_cpu_usage_seconds_total{%s}[%w])")
     return _build_container_query("container_cpu_usage", usage, target, "cores")
 
 
@@ -91,10 +96,9 @@ def cpu_throttled(target: TargetRef) -> Query:
 
 
 def restarts(target: TargetRef) -> Query:
-    """Build the query for each container's restart count."""
-    return _build_container_query(
-        "container_restarts", "kube_pod_container_status_restarts_total{%s}", target, "restarts"
-    )
+    """Build the query for each container's restart count, including init containers and native sidecars."""
+    counts = "kube_pod_container_status_restarts_total{%s} or kube_pod_init_container_status_restarts_total{%s}"
+    return _build_container_query("container_restarts", counts, target, "restarts")
 
 
 def unready_pods(target: TargetRef) -> Query:
@@ -116,7 +120,8 @@ def unready_ratio(target: TargetRef) -> Query:
 def _readiness_expression(target: TargetRef, condition: str) -> str:
     selector = _pod_matchers(target)
     finished = f'kube_pod_status_phase{{{selector},phase=~"Succeeded|Failed"}} == 1'
-    return f'kube_pod_status_ready{{{selector},condition="{condition}"}} unless on (namespace, pod) ({finished})'
+    ready = f'max by (namespace, pod) (kube_pod_status_ready{{{selector},condition="{condition}"}})'
+    return f"{ready} unless on (namespace, pod) ({finished})"
 
 
 def _pod_matchers(target: TargetRef) -> str:
