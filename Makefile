@@ -74,6 +74,10 @@ test-terraform: $(STAMP) ## apply deploy/terraform to moto and run the adapters 
 	@e2e/cluster/binaries helm > /dev/null
 	@$(PYTEST) tests/functional/terraform/check_module.py $(ARGS)
 
+test-argocd: $(STAMP) ## install, upgrade and uninstall the chart through a real Argo CD (needs micromamba or conda)
+	@e2e/cluster/binaries kubernetes etcd helm > /dev/null
+	@$(PYTEST) tests/functional/argocd/check_lifecycle.py $(ARGS)
+
 test-minimum: $(STAMP) ## test the adapters with the oldest supported boto3 and OpenTelemetry SDK
 	@$(BIN)/python -m tests.minimum_versions aws otel | $(BIN)/uv pip install --python $(BIN)/python --target out/minimum-versions -r -
 	@PYTHONPATH=out/minimum-versions AWS_EC2_METADATA_DISABLED=true $(PYTEST) $(ARGS) \
@@ -216,4 +220,4 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 .PHONY: bench-scale bench-mutation docs test-api generate dashboards picture
 .PHONY: image manifests e2e-reference e2e-chart e2e-console e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
-.PHONY: test-tracing test-terraform test-minimum test-families test-campaign
+.PHONY: test-argocd test-tracing test-terraform test-minimum test-families test-campaign

@@ -349,6 +349,10 @@ runbooks:
   # -- Install the built-in Runbooks as resources so that teams can inspect them. If false, they are loaded from the image and your own Runbooks may reuse their names.
   install: true
 
+argoCD:
+  # -- Render the setup hook as Argo CD sync waves. Required with Argo CD; leave it off with Helm and Flux.
+  enabled: false
+
 crds:
   # -- Update the CRDs before an upgrade. If false, an upgrade fails until the CRDs match the chart. Uninstalling never deletes them.
   install: true
@@ -411,7 +415,7 @@ networkPolicies:
   apiServerPorts: [443, 6443, 8443]
   # -- NetworkPolicyPeers for egress to Prometheus. Empty allows all destinations.
   prometheusTo: []
-  # -- Prometheus ports, in addition to the port in prometheus.url.
+  # -- Prometheus ports, in addition to the port in prometheus.url. Include the Service's targetPort, which is what policies match.
   prometheusPorts: [9090]
   prometheusIngress:
     # -- Namespace of a Prometheus that restricts ingress, as kube-prometheus does (monitoring). If set, the chart adds a NetworkPolicy there that admits its pods.

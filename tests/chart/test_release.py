@@ -47,22 +47,11 @@ def kubectl(plane: ControlPlane) -> Kubectl:
     return run
 
 
-class Installing:
-    """`helm install` under way. There is no kubelet: the test runs what the hook's pod would, and says how it ended."""
+class SetupJob:
+    """The hook's Job. There is no kubelet, so the test runs the pod's commands and reports its result."""
 
-    def __init__(self, plane: ControlPlane, *verb: str) -> None:
+    def __init__(self, plane: ControlPlane) -> None:
         self.plane = plane
-        before = {pod["metadata"]["uid"] for pod in self.pods()}
-        env = {**os.environ, "KUBECONFIG": str(plane.kubeconfig)}
-        chart = [*_RELEASE, str(CHART), "--create-namespace", "--timeout=180s"]
-        command = [str(program()), *(verb or ("install",)), *chart]
-        self.helm = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=env)
-
-        def begun() -> bool:
-            pods = self.pods()
-            return len(pods) == 1 and pods[0]["metadata"]["uid"] not in before
-
-        wait("Helm has not made the hook's Job, with its pod", begun, seconds=120)
 
     def pods(self) -> list[Any]:
         try:
@@ -89,6 +78,24 @@ class Installing:
     def fail(self) -> None:
         deadline = {"spec": {"activeDeadlineSeconds": 1}}
         self.plane.request("PATCH", f"/apis/batch/v1/namespaces/{NAMESPACE}/jobs/setup", deadline, MERGE_PATCH)
+
+
+class Installing(SetupJob):
+    """A running `helm install`."""
+
+    def __init__(self, plane: ControlPlane, *verb: str) -> None:
+        super().__init__(plane)
+        before = {pod["metadata"]["uid"] for pod in self.pods()}
+        env = {**os.environ, "KUBECONFIG": str(plane.kubeconfig)}
+        chart = [*_RELEASE, str(CHART), "--create-namespace", "--timeout=180s"]
+        command = [str(program()), *(verb or ("install",)), *chart]
+        self.helm = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=env)
+
+        def begun() -> bool:
+            pods = self.pods()
+            return len(pods) == 1 and pods[0]["metadata"]["uid"] not in before
+
+        wait("Helm has not made the hook's Job, with its pod", begun, seconds=120)
 
     def interrupt(self) -> None:
         self.helm.send_signal(signal.SIGINT)

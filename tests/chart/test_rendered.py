@@ -574,3 +574,16 @@ def test_network_policies_name_pods_that_exist(rendered: list[Manifest]) -> None
 def test_the_dockerfile_and_the_chart_mean_the_same_user() -> None:
     assert "USER 65532:65532" in (ROOT / "Dockerfile").read_text()
     assert "runAsUser: 65532" in (CHART / "templates" / "_pod.tpl").read_text()
+
+
+def test_argo_cd_gets_each_object_once_and_the_real_setup_job() -> None:
+    manifests = [m for m in yaml.load_all(template("--set=argoCD.enabled=true"), yaml.CSafeLoader) if m]
+    by_key = {(m["kind"], m["metadata"].get("namespace"), m["metadata"]["name"]): m for m in manifests}
+    assert len(by_key) == len(manifests)
+    assert "completions" not in by_key["Job", "incident-commander", "setup"]["spec"]
+    waves = {
+        kind: int(m["metadata"]["annotations"]["argocd.argoproj.io/sync-wave"])
+        for (kind, _, name), m in by_key.items()
+        if "setup" in name
+    }
+    assert waves["ValidatingAdmissionPolicyBinding"] < waves["ClusterRoleBinding"] < waves["Job"] < 0

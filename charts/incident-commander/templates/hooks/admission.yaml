@@ -91,8 +91,13 @@ spec:
   policyName: {{ $name }}
   validationActions: [Deny]
 {{- end }}
+{{- if (.Values.argoCD).enabled }}
+# For Argo CD they are ordinary resources in the first sync wave: never recreated, and deleted last.
+{{- include "incident-commander.setupAdmission" (dict "root" . "hook" (dict "argocd.argoproj.io/sync-wave" "-10")) }}
+{{- else }}
 {{- include "incident-commander.setupAdmission" (dict "root" . "hook" (dict
   "helm.sh/hook" "pre-install,pre-upgrade" "helm.sh/hook-weight" "-10" "helm.sh/hook-delete-policy" "before-hook-creation")) }}
 ---
 {{- include "incident-commander.setupAdmission" (dict "root" . "hook" (dict
   "helm.sh/hook" "post-delete" "helm.sh/hook-weight" "-10" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded")) }}
+{{- end }}

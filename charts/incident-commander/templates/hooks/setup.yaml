@@ -4,6 +4,11 @@
 # enforced.
 {{- $hook := dict "helm.sh/hook" "pre-install,pre-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- $before := merge (dict "helm.sh/hook-weight" "-5") $hook }}
+{{- if (.Values.argoCD).enabled }}
+{{- $hook = merge (dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/sync-wave" "-1") $hook }}
+{{- $before = merge (dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/sync-wave" "-5"
+  "argocd.argoproj.io/hook-delete-policy" "BeforeHookCreation,HookSucceeded,HookFailed") $before }}
+{{- end }}
 {{- $crds := list }}
 {{- range splitList " " (include "incident-commander.crds" .) }}
 {{- $crds = append $crds (printf "%s.incidentcommander.io" .) }}

@@ -1,3 +1,5 @@
+{{- /* Argo CD keeps only the last object of each kind and name, so these would displace the hook itself. */ -}}
+{{- if not (.Values.argoCD).enabled -}}
 # An interrupted Helm run leaves the hook's permissions in place and its Job running. Before the policy that restricts them
 # (admission.yaml) is recreated or deleted, each object is replaced by one of the same name that grants nothing. This works
 # because Helm deletes the existing object before creating a hook. Recreating the ServiceAccount invalidates its old tokens.
@@ -74,3 +76,4 @@ spec:
           resources:
             requests: {cpu: 50m, memory: 96Mi}
             limits: {memory: 256Mi}
+{{- end }}
