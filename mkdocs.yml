@@ -17,6 +17,8 @@ nav:
   - Getting started:
       - install.md
       - alertmanager.md
+      - kube-prometheus-stack.md
+      - argo-cd.md
       - first-hour.md
       - diagnose.md
       - forecasting.md

@@ -72,6 +72,16 @@ class PrometheusNetwork:
     policies: Sequence[Object]
 
 
+@dataclass(frozen=True, slots=True)
+class BlockedPort:
+    """A Service port whose pod port is closed to the operator. ``value`` is the chart value that opens it."""
+
+    service: str
+    port: int
+    pod_port: int
+    value: str
+
+
 @dataclass(slots=True)
 class Sink:
     """An audit sink's delivery status, derived from Incidents and Events."""
@@ -132,6 +142,7 @@ class Facts:
     """The audit sinks."""
     console: Sequence[Finding] = ()
     """The results of probing the web console."""
+    blocked_ports: Sequence[BlockedPort] | Unread = ()
 
     def list_objects(self, kind: Kind) -> Sequence[Object] | Unread:
         """Return the objects of a kind, or none if the API server does not serve it."""

@@ -12,7 +12,7 @@ from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.schemas import get_schemas
-from incident_commander.cli.doctor import audit, console, destinations, models, monitoring, needs
+from incident_commander.cli.doctor import audit, console, destinations, egress, models, monitoring, needs
 from incident_commander.cli.doctor.facts import Facts, Permission, Token, Unread
 from incident_commander.cli.doctor.inputs import DoctorOptions, find_env_value, read
 from incident_commander.cli.work.session import whoami
@@ -92,6 +92,7 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
             destinations=await read(lambda: destinations.read_destination_names(cluster, wanted.namespace)),
             language_models=await models.check_models(cluster, web, facts.list_objects(kinds.DEPLOYMENT), facts),
             sinks=await read(lambda: audit.read_sinks(cluster, wanted.namespace, facts.now)),
+            blocked_ports=await read(lambda: egress.find_blocked_ports(cluster, facts)),
             console=await console.probe_console(cluster, web, facts),
         )
     return await monitoring.add_monitoring_facts(facts, cluster, web, wanted)

@@ -18,6 +18,7 @@ from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.prometheus.answers import explain_partial_response
 from incident_commander.adapters.prometheus.sigv4 import sign_request
 from incident_commander.api import kinds
+from incident_commander.cli.doctor import series
 from incident_commander.cli.doctor.facts import Facts, PrometheusNetwork, Queries, Unread
 from incident_commander.cli.doctor.inputs import DoctorOptions, find_env_value, read
 from incident_commander.cli.doctor.login import cluster_labels, read_prometheus_access
@@ -32,6 +33,7 @@ QUESTIONS: Mapping[str, str] = {
     "cAdvisor": 'count(container_memory_working_set_bytes{container!=""})',
     "scanner errors": "max(incident_commander_scanner_errors)",
     "own metrics": 'count(count by (__name__) ({__name__=~"incident_commander_.+"}))',
+    **series.QUERIES,
 }
 """PromQL queries that each return at most one sample."""
 _TOKEN_FILE = "INCIDENT_COMMANDER_PROMETHEUS_TOKEN_FILE"

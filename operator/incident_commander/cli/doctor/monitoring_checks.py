@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from incident_commander.api import kinds
-from incident_commander.cli.doctor import routes
+from incident_commander.cli.doctor import egress, inhibition, routes, series
 from incident_commander.cli.doctor.facts import Facts, Queries, Unread
 from incident_commander.cli.doctor.finding import Finding, fail, ok, skipped, unknown, warn
 from incident_commander.cli.doctor.network_policies import find_blocking_policy
@@ -100,7 +100,8 @@ def check_prometheus(facts: Facts) -> Iterator[Finding]:
         yield warn(
             "Own metrics",
             "Prometheus does not scrape Incident Commander",
-            "for its dashboards and alerts, set serviceMonitor.enabled=true or scrape port 8081 of its Pods",
+            "for its dashboards and alerts, scrape port 8081 of its Pods or set metrics.serviceMonitor.enabled=true; "
+            "kube-prometheus-stack also needs metrics.serviceMonitor.additionalLabels.release=ITS_RELEASE_NAME",
         )
 
 
@@ -273,4 +274,13 @@ def check_scanner(facts: Facts) -> Iterator[Finding]:
         yield ok("Scanner", "the latest scan had no errors")
 
 
-CHECKS = (check_gateway, check_token, check_prometheus, check_scanner, check_alertmanager)
+CHECKS = (
+    check_gateway,
+    check_token,
+    check_prometheus,
+    series.check_series,
+    egress.check_egress,
+    check_scanner,
+    check_alertmanager,
+    inhibition.check_inhibition,
+)

@@ -1,0 +1,69 @@
+"""`doctor` on the rendered chart: it finds blocked target ports, and its advice names values that work."""
+
+import json
+import re
+
+import pytest
+import yaml
+
+from charts.helm import CHART, ROOT, template
+from incident_commander.api import kinds
+from incident_commander.cli.doctor.egress import find_blocked_ports
+from incident_commander.cli.doctor.facts import Queries
+from incident_commander.cli.doctor.finding import Verdict
+from incident_commander.cli.doctor.report import run_checks
+from tests.unit.cli.doctor.test_checks import installation
+from tests.unit.cli.doctor.test_prometheus import Stored
+
+VALUES = {
+    "prometheus": {"url": "http://mimir-gateway.mimir/prometheus"},
+    "tracing": {"endpoint": "http://collector.otel.svc.cluster.local:4318"},
+    "audit": {"sinks": {"archive": {"type": "postgresql", "url": "postgresql://audit@pooler.db.svc/audit"}}},
+}
+SERVICES = {"mimir-gateway": (80, "http"), "collector": (4318, 14318), "pooler": (5432, 6432)}
+POD = {"spec": {"containers": [{"ports": [{"name": "http", "containerPort": 8080}]}]}}
+
+
+async def check(policy_values, **service_spec):
+    values = VALUES | {"networkPolicies": policy_values}
+    text = template(*(f"--set-json={key}={json.dumps(value)}" for key, value in values.items()))
+    manifests = [m for m in yaml.load_all(text, yaml.CSafeLoader) if m]
+    objects = {
+        kind.plural: [m for m in manifests if m["kind"] == kind.kind]
+        for kind in (kinds.DEPLOYMENT, kinds.CONFIG_MAP, kinds.NETWORK_POLICY)
+    }
+    services = [
+        {
+            "metadata": {"name": name},
+            "spec": {"selector": {"app": name}, "ports": [{"port": port, "targetPort": target}], **service_spec},
+        }
+        for name, (port, target) in SERVICES.items()
+    ]
+    facts = installation(objects={kinds.DEPLOYMENT: objects["deployments"]})
+    blocked = await find_blocked_ports(Stored(services=services, pods=[POD], **objects), facts)
+    return [f for f in run_checks(installation(blocked_ports=blocked, queries=Queries(0, 3))) if f.check == "Egress"]
+
+
+async def test_following_the_advice_opens_the_blocked_ports():
+    findings = await check({})
+    assert sorted(finding.verdict for finding in findings) == [Verdict.FAIL, Verdict.WARN, Verdict.WARN]
+    advice = [re.fullmatch(r"add (.+) to the chart value networkPolicies\.(\w+)", f.advice) for f in findings]
+    values = {match[2]: [yaml.safe_load(match[1])] for match in advice}
+    assert values == {"prometheusPorts": [8080], "auditPorts": [6432], "extraEgress": [{"ports": [{"port": 14318}]}]}
+    assert await check(values) == []
+
+
+@pytest.mark.parametrize(
+    ("values", "spec"),
+    [({}, {"clusterIP": "None"}), ({"extraEgress": [{"ports": [{"port": 6000, "endPort": 15000}]}]}, {})],
+)
+async def test_headless_services_and_port_ranges_are_not_reported(values, spec):
+    assert await check(values, **spec) == []
+
+
+def test_advice_sets_only_chart_values_that_exist():
+    source = "".join(path.read_text() for path in (ROOT / "operator/incident_commander/cli/doctor").glob("*.py"))
+    paths = re.findall(r"(?:set|chart value) ([a-z]\w*(?:\.\w+)+)[=)]", source)
+    assert "metrics.serviceMonitor.enabled" in paths
+    documented = (CHART / "README.md").read_text()
+    assert [path for path in paths if f"`{path}`" not in documented] == []
