@@ -11,7 +11,7 @@ from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import format_time
-from incident_commander.api.onset import MIN_HEALTHY_RUN, FailureMode, Onset
+from incident_commander.api.onset import MIN_HEALTHY_RUN, SHAREABLE_CAUSES, FailureMode, Onset
 from incident_commander.api.statement import MAX_FACTS, Hypothesis
 from incident_commander.evidence import fields, pods, queries
 from incident_commander.evidence.revisions import is_in_newest_revision, merge_restart_revisions
@@ -21,6 +21,9 @@ LONG_HEALTHY_RUN = timedelta(seconds=queries.SERVED_SECONDS)
 MAX_ALERT_DELAY = timedelta(minutes=15)
 """How long a failure is assumed to precede its alert, because of the rule's ``for``."""
 _MAX_SAMPLE_GAP_SECONDS = 120
+_MAX_RUN_DEVIATION_SECONDS = 15
+_MAX_DETECTION_LAG = timedelta(minutes=3)
+"""Time for a rollout, a rate window and a scrape, before the ``for`` of an alert about a bad change begins."""
 _FIRST_BACKOFF_SECONDS, _MAX_BACKOFF_SECONDS, _BACKOFF_DOUBLINGS = 10, 300, 5
 """The kubelet's default restart backoff."""
 
@@ -28,27 +31,6 @@ _RESOURCE_CAUSES = frozenset(
     {Cause.MEMORY_LIMIT_TOO_LOW, Cause.MEMORY_LEAK, Cause.CPU_THROTTLED, Cause.RESOURCE_LIMIT_REACHED}
 )
 """A release takes time to exhaust its own limits, so a late onset does not clear it."""
-_SHAREABLE_CAUSES = frozenset(
-    {
-        Cause.APP_NOT_ANSWERING,
-        Cause.APPLICATION_ERROR,
-        Cause.CONFIGURATION_CHANGED,
-        Cause.CRASH_AFTER_ROLLOUT,
-        Cause.CRASH_LOOP,
-        Cause.DATABASE_CONNECTIONS_EXHAUSTED,
-        Cause.DATABASE_CREDENTIALS_INVALID,
-        Cause.DATABASE_READ_ONLY,
-        Cause.DEPENDENCY_ADDRESS_WRONG,
-        Cause.DEPENDENCY_DOWN,
-        Cause.DEPENDENCY_SLOW,
-        Cause.DNS_RESOLUTION_FAILURE,
-        Cause.IMAGE_REGISTRY_UNREACHABLE,
-        Cause.PROBE_MISCONFIGURED,
-        Cause.TLS_CERTIFICATE_INVALID,
-        Cause.UNKNOWN,
-    }
-)
-"""What the outage of a shared dependency can look like from inside one namespace."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,7 +52,7 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
     if case.incident is None or workload is None or not workload.revisions or hypothesis.cause in _RESOURCE_CAUSES:
         return hypothesis
     failing = case.list_unhealthy_pods(workload)
-    shareable = hypothesis.cause in _SHAREABLE_CAUSES
+    shareable = hypothesis.cause in SHAREABLE_CAUSES
     dated = _find_onset(workload, failing) if failing or shareable else None
     if dated is None:
         return hypothesis
@@ -81,6 +63,7 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
     local = (
         any(f"/{workload.namespace}/" in ref for ref in depends_on)
         or hypothesis.facts.get("damagedFiles", "none") != "none"
+        or (onset is Onset.AFTER_SHORT_RUN and _crashes_at_fixed_age(workload))
         or "linkedPort" in hypothesis.facts
         or (mode is FailureMode.UNREADY and len(failing) <= len(workload.ready))
     )
@@ -106,7 +89,9 @@ def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datet
     changed_at = max(released_at, edit.at) if edit is not None else released_at
     if not failing:
         alerted_at = workload.symptom_at
-        return _classify(alerted_at - MAX_ALERT_DELAY - changed_at, alerted_at) if alerted_at is not None else None
+        if alerted_at is None or alerted_at - MAX_ALERT_DELAY - changed_at < _MAX_DETECTION_LAG:
+            return None
+        return _classify(alerted_at - MAX_ALERT_DELAY - changed_at, alerted_at)
     measured = [run for run in _read_healthy_runs(workload) if run.end - run.start >= MIN_HEALTHY_RUN]
     estimated = [run for pod in failing if (run := _estimate_healthy_run(pod)) is not None]
     for runs in filter(None, (measured, estimated)):
@@ -126,6 +111,37 @@ def _classify(healthy_for: timedelta, started_at: datetime) -> tuple[Onset, date
     if healthy_for < MIN_HEALTHY_RUN:
         return None
     return Onset.AFTER_LONG_RUN if healthy_for >= LONG_HEALTHY_RUN else Onset.AFTER_SHORT_RUN, started_at
+
+
+def _crashes_at_fixed_age(workload: Workload) -> bool:
+    """Return True if every run since the pods started lasted about as long as the latest, and at least a minute.
+
+    The failure then follows the age of the process. A dependency's outage would end the first run at an arbitrary age,
+    and later runs sooner.
+    """
+    deviations = []
+    for pod in workload.pods:
+        start = fields.moment(fields.condition(pod, "Initialized"), "lastTransitionTime") or fields.created(pod)
+        for container in pods.containers(pod):
+            _, state = container.termination() or ("", {})
+            started, finished = fields.moment(state, "startedAt"), fields.moment(state, "finishedAt")
+            earlier_runs = container.restarts - container.running
+            if container.init or start is None or started is None or finished is None or earlier_runs < 1:
+                continue
+            if finished - started < MIN_HEALTHY_RUN:
+                return False
+            idle = (started - start - earlier_runs * (finished - started)).total_seconds()
+            # The kubelet may perform the first restart without a delay.
+            deviations.append(
+                min(abs(idle - _sum_backoff(count)) for count in (earlier_runs - 1, earlier_runs)) / earlier_runs
+            )
+    return bool(deviations) and max(deviations) <= _MAX_RUN_DEVIATION_SECONDS
+
+
+def _sum_backoff(restarts: int) -> int:
+    """Return the total seconds of backoff before this many restarts."""
+    doubling = _FIRST_BACKOFF_SECONDS * ((1 << min(restarts, _BACKOFF_DOUBLINGS)) - 1)
+    return doubling + _MAX_BACKOFF_SECONDS * max(0, restarts - _BACKOFF_DOUBLINGS)
 
 
 def _exits_at_startup(pod: Object) -> bool:
@@ -178,9 +194,7 @@ def _estimate_healthy_run(pod: Object) -> _HealthyRun | None:
         if container.init or started is None or finished is None or end < started:
             continue
         restarts = max(0, container.restarts - container.running)
-        backoff = _FIRST_BACKOFF_SECONDS * (2 ** min(restarts, _BACKOFF_DOUBLINGS) - 1)
-        backoff += _MAX_BACKOFF_SECONDS * max(0, restarts - _BACKOFF_DOUBLINGS)
-        looping_seconds = backoff + restarts * (finished - started).total_seconds()
+        looping_seconds = _sum_backoff(restarts) + restarts * (finished - started).total_seconds()
         healthy_seconds = min(healthy_seconds, (finished - start).total_seconds() - looping_seconds)
     if healthy_seconds < MIN_HEALTHY_RUN.total_seconds():
         return None

@@ -5,7 +5,30 @@ from __future__ import annotations
 import enum
 from datetime import timedelta
 
+from incident_commander.api.causes import Cause
+
 MIN_HEALTHY_RUN = timedelta(minutes=1)
+SHAREABLE_CAUSES = frozenset(
+    {
+        Cause.APP_NOT_ANSWERING,
+        Cause.APPLICATION_ERROR,
+        Cause.CONFIGURATION_CHANGED,
+        Cause.CRASH_AFTER_ROLLOUT,
+        Cause.CRASH_LOOP,
+        Cause.DATABASE_CONNECTIONS_EXHAUSTED,
+        Cause.DATABASE_CREDENTIALS_INVALID,
+        Cause.DATABASE_READ_ONLY,
+        Cause.DEPENDENCY_ADDRESS_WRONG,
+        Cause.DEPENDENCY_DOWN,
+        Cause.DEPENDENCY_SLOW,
+        Cause.DNS_RESOLUTION_FAILURE,
+        Cause.IMAGE_REGISTRY_UNREACHABLE,
+        Cause.PROBE_MISCONFIGURED,
+        Cause.TLS_CERTIFICATE_INVALID,
+        Cause.UNKNOWN,
+    }
+)
+"""What the outage of a shared dependency can look like from inside one namespace."""
 
 
 class Onset(enum.StrEnum):

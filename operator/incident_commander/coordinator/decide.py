@@ -111,7 +111,7 @@ def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
     if phase.before_acting and (not acted or view.incident.spec.claim is not None) and has_symptom_cleared(view):
         if again.may_still_recur(view):
             return None
-        return _close_recovered(
+        return again.wait_for_next_crash(view, draft) or _close_recovered(
             view, draft, "; see the attempts for earlier changes" if acted else "; nothing was changed"
         )
     if phase is Phase.DIAGNOSING and (summary := describe_healthy_target(view)):

@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
-from datetime import datetime
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime, timedelta
 
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.incident import AlertStatus, Incident, Phase
+from incident_commander.api.incident import AlertStatus, Incident, Outcome, Phase
 from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind, Hypothesis, Severity
+from incident_commander.coordinator.peer_calls import PeerCalls
 from incident_commander.coordinator.unready_workloads import read_unready_workloads
 from incident_commander.evidence import fields
 from incident_commander.evidence.addresses import parse_hosts
@@ -23,6 +24,7 @@ from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.cache import LoadingCache
 from incident_commander.ports.cluster import iter_pages
 
+MAX_ONSET_DIFFERENCE = timedelta(seconds=90)
 _CACHE_SECONDS = 5.0
 
 Audience = Callable[[Incident], frozenset[str]]
@@ -31,7 +33,7 @@ Audience = Callable[[Incident], frozenset[str]]
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """A workload that ran healthily and then failed, without a cause in its own namespace."""
+    """When and how an Incident's workload failed, and how far its fix or page has come."""
 
     incident: str
     workload: str
@@ -43,9 +45,15 @@ class Failure:
     audience: frozenset[str]
     waiting_since: datetime | None = None
     escalated: bool = False
-    """Whether the Incident was escalated for a shared cause."""
+    """Whether the Incident has paged. For an unrelated peer, only a page about the shared cause applies."""
     recovered_at: datetime | None = None
     silenced: bool = False
+    fixing: bool = False
+    """Whether a fix is being prepared, applied or verified. False for an unrelated peer."""
+    has_shared_cause: bool = False
+    """Whether the Incident was escalated for a shared cause."""
+    is_dependency: bool = False
+    """Whether the workload that it is compared with calls this one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +77,38 @@ def is_waiting(incident: Incident) -> bool:
     return incident.status.phase is Phase.PLANNING and get_planning_reason(incident) in reasons
 
 
+def summarise_failure(incident: Incident, audience: Audience) -> Failure:
+    """Summarise the state of an Incident's fix and page."""
+    status, reason = incident.status, get_planning_reason(incident)
+    paged = status.phase in (Phase.ESCALATED, Phase.AWAITING_APPROVAL) or status.outcome in (
+        Outcome.RECOMMENDED,
+        Outcome.REJECTED,
+    )
+    grouped = is_waiting(incident) and reason == Reason.SHARED_CAUSE_GROUPED
+    consensus = find_condition(status.conditions, ConditionType.CONSENSUS_REACHED)
+    blocked = (
+        status.phase is Phase.PLANNING
+        and consensus is not None
+        and consensus.reason in (Reason.HELD_UP, Reason.FREEZE_WINDOW)
+    )
+    held = status.phase is Phase.PENDING and status.cascade is not None
+    escalated = paged or grouped or incident.spec.claim is not None
+    return Failure(
+        incident=incident.key,
+        workload=str(incident.spec.target_ref),
+        started_at=status.started_at or datetime.min.replace(tzinfo=UTC),
+        mode="",
+        endpoints=frozenset(),
+        severity=incident.spec.severity,
+        audience=audience(incident),
+        escalated=escalated and not held,
+        recovered_at=_find_recovery_time(incident),
+        silenced=status.problem is not None and status.problem.silenced_since is not None,
+        fixing=not (status.phase.terminal or escalated or blocked or held),
+        has_shared_cause=reason == Reason.SHARED_CAUSE,
+    )
+
+
 class FailureIndex:
     """Lists the Incidents of the cluster on demand. Concurrent Incidents share one list."""
 
@@ -76,6 +116,7 @@ class FailureIndex:
         self._cluster = cluster
         self._clock = clock
         self._audience = audience
+        self._calls = PeerCalls(cluster, clock)
         self._cache: LoadingCache[None, tuple[list[Failure], set[str], set[str]]] = LoadingCache(
             clock, 1, lambda _: _CACHE_SECONDS
         )
@@ -99,7 +140,17 @@ class FailureIndex:
                     self._cluster, incident.metadata.namespace, {own.workload, *diagnosed}
                 )
             ]
-        return Correlation(own, others, len(undiagnosed - {incident.key}))
+        others = [other for other in others if abs(other.started_at - own.started_at) <= MAX_ONSET_DIFFERENCE]
+        callers, dependencies = await self._calls.classify(own.workload, {other.workload for other in others})
+        peers = [
+            # A dependency that itself waits may be waiting, through other peers, for this Incident.
+            replace(other, is_dependency=True, escalated=other.escalated and other.waiting_since is None)
+            if other.workload in dependencies
+            else replace(other, fixing=False, escalated=other.has_shared_cause)
+            for other in others
+            if other.workload not in callers
+        ]
+        return Correlation(own, peers, len(undiagnosed - {incident.key}))
 
     async def _list_failures(self) -> tuple[list[Failure], set[str], set[str]]:
         """Return the failures that may share a cause, the undiagnosed Incidents and the diagnosed targets."""
@@ -135,18 +186,13 @@ class FailureIndex:
         addresses = (
             address for cited in top.evidence if cited.kind is CitationKind.LOG for address in parse_hosts(cited.value)
         )
-        return Failure(
-            incident=incident.key,
+        return replace(
+            summarise_failure(incident, self._audience),
             workload=str(top.object or incident.spec.target_ref),
             started_at=began,
             mode=top.facts.get("failureMode", ""),
             endpoints=frozenset(address.host for address in addresses),
-            severity=incident.spec.severity,
-            audience=self._audience(incident),
             waiting_since=planned.last_transition_time if planned is not None and is_waiting(incident) else None,
-            escalated=get_planning_reason(incident) == Reason.SHARED_CAUSE,
-            recovered_at=_find_recovery_time(incident),
-            silenced=incident.status.problem is not None and incident.status.problem.silenced_since is not None,
         )
 
 
@@ -163,5 +209,6 @@ def _find_recovery_time(incident: Incident) -> datetime | None:
     if status.problem is not None and status.problem.recovered_at is not None:
         return status.problem.recovered_at
     if any(alert.status is AlertStatus.FIRING for alert in alerts):
-        return status.finished_at if status.phase is Phase.CLOSED else None
+        is_unfixed = status.outcome in (Outcome.RECOMMENDED, Outcome.REJECTED)
+        return status.finished_at if status.phase is Phase.CLOSED and not is_unfixed else None
     return max((alert.ends_at or alert.starts_at for alert in alerts), default=status.finished_at)

@@ -17,11 +17,12 @@ from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import statement_annotation
-from incident_commander.api.plan import ActionName, VerificationPlan
+from incident_commander.api.plan import ActionName, Plan, VerificationPlan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import AlertState, Assessment, CitationKind, Diagnosis, Proposal, Statement, Vote
 from incident_commander.consensus.envelope import open_envelope, read_unverified
 from incident_commander.coordinator.cascades import Topologies, read_effect
+from incident_commander.coordinator.failures import Audience
 from incident_commander.coordinator.measurement import observe
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
@@ -32,6 +33,7 @@ from incident_commander.errors import ClusterError, Forbidden, InvalidStatement,
 from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
+from incident_commander.intake.cascade import Effect
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.recompute import confirm_step, describe_changed_field
 from incident_commander.ports import Clock, Cluster, Metrics, Object
@@ -57,6 +59,12 @@ class CoordinatorContext:
     clock: Clock
     topologies: Topologies
     settings: CoordinatorSettings = field(default_factory=CoordinatorSettings)
+    audience: Audience = field(default=lambda incident: frozenset())
+
+    async def find_root(self, incident: Incident, fix: Plan | None = None) -> Effect | None:
+        """Find the Incident that this one may wait for."""
+        namespace = self.settings.operator_namespace
+        return await read_effect(self.cluster, self.topologies, incident, namespace, self.audience, fix)
 
 
 async def gather_view(context: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]) -> View:
@@ -83,10 +91,8 @@ async def _gather_for_phase(
     view = View(now=now, incident=incident, settings=context.settings)
     target = incident.spec.target_ref
     if phase is Phase.PENDING:
-        namespace = context.settings.operator_namespace
-        effect, (obj, state) = await asyncio.gather(
-            read_effect(context.cluster, context.topologies, incident, namespace), _read_target(context.cluster, target)
-        )
+        effect = await context.find_root(incident) if incident.status.cascade is not None else None
+        obj, state = await _read_target(context.cluster, target)
         policy = await read_policy(context.cluster, incident, obj)
         return replace(view, effect=effect, policy=policy, target=state)
     if phase.terminal and incident.spec.undo is None:

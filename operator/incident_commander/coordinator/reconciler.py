@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
+from weakref import WeakValueDictionary
 
 import structlog
 from pydantic import ValidationError
@@ -16,7 +18,12 @@ from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIV
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator.archiving import Change, apply_label_change
-from incident_commander.coordinator.cascades import Topologies, may_have_late_root, read_effect, wait_for_root
+from incident_commander.coordinator.cascades import (
+    Topologies,
+    find_automatic_fix,
+    may_have_late_root,
+    start_waiting,
+)
 from incident_commander.coordinator.decide import decide, escalates_without_changes
 from incident_commander.coordinator.diagnosis_queue import DiagnosisQueue
 from incident_commander.coordinator.failures import Audience, FailureIndex, is_waiting
@@ -76,8 +83,9 @@ class Coordinator:
         self._settled = settled
         """Returns the last timeline serial for each destination that has no pending notification."""
         self._context = CoordinatorContext(
-            cluster, metrics, clock, Topologies(cluster, clock), settings or CoordinatorSettings()
+            cluster, metrics, clock, Topologies(cluster, clock), settings or CoordinatorSettings(), audience
         )
+        self._namespace_locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
         self._telemetry: Telemetry = telemetry or NullTelemetry()
         self._queue = DiagnosisQueue(self._context.settings.diagnosed_at_once)
         self._vote_cache: OrderedDict[tuple[str, int, str], str] = OrderedDict()
@@ -106,6 +114,17 @@ class Coordinator:
         if unreported is not None and unreported.stored_in(incident):
             await self._report(unreported)
         view, transition = await self._decide(await self._gather_view(incident))
+        if not may_have_late_root(incident, transition):
+            return await self._store(view, transition)
+        # Incidents of one outage are diagnosed together. Each must see whether the previous one paged or waits.
+        async with self._namespace_locks.setdefault(namespace, asyncio.Lock()):
+            diagnosed = incident.model_copy(update={"status": transition.status})
+            effect = await self._context.find_root(diagnosed, find_automatic_fix(view))
+            return await self._store(view, start_waiting(view, transition, effect) if effect else transition)
+
+    async def _store(self, view: View, transition: Transition) -> float | None:
+        """Write and report a transition. Return the requeue delay."""
+        incident = view.incident
         archived = LABEL_ARCHIVED in incident.metadata.labels
         if archived and not transition.status.phase.terminal and await self._unarchive(incident):
             return 0.0
@@ -120,10 +139,10 @@ class Coordinator:
         body = {"metadata": {"resourceVersion": incident.metadata.resource_version}, "status": patch}
         self._unreported[incident.metadata.uid] = written = _SentTransition(incident, transition, view)
         try:
-            await cluster.patch(
+            await self._context.cluster.patch(
                 kinds.INCIDENT,
-                namespace,
-                name,
+                incident.metadata.namespace,
+                incident.metadata.name,
                 body,
                 patch_type=PatchType.MERGE,
                 subresource="status",
@@ -144,11 +163,6 @@ class Coordinator:
         if escalates_without_changes(incident, transition):
             view = await recheck_health(context, view)
             transition = decide(view)
-        if may_have_late_root(incident, transition):
-            namespace = context.settings.operator_namespace
-            effect = await read_effect(context.cluster, context.topologies, incident, namespace)
-            if (waiting := wait_for_root(replace(view, effect=effect))) is not None:
-                return view, waiting
         return view, await apply_shared_fix(context, view, transition)
 
     def _build_bookkeeping_patch(self, incident: Incident, after: IncidentStatus) -> dict[str, Any]:

@@ -23,6 +23,8 @@ class Relation(enum.StrEnum):
     SELECTS = "selects"
     SCALES = "scales"
     CALLS = "calls"
+    FAILS_WITH = "fails with"
+    """From a diagnosis rather than from the objects."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,5 +91,6 @@ def iter_calls(objects: Objects, topology: Topology) -> Iterator[Link]:
 
 
 def _find_backends(service: Object, topology: Topology) -> tuple[str, ...]:
-    """Return references to the workloads whose pods the Service selects."""
-    return tuple(dict.fromkeys(reference(topology.top(pod)) for pod in topology.pods_of(service)))
+    """Return references to the workloads that the Service selects, even if they have no pods."""
+    selected = topology.pods_of(service) or topology.idle_of(service)
+    return tuple(dict.fromkeys(reference(topology.top(obj)) for obj in selected))

@@ -12,6 +12,7 @@ from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Alert, AlertStatus, Cascade, Incident, IncidentSpec, IncidentStatus, Phase
 from incident_commander.api.kinds import DEPLOYMENT, INCIDENT
 from incident_commander.api.meta import ObjectMeta, TargetRef
+from incident_commander.api.paging import Problem
 from incident_commander.coordinator.cascades import MAX_ROOT_WAIT, Topologies, read_effect
 from incident_commander.errors import Unavailable
 from incident_commander.intake.cascade import Effect
@@ -142,3 +143,20 @@ async def test_another_root_is_told_and_the_wait_goes_on() -> None:
     assert board.status.cascade is not None
     assert board.status.cascade.incident == "shop/db-1"
     assert board.status.cascade.since == NOW - timedelta(minutes=5)
+
+
+@pytest.mark.parametrize("phase", [Phase.ESCALATED, Phase.AWAITING_APPROVAL, Phase.VERIFYING])
+@pytest.mark.parametrize("gap", ["none", "severity", "audience", "silence"])
+async def test_an_unfixed_root_holds_only_what_its_page_covers(phase: Phase, gap: str) -> None:
+    problem = Problem(silenced_since=NOW) if gap == "silence" else None
+    root = incident("db").model_copy(update={"status": IncidentStatus(phase=phase, finished_at=NOW, problem=problem)})
+    caller, fake = (
+        incident("web", severity="Critical" if gap == "severity" else "Warning"),
+        FakeCluster(*OBJECTS, stored(root)),
+    )
+
+    def audience(routed: Incident) -> frozenset[str]:
+        return frozenset({routed.key if gap == "audience" else "team"})
+
+    held = await read_effect(fake, Topologies(fake, VirtualClock(NOW)), caller, "incident-commander", audience)
+    assert (held is not None) is (gap == "none" or phase is Phase.VERIFYING)

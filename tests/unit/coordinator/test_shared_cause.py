@@ -7,7 +7,8 @@ import pytest
 
 from incident_commander.api.statement import Severity
 from incident_commander.coordinator.failures import Failure
-from incident_commander.coordinator.phases.common_cause import is_shared, notifies_for
+from incident_commander.coordinator.phases.common_cause import is_shared
+from incident_commander.coordinator.suppression import notifies_for
 
 NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 OWN = Failure("b/crash", "Deployment/b/api", NOW, "Exiting", frozenset(), Severity.WARNING, frozenset({"sre"}), NOW)

@@ -7,8 +7,10 @@ from datetime import datetime
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Alert, AlertStatus, Incident, Outcome, Phase
+from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
+from incident_commander.coordinator.failures import get_planning_reason
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.intake.correlate import AFTERMATH, RECURRENCE_WINDOW
@@ -121,3 +123,16 @@ def may_still_recur(view: View) -> bool:
         return False
     is_handled_by_user = bool(view.stale) or incident.spec.claim is not None
     return not is_handled_by_user and quiet_seconds_left(incident, view.now) > 0
+
+
+def wait_for_next_crash(view: View, draft: Draft) -> Transition | None:
+    """Pause planning while a crashing workload is healthy between two crashes. Return None to close the Incident.
+
+    Otherwise an alert that is shorter than the correlation wait would never lead to a fix or a page.
+    """
+    status, remaining = view.incident.status, quiet_seconds_left(view.incident, view.now)
+    is_correlating = status.phase is Phase.PLANNING and get_planning_reason(view.incident) == Reason.CORRELATING
+    crashes = any(top.facts.get("failureMode") == FailureMode.EXITING for top in status.hypotheses[:1])
+    if not (is_correlating and crashes) or remaining <= 0:
+        return None
+    return draft.set(deadline=None, message="the alert is resolved; watching for another crash").build(remaining)

@@ -7,36 +7,37 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from datetime import datetime, timedelta
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Phase
+from incident_commander.api.onset import FailureMode
 from incident_commander.api.policy import UserEdits
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import MIN_CONFIDENCE, Severity
-from incident_commander.coordinator.failures import Correlation, Failure, get_planning_reason
+from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.coordinator.failures import MAX_ONSET_DIFFERENCE, Correlation, Failure, get_planning_reason
+from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.outcome import escalate
+from incident_commander.coordinator.suppression import can_wait_for
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.planning.onset import is_edit_revert, is_revert
 
-MAX_ONSET_DIFFERENCE = timedelta(seconds=90)
 MIN_PEERS = 2
 CORRELATION_SECONDS = 60
 """How long an Incident waits for the other alerts of the same outage."""
-RECOVERY_GRACE = timedelta(minutes=10)
-"""How long a workload may lag behind the escalated one in recovering: twice the longest restart backoff."""
 _CORRELATION_POLL_SECONDS, _GROUP_POLL_SECONDS = 6.0, 30.0
-_SEVERITIES = (Severity.INFO, Severity.WARNING, Severity.CRITICAL)
 
 
 def start_correlation(view: View, draft: Draft) -> Transition | None:
     """Publish the diagnosis and wait for related Incidents. Return None if planning can proceed immediately."""
     if view.correlation is None or _reverts_invalid_edit(view) or not _is_worth_waiting(view, view.correlation):
         return None
+    # An alert that returns after a pause may be brief. It gets the full wait only if other Incidents are arriving.
+    is_resumed = get_planning_reason(view.incident) == Reason.CORRELATING and not view.correlation.undiagnosed
+    seconds = _CORRELATION_POLL_SECONDS if is_resumed else CORRELATION_SECONDS
     message = "checking whether unrelated workloads began failing at the same time"
-    draft.set(phase=Phase.PLANNING, deadline=view.after(CORRELATION_SECONDS), message=message)
+    draft.set(phase=Phase.PLANNING, deadline=view.after(seconds), message=message)
     draft.condition(ConditionType.PLANNED, None, Reason.CORRELATING, message)
     return draft.record(Reason.CORRELATING, message, event=False).build(_CORRELATION_POLL_SECONDS)
 
@@ -49,19 +50,21 @@ def continue_correlation(view: View) -> Transition | None:
     failure, peers = correlation.own, _find_peers(correlation)
     grouped = get_planning_reason(view.incident) == Reason.SHARED_CAUSE_GROUPED
     if not grouped:
+        if view.incident.status.deadline is None:  # Paused between two crashes, so the diagnosis is outdated.
+            return reopen_incident(view, draft)
         if not view.overdue and _is_worth_waiting(view, correlation):
             return draft.build(view.until_deadline(_CORRELATION_POLL_SECONDS))
         if not is_shared(failure, peers, reverts=_top_plan_is_revert(view)):
             return None
         draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
     message = _describe_shared_cause(failure, peers)
-    if not any(notifies_for(peer, failure, view.now) for peer in peers):
+    if not any(can_wait_for(peer, failure, view.now) for peer in peers):
         if any(peer.escalated and peer.recovered_at is not None for peer in peers):
             message = f"Still failing although another affected workload has recovered. {message}"
         draft.condition(ConditionType.PLANNED, False, Reason.SHARED_CAUSE, message)
         return escalate(draft, Reason.SHARED_CAUSE, message)
     if not grouped:
-        message = f"{message} Another Incident notifies the same destinations."
+        message = f"{message} Another Incident is fixing it or notifies the same destinations."
         draft.set(deadline=None, message=message)
         draft.condition(ConditionType.PLANNED, None, Reason.SHARED_CAUSE_GROUPED, message)
         draft.record(Reason.SHARED_CAUSE_GROUPED, message, warning=True)
@@ -69,27 +72,13 @@ def continue_correlation(view: View) -> Transition | None:
 
 
 def is_shared(failure: Failure, peers: Sequence[Failure], *, reverts: bool) -> bool:
-    """Return True if enough workloads failed at the same time. Less evidence is needed to stop a revert."""
+    """Return True if a dependency or enough other workloads failed too. Fewer are needed to stop a revert."""
+    if any(peer.is_dependency and not peer.recovered_at and peer.mode != FailureMode.ALERT_ONLY for peer in peers):
+        return True
     alike = {peer.workload for peer in peers if peer.mode == failure.mode}
     if reverts:
         return bool(alike) or len({peer.workload for peer in peers}) >= MIN_PEERS
     return len(alike) >= MIN_PEERS
-
-
-def notifies_for(peer: Failure, failure: Failure, now: datetime) -> bool:
-    """Return True if the peer's escalation reaches every destination that this failure's would.
-
-    Of the Incidents that wait, the first one escalates, so concurrent reconciles agree without a lock.
-    """
-    if not failure.audience <= peer.audience or _SEVERITIES.index(peer.severity) < _SEVERITIES.index(failure.severity):
-        return False
-    if peer.silenced and not failure.silenced:
-        return False
-    if peer.escalated:
-        return peer.recovered_at is None or now - peer.recovered_at < RECOVERY_GRACE
-    if peer.waiting_since is None or failure.waiting_since is None:
-        return False
-    return (peer.waiting_since, peer.incident) < (failure.waiting_since, failure.incident)
 
 
 def _find_peers(correlation: Correlation) -> list[Failure]:

@@ -136,11 +136,7 @@ def _wait_for_shared_fix(view: View, replaced: Transition, fix: SharedFix) -> Tr
     draft = Draft(view.incident, view.now)
     message = f"waiting for {fix} to take effect"[:1024]
     if before.message != message:
-        diagnosed = find_condition(after.conditions, ConditionType.DIAGNOSED)
-        if before.phase is Phase.DIAGNOSING and diagnosed is not None:
-            draft.set(**{name: getattr(after, name) for name in _DIAGNOSIS_FIELDS})
-            draft.condition(ConditionType.DIAGNOSED, True, Reason.DIAGNOSED, diagnosed.message)
-            draft.record(Reason.DIAGNOSED, diagnosed.message)
+        keep_diagnosis(draft, after)
         if after.phase is Phase.ESCALATED:
             draft.set(consensus=after.consensus, votes=after.votes)
         draft.set(
@@ -153,6 +149,18 @@ def _wait_for_shared_fix(view: View, replaced: Transition, fix: SharedFix) -> Tr
         draft.record(Reason.AWAITING_SHARED_FIX, message)
     waiting = draft.build()
     return replace(replaced, status=waiting.status, announcements=waiting.announcements, requeue_seconds=_POLL_SECONDS)
+
+
+def keep_diagnosis(draft: Draft, replaced: IncidentStatus) -> Draft:
+    """Copy the diagnosis from the status of a transition that a wait replaces."""
+    diagnosed = find_condition(replaced.conditions, ConditionType.DIAGNOSED)
+    if draft.incident.status.phase is Phase.DIAGNOSING and diagnosed is not None:
+        has_cause = diagnosed.reason == Reason.DIAGNOSED
+        draft.set(**{name: getattr(replaced, name) for name in _DIAGNOSIS_FIELDS})
+        draft.condition(ConditionType.DIAGNOSED, has_cause or None, Reason(diagnosed.reason), diagnosed.message)
+        if has_cause:
+            draft.record(Reason.DIAGNOSED, diagnosed.message)
+    return draft
 
 
 def _close_after_shared_fix(view: View, fix: SharedFix) -> Transition:
