@@ -1156,6 +1156,11 @@ spec:
                           description: Number of pods that are replaced or removed.
                           type: integer
                           minimum: 1
+                        minReadyPods:
+                          description: >-
+                            Fewest ready pods that the approver accepts. Set only if below minHealthyPercent or a PodDisruptionBudget.
+                          type: integer
+                          minimum: 0
                         localData:
                           description: Mount paths of emptyDir volumes whose data is lost with those pods.
                           type: array

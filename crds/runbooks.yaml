@@ -120,9 +120,9 @@ spec:
                   x-kubernetes-list-type: set
                   items:
                     type: string
-                    enum: [PreviousRevisionExists, PreviousRevisionWasHealthy, EarlierRevisionServed, RecentRollout, OtherReplicasHealthy,
-                      OwnedByController, OwnPoolEmpty, ConfigReadAtStart, ConfigChangedSinceStart, ConfigInSameRelease, FilesGoWithPod,
-                      OnlyScratchFiles, PodOfOldRevision, MissedByCallers, LimitOfProcess, RerunAllowed]
+                    enum: [PreviousRevisionExists, PreviousRevisionWasHealthy, EarlierRevisionServed, RecentRollout, LatestRevisionNeverReady,
+                      OtherReplicasHealthy, OwnedByController, OwnPoolEmpty, ConfigReadAtStart, ConfigChangedSinceStart, ConfigInSameRelease,
+                      FilesGoWithPod, OnlyScratchFiles, PodOfOldRevision, MissedByCallers, LimitOfProcess, RerunAllowed]
                 steps:
                   description: Steps to execute, in order. Escalate may only be the last step.
                   type: array

@@ -26,7 +26,7 @@ from incident_commander.planning.provenance import same_object
 
 MISSING_EVIDENCE_REASONS = frozenset({VoteReason.OTHER_PLAN, "MissingFact", "NotSureEnough"})
 """Objections that logs can resolve. A failed precondition or guard is not one of them."""
-_RESTRICTING_FACTS = ("unreachableHost", "outside", "migrated")
+_RESTRICTING_FACTS = ("unreachableHost", "outside", "migrated", "migrationUnknown")
 """Facts from logs that can only stop a plan or make it need approval."""
 
 

@@ -142,12 +142,12 @@ async def test_policy_can_override_valid_edits() -> None:
     await shop.expect_fix("revert-configuration-and-restart")
 
 
-async def test_lowered_memory_limit_needs_approval() -> None:
+async def test_lowered_memory_limit_that_never_worked_is_rolled_back() -> None:
     shop = Shop()
     await shop.system.engine.run(seconds=900)
     shop.web.memory_mib = 80
     shop.web.roll_out()
-    assert "memory" in await shop.expect_approval_request()
+    await shop.expect_fix("rollback-misconfigured-release")
 
 
 @pytest.mark.parametrize("strategy", ["Recreate", "RollingUpdate"])

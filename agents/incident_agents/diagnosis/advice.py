@@ -12,6 +12,7 @@ from incident_agents.diagnosis.finding import MAX_FACT_LENGTH, Finding
 from incident_agents.diagnosis.reasons.config_errors import add_config_reaction
 from incident_agents.diagnosis.reasons.migrations import flag_migration
 from incident_agents.diagnosis.reasons.outside import flag_external_cause
+from incident_agents.diagnosis.reasons.stale_config import confirm_stale_config
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import ROUTINE_ERRORS, match_known_error
 from incident_commander.api.hypothesis_check import HypothesisCheck
@@ -35,7 +36,7 @@ _OWN_INSTRUCTION = re.compile(r"[:;.,] (?:please )?(?:check that|make sure|ensur
 
 def add_advice(case: Case, finding: Finding) -> Finding:
     """Complete a ranked finding's advice and make it safe."""
-    for add_detail in (add_error_detail, add_config_reaction, flag_migration):
+    for add_detail in (add_error_detail, add_config_reaction, confirm_stale_config, flag_migration):
         finding = add_detail(case, finding)
     return filter_advice(flag_external_cause(finding))
 

@@ -1,4 +1,4 @@
-"""A release needs a seccomp profile that the node lacks: rolled back after approval.
+"""A release needs a seccomp profile that the node lacks: rolled back, because no pod was ever ready.
 
 The pod stays in CreateContainerError, which provides that series for the check of the chart's alert rules.
 """
@@ -19,8 +19,5 @@ async def play(stage: Stage) -> None:
     labels = f'namespace="{stage.namespace}",reason="CreateContainerError"'
     query = f"last_over_time(kube_pod_container_status_waiting_reason{{{labels}}}[5m])"
     stage.check(await stage.monitoring.has_series(query), "Prometheus recorded CreateContainerError", query)
-    # A new securityContext may be deliberate, so even Auto mode needs approval.
-    await stage.phase(name, ["AwaitingApproval"])
-    await stage.cli("approve", name, "--yes", person=stage.people.approver)
     stage.attempted(await stage.ended(name, "Resolved", "Remediated"), "RollbackRollout")
     await stage.as_before("web", before, "the rollout")

@@ -62,6 +62,8 @@ class BlastRadius(Model):
     """Number of further dependants. Guards cover them; verification cannot, and is Inconclusive."""
     pods_replaced: Annotated[int, Field(ge=1)] | None = None
     """Number of pods that are replaced or removed."""
+    min_ready_pods: Annotated[int, Field(ge=0)] | None = None
+    """Fewest ready pods that the approver accepts. Set only if below minHealthyPercent or a PodDisruptionBudget."""
     local_data: Names | None = None
     """Mount paths of emptyDir volumes whose data is lost with those pods."""
     pending_config: Names | None = None

@@ -22,6 +22,8 @@ class Precondition(enum.StrEnum):
     PREVIOUS_REVISION_WAS_HEALTHY = "PreviousRevisionWasHealthy"
     EARLIER_REVISION_SERVED = "EarlierRevisionServed"
     RECENT_ROLLOUT = "RecentRollout"
+    LATEST_REVISION_NEVER_READY = "LatestRevisionNeverReady"
+    """No pod of the latest revision has been ready."""
     OTHER_REPLICAS_HEALTHY = "OtherReplicasHealthy"
     OWNED_BY_CONTROLLER = "OwnedByController"
     OWN_POOL_EMPTY = "OwnPoolEmpty"

@@ -35,5 +35,17 @@ def is_migration_job(job: Object) -> bool:
     return _MIGRATES.search(" ".join((fields.name(job), *words))) is not None
 
 
+def runs_migration_tool(container: Object) -> bool:
+    """Return True if a container's name, image, command or enabled variables indicate that it runs migrations."""
+    variables = (
+        fields.text(variable, "name")
+        for variable in fields.items(container, "env")
+        if fields.text(variable, "value").lower() not in ("false", "0", "no", "off")
+    )
+    return any(
+        map(_MIGRATES.search, (fields.text(container, "name"), " ".join(_image_and_command(container)), *variables))
+    )
+
+
 def _image_and_command(spec: Object) -> list[str]:
     return [fields.text(spec, "image"), *fields.get_strings(spec, "command"), *fields.get_strings(spec, "args")]

@@ -13,6 +13,7 @@ from incident_commander.ports import Object
 _DO_NOT_DISRUPT = {
     "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
     "karpenter.sh/do-not-disrupt": "true",
+    "karpenter.sh/do-not-evict": "true",
 }
 """https://github.com/kubernetes/autoscaler/blob/master/cluster-autoscaler/FAQ.md, https://karpenter.sh/docs/concepts/disruption/"""
 _STARTING = frozenset({"", "ContainerCreating", "PodInitializing"})

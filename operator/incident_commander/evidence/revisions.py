@@ -173,8 +173,9 @@ def pods_of_revision(revision: Revision, workload_pods: Sequence[Object]) -> lis
     """Return the pods in ``workload_pods`` that belong to the revision."""
     if fields.text(revision.source, "kind") == "ReplicaSet":
         return [p for p in workload_pods if (ref := find_controller(p)) is not None and ref.name == revision.name]
-    hashed = fields.text(revision.source, "metadata", "labels", _HASH)
-    return [p for p in workload_pods if hashed and fields.text(p, "metadata", "labels", _HASH) == hashed]
+    # A DaemonSet labels its pods with the revision's hash, and a StatefulSet with the revision's name.
+    labels = {fields.text(revision.source, "metadata", "labels", _HASH), revision.name} - {""}
+    return [p for p in workload_pods if fields.text(p, "metadata", "labels", _HASH) in labels]
 
 
 def _list_replica_set_revisions(deployment: Object, objects: Objects) -> list[Revision]:

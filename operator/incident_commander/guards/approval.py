@@ -22,6 +22,7 @@ def check_approval(inputs: GuardInput) -> GuardVerdict:
         inputs.step, situation, inputs.policy, inputs.plan.issued_at
     )
     reason = reason or explain_rejection(inputs.plan, inputs.step, situation, inputs.history, inputs.now)
+    reason = reason or next(iter(inputs.impact.differences), None)
     if inputs.policy.spec.mode is Mode.AUTO and reason is None:
         return allow("NotNeeded", "mode Auto")
     approval, state = inputs.incident.spec.approval, inputs.incident.status.approval

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from incident_commander.api.policy import Limits
-from incident_commander.guards.disruption import Unknown, estimate_disruption
+from incident_commander.guards.disruption import estimate_disruption
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
+from incident_commander.planning.replacement.availability import find_floor_shortfall
+from incident_commander.planning.replacement.order import Unknown
 
 
 def check_min_healthy(inputs: GuardInput) -> GuardVerdict:
-    """Require ``spec.limits.minHealthyPercent`` of the desired pods to remain ready.
+    """Require ``spec.limits.minHealthyPercent`` of the desired pods to remain ready, or a request for approval.
 
     A step that takes down no ready pod is always allowed. A rollout waits for ready pods that crashed recently: they
     either crash again or are considered stable after a minute.
@@ -16,17 +17,11 @@ def check_min_healthy(inputs: GuardInput) -> GuardVerdict:
     disruption = estimate_disruption(inputs)
     if disruption is None:
         return allow("NotDisruptive")
+    shortfall = find_floor_shortfall(inputs.step, disruption, inputs.policy)
+    if shortfall is not None and shortfall.is_declared_in(inputs.plan):
+        return allow("SubjectToApproval", shortfall.message)
     if isinstance(disruption, Unknown):
         return deny("HealthUnknown", disruption.message)
-    percent = (inputs.policy.spec.limits if inputs.policy is not None else Limits()).min_healthy_percent
-    floor = -(-disruption.desired * percent // 100)
-    if not disruption.takes_ready_pods or disruption.remaining >= floor:
-        return allow("EnoughHealthy", f"at worst {disruption.remaining} of {disruption.desired} pods stay ready")
-    return deny(
-        "BelowHealthyFloor",
-        f"{inputs.step.action} may leave {disruption.remaining} of {disruption.desired} pods of {inputs.step.target} "
-        "ready; "
-        "the policy"
-        f" requires {floor} ({percent} %, spec.limits.minHealthyPercent)",
-        retry_at=disruption.retry_at,
-    )
+    if shortfall is not None:
+        return deny("BelowHealthyFloor", shortfall.message, retry_at=shortfall.retry_at)
+    return allow("EnoughHealthy", f"at worst {disruption.remaining} of {disruption.desired} pods stay ready")

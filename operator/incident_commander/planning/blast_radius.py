@@ -7,37 +7,35 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import timedelta
 
-from incident_commander.actions import rollouts
 from incident_commander.actions.action import Situation
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.rollback_rollout import select_revisions
-from incident_commander.api import kinds
 from incident_commander.api.blast_radius import MAX_DEPENDANTS, MAX_NAMES, AffectedWorkload, BlastRadius, Dependency
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.runbook import Precondition, Runbook
 from incident_commander.api.statement import Hypothesis
-from incident_commander.errors import Refusal
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.config_state import edited_at, has_started_since, list_edit_times, readiness_changed_at
+from incident_commander.evidence.config_state import edited_at, has_started_since
 from incident_commander.evidence.dependants import Dependant, find_dependants, group_by_owner
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.mounts import Source, pod_spec, read_by
 from incident_commander.evidence.owners import list_owner_chain, selects
-from incident_commander.evidence.revisions import Revision, list_revisions, pods_of_revision
+from incident_commander.evidence.pod_history import may_have_served
 from incident_commander.evidence.storage import find_irreplaceable_mount, has_claims, local_data
+from incident_commander.planning.replacement.differences import list_differences
+from incident_commander.planning.replacement.order import (
+    count_scaled_down,
+    list_active_pods,
+    list_replaced_pods,
+    removes_pods,
+)
+from incident_commander.planning.replacement.pending_config import list_pending_config
 from incident_commander.ports import Object
 
 RESTORES_RELEASE = (ActionName.ROLLBACK_ROLLOUT, ActionName.SET_ENV)
 _SELECTOR = "/spec/selector"
-_MAX_VOLUME_SYNC_DELAY = timedelta(minutes=3)
-"""The kubelet's sync period and cache delay, plus a few failed probes."""
-_FIRST_STATUS_DELAY = timedelta(seconds=5)
-"""A Ready=False condition set this soon after a pod's start time is the kubelet's initial one."""
 _STABLE_AFTER = timedelta(minutes=2)
 """A crash-looping pod is ready between crashes, so a more recent exit marks it as failing."""
 
@@ -56,6 +54,8 @@ class StepImpact:
     """Mount paths of emptyDir volumes that hold data, of which other replicas may have a copy."""
     pending_config: Sequence[str] = ()
     untested_config: Sequence[str] = ()
+    differences: Sequence[str] = ()
+    """Other side effects of the replacement that need approval, such as a mutable image tag."""
 
     @property
     def direct_dependants(self) -> list[Dependant]:
@@ -69,36 +69,28 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
         return StepImpact()
     target, related = situation.target, situation.related
     dependants = [*find_dependants(target, related), *_find_new_backends(step, situation), *situation.callers]
-    if not _removes_pods(step, target):
-        return StepImpact(dependants)
-    replaced, owners = _find_replaced_pods(step, situation), list_owner_chain(target, related)
-    discards_release = step.action in RESTORES_RELEASE or plan.cause is Cause.ROLLOUT_STUCK
-    stateful = [pod for pod in replaced if _may_have_served(pod)] if discards_release else [target, *replaced]
     written = {str(other.target) for other in plan.steps if other.verb is not Verb.NONE}
+    if step.action is ActionName.ISOLATE_POD:  # The pod keeps its data, but its controller starts another.
+        pending = list_pending_config(step, situation, written)
+        return StepImpact(
+            dependants, pending_config=pending, differences=list_differences(plan, step, situation, [target])
+        )
+    if not removes_pods(step, target):
+        return StepImpact(dependants)
+    replaced, owners = list_replaced_pods(step, situation), list_owner_chain(target, related)
+    discards_release = (
+        any(other.action in RESTORES_RELEASE for other in plan.steps) or plan.cause is Cause.ROLLOUT_STUCK
+    )
+    stateful = [pod for pod in replaced if may_have_served(pod)] if discards_release else [target, *replaced]
     configs = [config for config in situation.config_maps if reference(config) not in written]
-    edits = {
-        (kinds.CONFIG_MAP, fields.name(config)): _find_remaining_edit(
-            config, situation, is_reverted=reference(config) in written
-        )
-        for config in situation.config_maps
-    }
-    edits |= {(kinds.SECRET, name): at for name, at in situation.secret_edits.items()}
-    pending = [
-        source
-        for source, at in edits.items()
-        if at
-        and (
-            _is_config_edit_pending(source, at, replaced, situation)
-            or _is_first_loaded_by_rollback(source, at, step, situation)
-        )
-    ]
     return StepImpact(
         dependants=dependants,
-        replaced_pods=replaced[: _count_scaled_down(step, target) or None],
+        replaced_pods=replaced[: count_scaled_down(step, target) or None],
         interrupted=[*owners, *stateful] if stateful else [],
         local_data=sorted({_find_data_folder(obj, owners[-1]) for obj in stateful} - {""}),
         replica_data=sorted({find_irreplaceable_mount(obj, single_replica=True) for obj in stateful} - {""}),
-        pending_config=[f"{kind.kind}/{name}" for kind, name in pending],
+        pending_config=list_pending_config(step, situation, written),
+        differences=list_differences(plan, step, situation, stateful),
         untested_config=[fields.name(config) for config in configs if _is_untested(config, situation)],
     )
 
@@ -144,10 +136,10 @@ def find_unrecorded(recorded: BlastRadius, current: BlastRadius) -> list[str]:
 def explain_pending_config(radius: BlastRadius | None, runbook: Runbook, hypothesis: Hypothesis) -> str | None:
     """Return why the plan needs approval if it activates an edit as a side effect, or None.
 
-    A Runbook that restarts pods to replace their stale configuration may activate the edit that was diagnosed.
+    A Runbook that restarts pods to replace their stale configuration may activate the edit that an error names.
     """
     pending = set(radius.pending_config or ()) if radius is not None else set()
-    if Precondition.CONFIG_CHANGED_SINCE_START in runbook.spec.preconditions:
+    if Precondition.CONFIG_CHANGED_SINCE_START in runbook.spec.preconditions and "staleConfigError" in hypothesis.facts:
         pending.discard(hypothesis.facts.get("changedSinceStart", ""))
     return "replacing the pods activates configuration edits that have not been rolled out" if pending else None
 
@@ -189,59 +181,10 @@ def _find_new_backends(step: Step, situation: Situation) -> list[Dependant]:
             selector |= {key: json.loads(operation.value)} if operation.value else {}
     selected = (
         pod
-        for pod in _running_pods(situation)
+        for pod in list_active_pods(situation)
         if selects(selector, {pointer(key): value for key, value in fields.strings(pod, "metadata", "labels").items()})
     )
     return group_by_owner(selected, Dependency.BACKEND, situation.related)
-
-
-def _removes_pods(step: Step, target: Object) -> bool:
-    """Return True if the step may stop pods: a deletion, eviction, resize, rollout, suspension or scale-down."""
-    if step.target.kind == "Pod":
-        # An in-place resize may restart containers.
-        return step.verb in (Verb.DELETE, Verb.EVICT) or step.subresource == "resize"
-    rolls_out = any(operation.path.startswith("/spec/template") for operation in step.operations)
-    return rolls_out or step.action is ActionName.SUSPEND_JOB or _count_scaled_down(step, target) > 0
-
-
-def _count_scaled_down(step: Step, target: Object) -> int:
-    """Return the number of replicas that the step removes by lowering ``spec.replicas``."""
-    wanted = next((op.value for op in step.operations if op.path == "/spec/replicas"), None)
-    return max(0, rollouts.desired_pods(target) - int(wanted)) if wanted and wanted.isdigit() else 0
-
-
-def _find_replaced_pods(step: Step, situation: Situation) -> list[Object]:
-    """Return the pods that the step may replace. A rollback keeps those that already run the restored revision."""
-    if step.target.kind == "Pod":
-        return [] if step.subresource == "resize" else [situation.target]
-    running, restored = _running_pods(situation), _find_restored_revision(step, situation)
-    retained = {fields.name(pod) for pod in pods_of_revision(restored, running)} if restored is not None else set()
-    return [pod for pod in running if fields.name(pod) not in retained]
-
-
-def _find_restored_revision(step: Step, situation: Situation) -> Revision | None:
-    """Return the revision that a RollbackRollout step restores; None for other steps or an impossible rollback."""
-    if step.action is ActionName.ROLLBACK_ROLLOUT:
-        number = step.parameters.get("toRevision", "")
-        # A rollback that is no longer possible is refused elsewhere.
-        with suppress(Refusal):
-            return select_revisions(situation, int(number) if number.isdigit() else None)[1]
-    return None
-
-
-def _running_pods(situation: Situation) -> list[Object]:
-    """Return the target's related pods that are neither finished nor terminating, including Pending ones."""
-    target_pods = situation.related.get(kinds.POD.resource, ())
-    return [pod for pod in target_pods if not pods.is_finished(pod) and not pods.is_terminating(pod)]
-
-
-def _may_have_served(pod: Object) -> bool:
-    """Return False only if the pod's status shows that it has never been ready."""
-    started = fields.moment(pod, "status", "startTime") or fields.created(pod)
-    changed = readiness_changed_at(pod)
-    if pods.is_ready(pod) or started is None or changed is None:
-        return pods.phase(pod) != "Pending"
-    return changed - started > _FIRST_STATUS_DELAY
 
 
 def _find_data_folder(obj: Object, owner: Object) -> str:
@@ -254,45 +197,10 @@ def _find_data_folder(obj: Object, owner: Object) -> str:
     return find_irreplaceable_mount(obj, single_replica=fields.integer(owner, "spec", "replicas") == 1)
 
 
-def _find_remaining_edit(config_map: Object, situation: Situation, *, is_reverted: bool) -> datetime | None:
-    """Return the time of the newest ConfigMap edit that remains after the plan. A revert removes only the last one."""
-    times = list_edit_times(config_map, situation.target, situation.config_versions.get(fields.name(config_map), ()))
-    return max(times[1:] if is_reverted else times, default=None)
-
-
-def _is_config_edit_pending(source: Source, at: datetime, replaced: Sequence[Object], situation: Situation) -> bool:
-    """Return True if replacing the pods would activate the ConfigMap or Secret edit made at ``at``.
-
-    That is the case if a replaced pod predates the edit and nothing shows that the edit was rolled out or reloaded.
-    """
-    stale = [pod for pod in replaced if pods.phase(pod) == "Running" and not has_started_since(pod, at)]
-    newest = next(iter(list_revisions(situation.target, situation.related)), None)
-    if newest is not None and newest.since is not None and newest.since >= at:
-        # A later rollout delivers the edit, unless it went back to pods that were still running.
-        stale = list(pods_of_revision(newest, stale))
-    if not stale:
-        return False
-    if read_by(pod_spec(situation.target)).get(source):
-        return True
-    # A mounted file is already in effect if a running pod became unready as the kubelet updated it.
-    unready_since = (readiness_changed_at(pod) for pod in stale if not pods.is_ready(pod))
-    reloaded = any(since is not None and at <= since <= at + _MAX_VOLUME_SYNC_DELAY for since in unready_since)
-    return not reloaded and not any(has_started_since(pod, at) for pod in _running_pods(situation))
-
-
-def _is_first_loaded_by_rollback(source: Source, at: datetime, step: Step, situation: Situation) -> bool:
-    """Return True if a rollback recreates all pods with an edit that no container is known to have started with."""
-    restored, running = _find_restored_revision(step, situation), _running_pods(situation)
-    if restored is None or restored.since is None or restored.since >= at or pods_of_revision(restored, running):
-        return False
-    is_read_at_start = bool(read_by(pod_spec(restored.template)).get(source))
-    return is_read_at_start and not any(has_started_since(pod, at) for pod in running)
-
-
 def _is_untested(config_map: Object, situation: Situation) -> bool:
     """Return True if older pods still read the ConfigMap, and every pod started since its last edit has failed."""
     versions = situation.config_versions.get(fields.name(config_map), ())
-    readers = [(pod, at) for pod in _running_pods(situation) if (at := edited_at(config_map, pod, versions))]
+    readers = [(pod, at) for pod in list_active_pods(situation) if (at := edited_at(config_map, pod, versions))]
     newer = [pod for pod, at in readers if has_started_since(pod, at)]
     stable = (pod for pod in newer if pods.is_ready(pod) and not any(c.restarts for c in pods.containers(pod)))
     return 0 < len(newer) < len(readers) and not any(stable)

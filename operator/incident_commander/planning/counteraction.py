@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from decimal import Decimal
 
@@ -19,9 +19,13 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.authors import CREATION_WINDOW
 from incident_commander.evidence.mounts import pod_spec, read_by
 from incident_commander.evidence.owners import list_pods
+from incident_commander.evidence.pod_history import was_never_ready
 from incident_commander.evidence.pods import all_containers
 from incident_commander.evidence.redaction.names import holds_secret
-from incident_commander.evidence.revisions import list_revisions, merge_restart_revisions, pods_of_revision
+from incident_commander.evidence.revisions import (
+    list_revisions,
+    merge_restart_revisions,
+)
 from incident_commander.evidence.trim import read_last_applied
 from incident_commander.planning.config_values import ValueChange, diff_container_settings, read_container_settings
 from incident_commander.planning.invalid_edits import was_oom_killed
@@ -105,7 +109,8 @@ def _find_edited_variable(name: str, situation: Situation) -> str | None:
 def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     """Describe each possibly deliberate setting that a rollback would discard, such as a lower limit or new endpoint.
 
-    Yields nothing if the image or command changed too: that revision is treated as a release, not a user's edit.
+    Yields nothing if the image changed too: that revision is treated as a release, not a user's edit. A limit or
+    ``securityContext`` with which no pod was ever ready is a mistake, whereas an endpoint may only be unavailable.
     """
     known = list_revisions(situation.target, situation.related)
     chosen = [revision for revision in known if str(revision.number) == step.parameters.get("toRevision")]
@@ -115,25 +120,18 @@ def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     before = _index_containers(restored.template)
     after = _index_containers(fields.mapping(situation.target, "spec", "template"))
     pairs = [(before.get(name, {}), container) for name, container in after.items()]
-    if any(old.get(key) != new.get(key) for old, new in pairs for key in ("image", "command")):
+    if any(old.get("image") != new.get("image") for old, new in pairs):
         return
+    has_new_command = any(old.get("command") != new.get("command") for old, new in pairs)
     services = situation.related.get(kinds.SERVICE.resource, ())
     out_of_memory = was_oom_killed(list_pods(situation.target, situation.related))
-    for old, new in pairs:
-        for resource in ("memory", "cpu") if step.action is ActionName.ROLLBACK_ROLLOUT else ():
-            if _read_limit(new, resource) < _read_limit(old, resource):
-                yield f"a lowered {resource} limit"
-    changes = [change for old, new in pairs for change in diff_container_settings(old, new)]
+    # The arguments of different commands are not comparable.
+    changes = [c for old, new in pairs for c in diff_container_settings(old, new) if c.key or not has_new_command]
     if step.action is ActionName.ROLLBACK_ROLLOUT:
         specs = pod_spec(restored.template), pod_spec(situation.target)
         changes += _diff_switched_config(*specs, situation)
-        was_admitted = bool(pods_of_revision(known[0], list_pods(situation.target, situation.related)))
-        if was_admitted and any(
-            fields.mapping(old, "securityContext") != fields.mapping(new, "securityContext")
-            for old, new in (specs, *pairs)
-            if old
-        ):
-            yield "a new securityContext"
+        if not has_new_command and not was_never_ready(situation.target, situation.related):
+            yield from _list_restrictions([specs, *pairs])
     for change in changes:
         if change.is_endpoint and not change.is_dangling(services):
             yield f"a new endpoint in {change.key or 'args'}"
@@ -141,6 +139,16 @@ def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
             yield f"a new size in {change.key or 'args'}"
         elif change.old and change.new and holds_secret(change.key, change.new):
             yield f"a new credential in {change.key or 'args'}"
+
+
+def _list_restrictions(pairs: Sequence[tuple[Object, Object]]) -> Iterator[str]:
+    """Describe lowered limits and changed security contexts in (old, new) pairs of pod or container specs."""
+    for old, new in pairs:
+        for resource in ("memory", "cpu"):
+            if _read_limit(new, resource) < _read_limit(old, resource):
+                yield f"a lowered {resource} limit"
+        if fields.mapping(old, "securityContext") != fields.mapping(new, "securityContext"):
+            yield "a new securityContext"
 
 
 def _diff_switched_config(old_spec: Object, new_spec: Object, situation: Situation) -> list[ValueChange]:

@@ -36,6 +36,13 @@ def require_data_kept(
             require_no_data_loss(compute_impact(plan, step, situations[str(step.target)]), policy)
 
 
+def explain_unknown_migration(plan: Plan, hypothesis: Hypothesis) -> str | None:
+    """Return why the plan needs approval if it rolls back a release that may have migrated its data, or None."""
+    if "migrationUnknown" in hypothesis.facts and any(step.action in RESTORES_RELEASE for step in plan.steps):
+        return f"the release may have migrated its data: {hypothesis.facts['migrationUnknown']}"
+    return None
+
+
 def explain_data_loss(plan: Plan, policy: RemediationPolicy | None) -> str | None:
     """Return why the plan needs approval if it discards data that is not known to be replicated, or None."""
     if plan.blast_radius is None or not plan.blast_radius.local_data or get_bounds(policy).delete_empty_dir_data:

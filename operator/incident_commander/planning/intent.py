@@ -67,8 +67,9 @@ def is_substitute(plan: Plan, other: Plan) -> bool:
 def add_reported_config_error(hypothesis: Hypothesis, reported: Diagnosis | None) -> Hypothesis:
     """Copy the ``configError`` fact from the signed statement of the diagnosis agent, for a voter without logs."""
     for other in reported.hypotheses if reported is not None else ():
-        if str(other.object) == str(hypothesis.object) and (error := other.facts.get("configError")):
-            return hypothesis.model_copy(update={"facts": {"configError": error, **hypothesis.facts}})
+        errors = {name: other.facts[name] for name in ("configError", "staleConfigError") if other.facts.get(name)}
+        if errors and str(other.object) == str(hypothesis.object):
+            return hypothesis.model_copy(update={"facts": errors | hypothesis.facts})
     return hypothesis
 
 

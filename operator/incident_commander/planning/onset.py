@@ -49,6 +49,8 @@ def find_dependency_conflict(plan: Plan, hypothesis: Hypothesis) -> str | None:
     Pods that have yet to load changed configuration are exempt, because it may hold a new address.
     """
     facts = hypothesis.facts
+    if is_revert(plan) and "unreachableHost" in facts and "failureOnset" in facts and not is_edit_revert(plan):
+        return f"{plan.object} ran healthily after its last change and now cannot reach a dependency"
     if "changedSinceStart" in facts or plan.only_asks or is_revert(plan):
         return None
     # Not all agents read logs. Every voter can see that the pods of a release all failed minutes after starting.

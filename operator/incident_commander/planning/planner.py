@@ -34,15 +34,14 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning import template
-from incident_commander.planning.blast_radius import compute_blast_radius, explain_pending_config
-from incident_commander.planning.data import explain_data_loss, require_data_kept
+from incident_commander.planning.data import require_data_kept
 from incident_commander.planning.intent import find_intent_conflict, is_substitute, reverts_invalid_edit
 from incident_commander.planning.onset import find_dependency_conflict, find_onset_conflict
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.preconditions import require
 from incident_commander.planning.prevention import check_prevention, extend_verification, require_no_obstacle
 from incident_commander.planning.provenance import BY_FACT, eviction_name
-from incident_commander.planning.restart_hazards import explain_restart_hazards
+from incident_commander.planning.replacement.approval import check_replacement
 from incident_commander.planning.stakes import require_confidence
 from incident_commander.planning.stuck_pods import list_stuck_pods
 from incident_commander.ports import Object
@@ -156,11 +155,7 @@ def derive_candidates(
         name = runbook.metadata.name
         if any(done.metadata.name == name for _, done, _ in plans):
             continue
-        untried = not plans and not incident.status.execution.attempts
-        below_healthy_floor = untried and any(rejection.reason == "BelowHealthyFloor" for rejection in declined)
-        advised = _mention_reverted_fix(
-            _recommend_manual_rollback(hypothesis) if below_healthy_floor else hypothesis, runbook, declined
-        )
+        advised = _mention_reverted_fix(hypothesis, runbook, declined)
         try:
             plan = derive(incident, advised, runbook, situations, policy, now)
             check(plan)
@@ -170,6 +165,7 @@ def derive_candidates(
         plans.append((hypothesis, runbook, plan))
     plans.sort(key=lambda p: (-p[0].confidence, -p[1].spec.priority, _RISKS.index(p[2].risk), p[2].runbook))
     _prefer_keeping_edits(plans, situations)
+    _prefer_keeping_pods_ready(plans)
     _demote_failed_fixes(plans, incident.status.doubts)
     chosen: list[Plan] = []
     for hypothesis, runbook, plan in plans:
@@ -204,6 +200,17 @@ def _prefer_keeping_edits(plans: list[tuple[Hypothesis, Runbook, Plan]], situati
     for index, (other_hypothesis, _, other) in enumerate(plans):
         fits = other is best or (other_hypothesis is hypothesis and is_substitute(best, other))
         if fits and find_intent_conflict(other, hypothesis, situations, None) is None:
+            plans.insert(0, plans.pop(index))
+            return
+
+
+def _prefer_keeping_pods_ready(plans: list[tuple[Hypothesis, Runbook, Plan]]) -> None:
+    """If the best plan takes too many pods down, promote a fix for the same hypothesis that needs no approval."""
+    radius = plans[0][2].blast_radius if plans else None
+    if radius is None or radius.min_ready_pods is None:
+        return
+    for index, (hypothesis, _, other) in enumerate(plans):
+        if hypothesis is plans[0][0] and not other.only_asks and not other.approval_reason:
             plans.insert(0, plans.pop(index))
             return
 
@@ -315,14 +322,12 @@ def derive(
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
     require_data_kept(plan, hypothesis, situations, policy)
     require_confidence(plan, hypothesis, situations, policy)
-    plan = plan.model_copy(update={"blast_radius": compute_blast_radius(plan, situations)})
+    plan, replacement_reasons = check_replacement(plan, runbook, hypothesis, situations, policy)
     reasons = [
         check_prevention(incident, plan, policy, (situation.target for situation in situations.values())),
-        explain_restart_hazards(incident, plan, (situation.target for situation in situations.values())),
-        explain_data_loss(plan, policy),
+        *replacement_reasons,
         find_onset_conflict(plan, hypothesis, situations),
         find_dependency_conflict(plan, hypothesis),
-        explain_pending_config(plan.blast_radius, runbook, hypothesis),
         find_intent_conflict(plan, hypothesis, situations, policy),
     ]
     return with_digest(plan.model_copy(update={"approval_reason": "; ".join(filter(None, reasons))[:1024] or None}))
@@ -374,14 +379,6 @@ def _mention_reverted_fix(hypothesis: Hypothesis, runbook: Runbook, declined: Se
     if not reason or any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
         return hypothesis
     remedy = f"The fix is not repeated ({reason}). {hypothesis.facts.get('remedy', '')}".strip()
-    return hypothesis.model_copy(update={"facts": {**hypothesis.facts, "remedy": remedy}})
-
-
-def _recommend_manual_rollback(hypothesis: Hypothesis) -> Hypothesis:
-    """Recommend a manual rollback: a user may take down the last ready pod, but the operator may not."""
-    if "remedy" in hypothesis.facts or hypothesis.object is None or not template.can_recommend_rollback(hypothesis):
-        return hypothesis
-    remedy = template.expand_for_display(template.ROLLBACK_ADVICE, template.build_values(Incident(), hypothesis))
     return hypothesis.model_copy(update={"facts": {**hypothesis.facts, "remedy": remedy}})
 
 

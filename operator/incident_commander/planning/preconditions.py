@@ -14,6 +14,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.owners import find_controller, list_pods
+from incident_commander.evidence.pod_history import was_never_ready
 from incident_commander.evidence.pods import containers
 from incident_commander.evidence.revisions import has_served_traffic, list_revisions
 from incident_commander.evidence.storage import local_data
@@ -56,6 +57,14 @@ def _require_recent_rollout(hypothesis: Hypothesis, situation: Situation) -> Non
         value = hypothesis.facts.get("recentRollout", "unknown")
         raise Refusal(
             "NoRecentRollout", f"no recent rollout of {reference(situation.target)} was found (recentRollout: {value})"
+        )
+
+
+def _require_never_ready(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require that no pod of the newest revision has been ready, so that it has accepted no writes."""
+    if not was_never_ready(situation.target, situation.related):
+        raise Refusal(
+            "RevisionWasReady", f"pods of the latest revision of {reference(situation.target)} may have served"
         )
 
 
@@ -157,6 +166,7 @@ _CHECKS: Mapping[Precondition, _Check] = {
     Precondition.PREVIOUS_REVISION_WAS_HEALTHY: _require_previous_healthy,
     Precondition.EARLIER_REVISION_SERVED: _require_earlier_served,
     Precondition.RECENT_ROLLOUT: _require_recent_rollout,
+    Precondition.LATEST_REVISION_NEVER_READY: _require_never_ready,
     Precondition.OTHER_REPLICAS_HEALTHY: _require_others_healthy,
     Precondition.OWNED_BY_CONTROLLER: _require_controller,
     Precondition.OWN_POOL_EMPTY: _require_own_pool_exhausted,

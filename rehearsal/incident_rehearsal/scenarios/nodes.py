@@ -22,7 +22,7 @@ def _prepare_blocked_drain(world: World) -> Stage:
     service = Service.generate(world, program)
     service.replicas = 1
     service.deploy()
-    limit = world.rng.choice(({"minAvailable": 1}, {"maxUnavailable": 0}))
+    limit = world.rng.choice(({"minAvailable": 1}, {"minAvailable": "100%"}))
     spec = {**limit, "selector": {"matchLabels": {"app": service.name}}}
     world.apply(POD_DISRUPTION_BUDGET, service.namespace, {"metadata": {"name": service.name}, "spec": spec})
     after = world.rng.uniform(600, 900)

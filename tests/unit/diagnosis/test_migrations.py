@@ -123,7 +123,13 @@ def test_a_note_of_its_authors_is_heeded():
 
 @pytest.mark.parametrize(
     ("cause", "migrated"),
-    [("1.5.0 with the migration of prices", True), ("1.5.0, no migrations", False), ("1.5.0 without migration", False)],
+    [
+        ("1.5.0 with the migration of prices", True),
+        ("1.5.0, no migrations", False),
+        ("migration to structured logging", False),
+        ("migration to the new schema", True),
+        ("1.5.0 without migration", False),
+    ],
 )
 def test_a_release_that_is_said_to_bring_one_is_taken_to_have_run_it(cause, migrated):
     web, objects = released()
@@ -143,3 +149,36 @@ def test_a_release_that_is_said_to_bring_one_is_taken_to_have_run_it(cause, migr
 def test_other_words_for_it_count_as_well(said):
     web, objects = released()
     assert "migrated" in facts(web, objects, [log(objects[3], said, previous=True)])
+
+
+def verdict(web, objects, logs=()):
+    return next((name for name in ("migrated", "migrationUnknown") if name in facts(web, objects, logs)), "")
+
+
+@pytest.mark.parametrize(
+    ("labels", "expected"), [({"app": "web"}, "migrated"), ({"app": "invoices"}, ""), ({}, "migrationUnknown")]
+)
+def test_a_job_counts_only_against_its_own_application(labels, expected):
+    web, objects = released()
+    web["spec"]["template"].setdefault("metadata", {})["labels"] = {"app": "web"}
+    job = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": meta("schema-x7k2p", age=500) | {"labels": labels},
+        "spec": {"containers": [container("web", "flyway/flyway:10")]},
+        "status": {"phase": "Succeeded", "containerStatuses": [done("web")]},
+    }
+    assert verdict(web, [*objects, job], [log(job, FLYWAY.format(7))]) == expected
+
+
+@pytest.mark.parametrize(("change", "expected"), [({"image": "web:2"}, "migrationUnknown"), ({"args": ["--fast"]}, "")])
+def test_a_lost_first_log_matters_only_with_new_code(change, expected):
+    web, objects = rolled_out(crash_looping(code=1), **change)
+    assert verdict(web, objects, [log(objects[3], "No migrations to apply.", previous=True)]) == expected
+
+
+def test_a_release_that_never_started_has_not_migrated():
+    web, objects = released()
+    web["metadata"]["annotations"]["kubernetes.io/change-cause"] = "1.5.0 with a schema migration"
+    objects[3]["status"]["containerStatuses"] = [{"name": "web", "state": {"waiting": {"reason": "ImagePullBackOff"}}}]
+    assert verdict(web, objects, [log(objects[2], "No migrations to apply.")]) == ""

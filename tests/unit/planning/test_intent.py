@@ -17,7 +17,7 @@ from incident_commander.planning.invalid_edits import is_rejected
 from incident_commander.ports import Object
 from tests.unit.actions import test_revert_change as config
 from tests.unit.actions import test_revert_spec as spec
-from tests.unit.actions.workloads import NOW, container, hpa, node, plan, replica_set, template, workload
+from tests.unit.actions.workloads import NOW, container, hpa, node, plan, pod, replica_set, template, workload
 from tests.unit.guards.scene import scene
 
 Related = dict[str, list[Object]]
@@ -37,7 +37,7 @@ def roll_out(old: Object, new: Object) -> tuple[Object, Related]:
     before, after = template(container() | old), template(container() | new)
     target = workload(spec={"template": after})
     history = [replica_set(target, 1, before), replica_set(target, 2, after)]
-    return target, {"replicasets.apps": history, "services": list(SERVICES), "pods": []}
+    return target, {"replicasets.apps": history, "services": list(SERVICES), "pods": [pod(owner=history[1])]}
 
 
 def test_service_is_reverted_automatically_only_if_it_routes_nowhere() -> None:
@@ -68,7 +68,23 @@ def test_uncordoning_after_a_user_needs_approval() -> None:
     assert not is_automatic(ActionName.UNCORDON_NODE, node(cordoned=True), {}, cordonedBy="anyone")
 
 
-def test_lowered_limit_is_rolled_back_automatically_only_with_a_new_image() -> None:
+@pytest.mark.parametrize(
+    ("edit", "automatic"),
+    [
+        ({"resources": {"limits": {"memory": "64Mi"}}}, True),
+        ({"securityContext": {"runAsUser": 1000}}, True),
+        ({"command": ["serve"], "env": [{"name": "DB", "value": "db.example:5432"}]}, False),
+    ],
+)
+def test_an_edit_that_was_never_ready_is_rolled_back_unless_it_has_an_endpoint(edit: Object, automatic: bool) -> None:
+    target, related = roll_out({}, edit)
+    related["pods"] = [pod(owner=related["replicasets.apps"][1], ready=False, phase="Pending")]
+    assert is_automatic(ActionName.ROLLBACK_ROLLOUT, target, related) is automatic
+    target["status"]["conditions"] = [{"type": "Progressing", "reason": "NewReplicaSetAvailable"}]
+    assert not is_automatic(ActionName.ROLLBACK_ROLLOUT, target, related)
+
+
+def test_lowered_limit_that_served_is_rolled_back_automatically_only_with_a_new_image() -> None:
     lowered = {"resources": {"limits": {"memory": "64Mi"}}}
     assert not is_automatic(ActionName.SET_RESOURCES, *roll_out({}, lowered), memory="128Mi")
     assert not is_automatic(ActionName.ROLLBACK_ROLLOUT, *roll_out({}, lowered))

@@ -13,7 +13,6 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Risk, Verb
 from incident_commander.api.statement import Severity
 from incident_commander.consensus.digest import plan_digest
-from incident_commander.errors import Refusal
 from incident_commander.planning.planner import MAX_PLANS, list_targets
 from incident_commander.planning.policy import select_policy
 from incident_commander.planning.runbooks import builtin_runbooks
@@ -258,16 +257,6 @@ class TestEscalating:
         (plan,) = find(runbook("r", ASK), incident=without, hypotheses=[hypothesis(object=None)]).plans
         assert plan.object.kind == "Incident"
         assert plan.steps[0].summary == "look at (not known)"
-
-    @pytest.mark.parametrize(("reason", "told"), [("BelowHealthyFloor", True), ("UndoneByPerson", False), ("", False)])
-    def test_they_get_the_rollback_only_where_the_floor_alone_forbids_it(self, reason: str, told: bool) -> None:
-        def check(plan: Plan) -> None:
-            if reason and not plan.only_asks:
-                raise Refusal(reason, "no")
-
-        back = runbook("back", {"name": "back", "action": "RollbackRollout", "actOn": "Object"}, priority=200)
-        asked = find(back, runbook("r", ASK), check=check).plans[-1]
-        assert ("kubectl rollout undo Deployment/web -n shop --to-revision=1" in asked.steps[0].summary) is told
 
     @pytest.mark.parametrize(("remedy", "told"), [("Stop it: kubectl delete pod web", False), ("Find the leak.", True)])
     def test_after_a_fix_they_are_not_told_to_do_the_same_by_hand(self, remedy: str, told: bool) -> None:

@@ -5,13 +5,21 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import replace
-from datetime import datetime, timedelta
+from datetime import timedelta
 from itertools import chain
 
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.reasons.migration_runs import (
+    belongs_to_release,
+    find_lost_migration_log,
+    get_release_time,
+    list_release_pods,
+)
+from incident_agents.diagnosis.symptoms.known_errors import ALL
 from incident_agents.diagnosis.symptoms.log_matches import find_last_match
 from incident_agents.diagnosis.topology.calls import build_call_graph
+from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import Citation
@@ -22,6 +30,7 @@ from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.logs.times import find_time
 from incident_commander.evidence.migrators import list_migrators
+from incident_commander.evidence.pod_history import has_run
 from incident_commander.evidence.revisions import is_in_newest_revision
 from incident_commander.evidence.trim import iter_annotations
 from incident_commander.ports import Object
@@ -29,6 +38,13 @@ from incident_commander.ports import Object
 _DONE = Phrases((*get_phrases("Migrated"), *get_phrases("NoWayBack")))
 _BEGUN, _NOT_DONE = get_phrases("MigrationBegun"), get_phrases("NotMigrated")
 _MIGRATION_MENTION = re.compile(r"(?<!without )\b(?:migrations?|schema changes?)\b", re.IGNORECASE)
+_DATA_TERM = re.compile(
+    r"\b(?:db|data(?:base)?s?|schemas?|tables?|columns?|keys|ids|storage|format|\w*sql|postgres|migrations? v?\d+)\b",
+    re.IGNORECASE,
+)
+_TECHNOLOGY_SWITCH = re.compile(r"\bmigration (?:to|from)\b", re.IGNORECASE)
+"""A mention such as "migration to structured logging" is about code, unless it also has a ``_DATA_TERM``."""
+_SCHEMA_ERRORS = tuple(error.phrases for error in ALL if error.name in ("TableMissing", "ColumnMissing"))
 _MAX_LEAD_TIME = timedelta(minutes=30)
 """How long before a release its migration may have run."""
 _ROLL_FORWARD_REMEDY = "Fix the error in the newest revision and roll forward."
@@ -38,11 +54,14 @@ _CODE_CHANGES = frozenset({"image", "command", "args", "volumes", "other"})
 
 
 def flag_migration(case: Case, finding: Finding) -> Finding:
-    """Add the ``migrated`` fact and roll-forward advice if the newest revision came with a data migration."""
+    """Add ``migrated`` and roll-forward advice if the release migrated data, or ``migrationUnknown`` if it may have."""
     workload = case.by_ref.get(str(finding.object))
-    citation = _find_migration(case, workload) if workload is not None and workload.recent_rollout else None
-    if citation is None:
+    if workload is None or not workload.recent_rollout:
         return finding
+    citation = _find_migration(case, workload)
+    if citation is None:
+        doubt = _explain_doubt(case, workload)
+        return replace(finding, facts={"migrationUnknown": doubt, **finding.facts}) if doubt else finding
     excerpt = extract_message(citation.value, _MAX_QUOTE_LENGTH)
     facts = {"migrated": excerpt, **finding.facts, "avoid": _AVOID}
     if finding.advises_rollback:
@@ -56,11 +75,41 @@ def flag_migration(case: Case, finding: Finding) -> Finding:
 @cached_per_case
 def _find_migration(case: Case, workload: Workload) -> Citation | None:
     """Find evidence of a migration in the workload's logs or annotations, a completed pod, or a dependency."""
-    since = (workload.revisions[0].since or case.now) - _MAX_LEAD_TIME
+    started = _has_started(workload)
     citations = chain(
-        _search_pod_logs(case, workload), _search_annotations(workload), _search_related_logs(case, workload, since)
+        _search_pod_logs(case, workload),
+        _search_schema_errors(case, workload) if started else (),
+        _search_annotations(workload, has_started=started),
+        (citation for citation, is_own in _search_related_logs(case, workload) if is_own),
     )
     return next(citations, None)
+
+
+@cached_per_case
+def _explain_doubt(case: Case, workload: Workload) -> str:
+    """Return why a migration cannot be ruled out although none was found, or an empty string."""
+    if container := find_lost_migration_log(case, workload):
+        return f"container {container} runs a migration tool, and the log of its first start is unavailable"
+    if any(_search_related_logs(case, workload)):
+        return "a Job that may belong to this release ran a migration"
+    return "pods of the previous revision log schema errors" if any(_search_schema_errors(case, workload)) else ""
+
+
+def _has_started(workload: Workload) -> bool:
+    """Return False only if the release's pods show that none of their containers has run."""
+    released = list_release_pods(workload)
+    return not released or any(has_run(container) for pod in released for container in pods.containers(pod))
+
+
+def _search_schema_errors(case: Case, workload: Workload) -> Iterator[Citation]:
+    """Cite missing tables and columns that older pods have logged since the release. A rollback restores that code."""
+    released, since = list_release_pods(workload), get_release_time(workload)
+    for pod in (pod for pod in workload.pods if pod not in released):
+        for log, line in filter(None, (find_last_match(case, pod, None, phrases) for phrases in _SCHEMA_ERRORS)):
+            # Log timestamps may be in any time zone, so only the distance between two of them is reliable.
+            at, end = find_time(line.encode()), find_time(log.lines[-1].encode())
+            if at is None or end is None or end - at <= case.now - since:
+                yield citing.cite_log(log, line)
 
 
 def _search_pod_logs(case: Case, workload: Workload) -> Iterator[Citation]:
@@ -73,23 +122,29 @@ def _search_pod_logs(case: Case, workload: Workload) -> Iterator[Citation]:
     return (citing.cite_log(*entry) for entry in new if _extract_phrase(entry[1]) not in old)
 
 
-def _search_annotations(workload: Workload) -> Iterator[Citation]:
-    """Cite annotations that report a migration. In ``kubernetes.io/change-cause``, a mention is enough."""
+def _search_annotations(workload: Workload, *, has_started: bool) -> Iterator[Citation]:
+    """Cite annotations that report a migration. A change cause need only mention one, once the release has run."""
     for path, key, note in iter_annotations(workload.object):
         announced = key.endswith("/change-cause") and _MIGRATION_MENTION.search(note) and not _NOT_DONE.search(note)
-        if announced or _DONE.search(note):
+        is_about_data = _DATA_TERM.search(note) or not _TECHNOLOGY_SWITCH.search(note)
+        if (announced and is_about_data and has_started) or _DONE.search(note):
             yield citing.cite_entry(workload.object, key, note, path)
 
 
-def _search_related_logs(case: Case, workload: Workload, since: datetime) -> Iterator[Citation]:
-    """Cite migrations logged after ``since`` by the namespace's completed pods or the workload's dependencies."""
-    dependencies = build_call_graph(case)[workload.ref]
+def _search_related_logs(case: Case, workload: Workload) -> Iterator[tuple[Citation, bool]]:
+    """Cite recent migrations by completed pods and dependencies, and whether each is known to be this release's."""
+    dependencies, since = build_call_graph(case)[workload.ref], get_release_time(workload) - _MAX_LEAD_TIME
     for other in (w for w in case.workloads if w.namespace == workload.namespace and w is not workload):
         for pod in other.pods:
-            completed_recently = pods.phase(pod) == "Succeeded" and (fields.created(pod) or since) > since
-            entry = _find_migration_line(case, None, pod) if completed_recently or other.ref in dependencies else None
-            if entry is not None and (completed_recently or (find_time(entry[1].encode()) or since) > since):
-                yield citing.cite_log(*entry)
+            if pods.phase(pod) == "Succeeded" and (fields.created(pod) or since) > since:
+                is_own = belongs_to_release(case, pod, workload)
+                if is_own is not False and (entry := _find_migration_line(case, None, pod)):
+                    yield citing.cite_log(*entry), bool(is_own)
+            # A service that was itself released logs its own migrations, whereas a database logs those of its clients.
+            elif other.ref in dependencies and (not other.recent_release or detect_datastore(other)):
+                entry = _find_migration_line(case, None, pod)
+                if entry is not None and (find_time(entry[1].encode()) or since) > since:
+                    yield citing.cite_log(*entry), True
 
 
 def _find_migration_line(case: Case, workload: Workload | None, pod: Object) -> tuple[Log, str] | None:

@@ -25,6 +25,7 @@ COMMON: Mapping[str, str] = {
         "revision may have caused the failure"
     ),
     "migrated": "evidence that the latest revision ran a data migration",
+    "migrationUnknown": "why a data migration by the latest revision cannot be ruled out",
     "outside": "the application's error about a problem outside the cluster, such as an unpaid account",
     "changedConfigMap": "a ConfigMap that the pods read and that was edited just before the failure",
     "configError": "parse or validation errors in the log of a failing pod, after a ConfigMap edit or in a CronJob",
@@ -37,6 +38,7 @@ COMMON: Mapping[str, str] = {
         "a ConfigMap, Secret or Service (`Kind/name`) that changed after all pods read it, or that a database has "
         "since reloaded so that it rejects their login"
     ),
+    "staleConfigError": "an error that points to `changedSinceStart`; absent if pods with that configuration work",
     "recentRollout": (
         "`true` or `false`: the latest revision was rolled out within the last hour, or within the hour before the "
         "symptom began; restarts are ignored"

@@ -22,6 +22,8 @@ def describe_blast_radius(plan: Plan | None) -> str:
     parts = [f"writes {_list_names(local_writes, len(written), 'object')}"]
     if radius.pods_replaced:
         parts.append(f"replaces up to {_count(radius.pods_replaced, 'pod')}")
+    if radius.min_ready_pods is not None:
+        parts.append(f"may leave {_count(radius.min_ready_pods, 'pod')} ready")
     for label, names, noun in (
         ("deletes local data in", radius.local_data, "volume"),
         ("activates pending edits of", radius.pending_config, "config object"),

@@ -88,7 +88,6 @@ FAMILIES = (
             Release("", container={"resources": {"limits": {"memory": "160Mi"}}}, manager="kubectl-set"),
         ),
         fixes=(ActionName.ROLLBACK_ROLLOUT, ActionName.SET_RESOURCES),
-        deliberate=True,
         needs=("generated",),
     ),
     Family(

@@ -96,6 +96,14 @@ FAMILIES = (
         needs=("helm", "env-config"),
     ),
     Family("crashing-statefulset", _CRASHING, "rollback-bad-statefulset-rollout", _ROLLBACK, kinds=_STATEFUL),
+    Family(
+        "unready-statefulset",
+        (Behave(fail_probes(), tag=NEXT_TAG), Release()),
+        "rollback-unready-statefulset-release",
+        _ROLLBACK,
+        kinds=_STATEFUL,
+        needs=("probe",),
+    ),
     Family("refused-statefulset", _REFUSED, "rollback-refused-statefulset-release", _ROLLBACK, kinds=_STATEFUL),
     Family(
         "stuck-statefulset-rollback",

@@ -23,7 +23,7 @@ from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 
 QUESTION = Question(
     topic="APIs outside the cluster",
-    causes={Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW, Cause.DNS_RESOLUTION_FAILURE},
+    causes={Cause.DEPENDENCY_ADDRESS_WRONG, Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW, Cause.DNS_RESOLUTION_FAILURE},
     needs=Needs(logs=True),
 )
 
@@ -41,6 +41,8 @@ _MAX_SAMPLED_LINES = 3
 """How many lines of one log pattern are parsed for hosts, since their addresses may differ."""
 _MIN_FLOOD_RATIO, _MIN_FLOOD_ERRORS = 0.3, 20
 _MIN_LATENCY_FACTOR, _MIN_LATENCY_INCREASE_MS = 2.5, 100.0
+_NO_CONNECTION = (CallFailure.UNRESOLVED, CallFailure.UNREACHED, CallFailure.LATE)
+_NEW_ADDRESS_CONFIDENCE = 78
 _MEASURED_CONFIDENCE = 78
 """Confidence from client-side latency metrics. It outranks findings that only infer the source of latency."""
 
@@ -77,7 +79,11 @@ def analyse(case: Case) -> Iterator[Finding]:
         scored = [(confidence, calls) for calls in callers if (confidence := _rate_confidence(case, calls))]
         if scored:
             reported.add(host)
-            yield _find_client_dns_fault(case, host, scored) or _build_finding(host, scored)
+            yield (
+                _find_client_dns_fault(case, host, scored)
+                or _find_new_address(case, scored)
+                or _build_finding(host, scored)
+            )
     yield from _find_slow_hosts(case, reported)
 
 
@@ -161,6 +167,28 @@ def _find_client_dns_fault(case: Case, host: str, callers: list[tuple[int, _Fail
             "remedy": f"Set ndots to 1 in the pod's dnsConfig, or end the name with a dot: {host[:100]}.",
             "avoid": "restarting the cluster DNS: it works for other clients",
         },
+    )
+
+
+def _find_new_address(case: Case, callers: list[tuple[int, _FailedCalls]]) -> Finding | None:
+    """Return a wrong-address finding if a release introduced the host, and only its pods fail."""
+    calls = callers[0][1]
+    workload, host = calls.workload, calls.host
+    if len(callers) > 1 or calls.failing not in _NO_CONNECTION or not workload.recent_release or not workload.served:
+        return None
+    mention = re.compile(rf"(?<![\w.-]){re.escape(host)}(?![\w-]|\.\w)", re.IGNORECASE)
+    is_new, is_old = (mention.search(str(revision.template)) for revision in (workload.revisions[0], workload.served))
+    unhealthy = case.list_unhealthy_pods(workload)
+    if not is_new or is_old or not workload.only_newest(unhealthy):
+        return None
+    return build_workload_finding(
+        Cause.DEPENDENCY_ADDRESS_WRONG,
+        workload,
+        unhealthy,
+        confidence=_NEW_ADDRESS_CONFIDENCE,
+        summary=f"{host}, which the latest revision introduced, {_SUMMARY_VERBS[calls.failing]} {workload.ref}",
+        evidence=[citing.cite_log(log, line) for log, line in calls.errors[-2:]],
+        facts={"address": host, "problem": "Host"},
     )
 
 

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from incident_agents.diagnosis.absence import is_known_absent
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
+from incident_agents.diagnosis.reasons.stale_config import find_error_naming_edit, is_refuted_by_ready_pods
 from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
 from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.workload import Workload
@@ -25,8 +26,8 @@ from incident_commander.evidence.logs.levels import get_level
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
-_STALE_HOST_CONFIDENCE, _IMPACT_CONFIDENCE = 84, 56
-"""Confidence if the workload logs errors about a host that is no longer configured, or is merely affected."""
+_NAMED_CONFIDENCE, _UNCONFIRMED_CONFIDENCE = 84, 40
+"""Confidence if an error names the outdated setting, or if the workload is merely affected."""
 
 
 def find_stale_configuration(case: Case) -> Iterator[Finding]:
@@ -43,36 +44,37 @@ def find_stale_configuration(case: Case) -> Iterator[Finding]:
             None,
         )
         affected = find_affected_workloads(case, workload) if source is not None else ()
-        if source is None or not affected:
+        if source is None or not affected or is_refuted_by_ready_pods(workload):
             continue
         stale_host = _find_stale_host(case, workload, source)
+        error = stale_host[1:] if stale_host else find_error_naming_edit(case, workload, fields.name(source))
         if stale_host is None and (workload not in affected or not workload.ready):
             continue
-        yield _build_finding(case, workload, source, affected, stale_host)
+        yield _build_finding(workload, source, affected, error, stale_host[0] if stale_host else "")
 
 
 def _build_finding(
-    case: Case,
     workload: Workload,
     source: Object,
     affected: tuple[Workload, ...],
-    stale_host: tuple[str, Log, str] | None,
+    error: tuple[Log, str] | None,
+    stale_host: str,
 ) -> Finding:
     """Build the finding for pods that still run with an outdated ConfigMap."""
     name = fields.name(source)
     edit = last_edit(source)
-    detail = f" and still call {stale_host[0]}, which is no longer configured" if stale_host is not None else ""
+    detail = f" and still call {stale_host}, which is no longer configured" if stale_host else ""
     return build_workload_finding(
         Cause.CONFIGURATION_CHANGED,
         workload,
         workload.active_pods,
-        confidence=_STALE_HOST_CONFIDENCE if stale_host is not None else _IMPACT_CONFIDENCE,
+        confidence=_NAMED_CONFIDENCE if error else _UNCONFIRMED_CONFIDENCE,
         summary=(
             f"ConfigMap {name} was changed after the pods of {workload.ref} had read it: they run with the old "
             f"configuration{detail}"
         ),
         evidence=(
-            *([citing.cite_log(stale_host[1], stale_host[2])] if stale_host is not None else []),
+            *([citing.cite_log(*error)] if error else []),
             *([citing.cite_object(source, edit.path)] if edit is not None else []),
             *(
                 citing.cite_object(workload.active_pods[0], f"{container.path}.state.running.startedAt")
@@ -82,6 +84,7 @@ def _build_finding(
         facts={
             "changedConfigMap": name,
             "configReadAtStart": "true",
+            "staleConfigError": error[1] if error else "",
             "remedy": f"Restart the workload to reload ConfigMap {name}: kubectl rollout restart "
             f"{workload.kind.lower()}/{workload.name} -n {workload.namespace}",
             "avoid": "reverting the change: it has not taken effect yet",

@@ -49,6 +49,7 @@ from incident_agents.diagnosis.analysers.running.slow_starts import (
 )
 from incident_agents.diagnosis.case import Case, exited_before_probes, group_by, probe_kills
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.onset import LONG_HEALTHY_RUN
 from incident_agents.diagnosis.symptoms.known_errors import match_known_error, prefilter_known_errors
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.symptoms.platform_failures import CONTAINER_ENDED
@@ -59,6 +60,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
+from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
@@ -267,7 +269,9 @@ def _build_finding(case: Case, group: list[FailingProbe], verdict: _Verdict) -> 
     )
     finding = replace(finding, quote=verdict.quote)
     migrates = verdict.start is not None and verdict.start.migrates
-    if not migrates and (finding.cause is not Cause.APP_NOT_ANSWERING or _was_never_ready(group)):
+    if not migrates and (
+        finding.cause is not Cause.APP_NOT_ANSWERING or _was_never_ready(group) or _hung_soon_after_release(group)
+    ):
         return finding
     return replace(finding, facts={fact: value for fact, value in finding.facts.items() if fact != "servedRevision"})
 
@@ -277,6 +281,20 @@ def _was_never_ready(group: list[FailingProbe]) -> bool:
     workload = group[0].workload
     newest = workload.only_newest([failing.pod for failing in group])
     return newest and not any(map(was_ready, group)) and not any(workload.only_newest([p]) for p in workload.ready)
+
+
+def _hung_soon_after_release(group: list[FailingProbe]) -> bool:
+    """Return True if every pod of a new image stopped responding within minutes, so a restart would only repeat it."""
+    workload, failing = group[0].workload, [probe.pod for probe in group]
+    if (
+        not workload.earlier
+        or not workload.only_newest(failing)
+        or any(workload.only_newest([pod]) for pod in workload.ready)
+    ):
+        return False
+    released_at, failed_at = workload.revisions[0].since, filter(None, map(readiness_changed_at, failing))
+    is_early = released_at is not None and any(at - released_at < LONG_HEALTHY_RUN for at in failed_at)
+    return is_early and "image" in workload.changed(group[0].container.name)
 
 
 def _select_cause(verdict: _Verdict) -> Cause:

@@ -1,4 +1,4 @@
-"""Find reasons why restarting a healthy workload on a forecast needs approval. Pure."""
+"""Deprecated checks of preventive restarts. Use ``planning.replacement``."""
 
 from __future__ import annotations
 

@@ -1,0 +1,75 @@
+"""Infer from a pod's status whether it has started, served or crashed."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from incident_commander.api import kinds
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.config_state import readiness_changed_at
+from incident_commander.evidence.owners import Objects, list_pods
+from incident_commander.evidence.revisions import has_same_template, list_revisions, pods_of_revision
+from incident_commander.ports import Object
+
+_FIRST_STATUS_DELAY = timedelta(seconds=5)
+"""A Ready=False condition set this soon after a pod's start time is the kubelet's initial one."""
+_MIN_STABLE_UPTIME = timedelta(minutes=1)
+"""How long a container must run after a crash to be considered stable."""
+
+
+def may_have_served(pod: Object) -> bool:
+    """Return False only if the pod's status shows that it has never been ready."""
+    started = fields.moment(pod, "status", "startTime") or fields.created(pod)
+    changed = readiness_changed_at(pod)
+    if pods.is_ready(pod) or started is None or changed is None:
+        return pods.phase(pod) != "Pending"
+    return changed - started > _FIRST_STATUS_DELAY
+
+
+def was_never_ready(workload: Object, related: Objects) -> bool:
+    """Return True if no pod has been ready since the template was last edited. A plain restart is not an edit."""
+    history = list_revisions(workload, related)
+    if len(history) < 2 or has_same_template(history[0], history[1]) or kinds.POD.resource not in related:
+        return False
+    # A completed rollout had ready pods, even if all of them have since been replaced.
+    is_complete = (
+        fields.condition(workload, "Progressing").get("reason") == "NewReplicaSetAvailable"
+        or fields.text(workload, "status", "currentRevision") == history[0].name
+    )
+    newest = pods_of_revision(history[0], list_pods(workload, related))
+    return not is_complete and not any(map(may_have_served, newest))
+
+
+def has_run(container: pods.Container) -> bool:
+    """Return True if the container's command was executed."""
+    last = container.termination()
+    return container.running or (last is not None and last[1].get("reason") not in ("StartError", "ContainerCannotRun"))
+
+
+def has_crashed_recently(pod: Object, now: datetime) -> bool:
+    """Return True if one of the pod's containers exited or was restarted in the last minute."""
+    return any(_has_restarted_recently(container, now) for container in pods.containers(pod))
+
+
+def has_stable_container(pod: Object, now: datetime) -> bool:
+    """Return True if an application container is running, other than briefly between crashes."""
+    return any(c.running and not c.init and not _has_restarted_recently(c, now) for c in pods.containers(pod))
+
+
+def is_flapping(pod: Object, now: datetime) -> bool:
+    """Return True if the pod is crash-looping and becomes ready between crashes."""
+    if pods.is_ready(pod):
+        return has_crashed_recently(pod, now)
+    changed = readiness_changed_at(pod)
+    last_runs = (last[1] for c in pods.containers(pod) if c.restarts and (last := c.termination()))
+    starts = filter(None, (fields.moment(run, "startedAt") for run in last_runs))
+    return changed is not None and may_have_served(pod) and any(start <= changed for start in starts)
+
+
+def _has_restarted_recently(container: pods.Container, now: datetime) -> bool:
+    times = (
+        fields.moment(container.status, "state", "running", "startedAt"),
+        fields.moment(container.status, "state", "terminated", "finishedAt"),
+        fields.moment(container.status, "lastState", "terminated", "finishedAt"),
+    )
+    return container.restarts > 0 and any(now - at < _MIN_STABLE_UPTIME for at in filter(None, times))

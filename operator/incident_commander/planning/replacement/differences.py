@@ -1,0 +1,64 @@
+"""Find what replacing pods would change besides the plan's own edit: the build, the template or protected work."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from incident_commander.actions import rollouts
+from incident_commander.actions.action import Situation
+from incident_commander.api.plan import ActionName, Plan, Step
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.image_tags import has_floating_tag, has_mutable_image
+from incident_commander.evidence.mounts import pod_spec
+from incident_commander.evidence.owners import find_owner
+from incident_commander.evidence.pod_history import has_stable_container
+from incident_commander.evidence.revisions import is_in_newest_revision, pods_of_revision
+from incident_commander.planning.replacement.availability import list_budgets
+from incident_commander.planning.replacement.order import count_scaled_down, find_restored_revision, list_active_pods
+from incident_commander.ports import Object
+
+
+def list_differences(plan: Plan, step: Step, situation: Situation, interrupted: Sequence[Object]) -> list[str]:
+    """Describe each side effect of stopping the ``interrupted`` pods that needs approval.
+
+    A crash-looping container has no work to lose, and the kubelet already resolves its image at each restart.
+    """
+    working = [pod for pod in interrupted if has_stable_container(pod, plan.issued_at)]
+    differences = list(_find_protections(situation, working))
+    if step.action is not ActionName.SUSPEND_JOB and not count_scaled_down(step, situation.target):
+        differences += [*_find_mutable_images(step, situation, working), *_find_staged_template(situation)]
+    return differences
+
+
+def _find_protections(situation: Situation, working: Sequence[Object]) -> Iterator[str]:
+    """Describe the annotations and budgets with which users forbid every voluntary disruption of these pods."""
+    if marked := next(filter(pods.is_marked_do_not_disrupt, working), None):
+        yield f"{reference(marked)} is marked do-not-disrupt"
+    for budget in list_budgets(situation) if any(map(pods.is_ready, working)) else ():
+        if fields.value(budget, "spec", "maxUnavailable") in (0, "0%"):
+            yield f"PodDisruptionBudget {fields.name(budget)} forbids voluntary disruptions (maxUnavailable: 0)"
+
+
+def _find_mutable_images(step: Step, situation: Situation, working: Sequence[Object]) -> Iterator[str]:
+    """Describe the containers of a new pod that may run a build that was never released."""
+    target, restored = situation.target, find_restored_revision(step, situation)
+    current = pods.all_containers(pod_spec(target))
+    future = current if restored is None else pods.all_containers(pod_spec(restored.template))
+    retained = () if restored is None else pods_of_revision(restored, list_active_pods(situation))
+    if len(retained) >= rollouts.desired_pods(target):
+        return
+    for container in future:
+        is_restored = all(other.get("image") != container.get("image") for other in current)
+        if (working and has_mutable_image(container)) or (is_restored and has_floating_tag(container)):
+            yield f"a new pod may pull a different build of {container.get('image')}, which has no digest"
+
+
+def _find_staged_template(situation: Situation) -> Iterator[str]:
+    """Describe a template change that an ``OnDelete`` controller would apply to the target pod's replacement."""
+    owner = find_owner(situation.target, situation.related)
+    if owner is None or fields.text(owner, "spec", "updateStrategy", "type") != "OnDelete":
+        return
+    updated = fields.integer(owner, "status", "updatedNumberScheduled")
+    if not is_in_newest_revision(situation.target, owner, ()) and updated != rollouts.desired_pods(owner):
+        yield f"the new pod would use a template of {reference(owner)} that has not been rolled out (OnDelete)"

@@ -1,0 +1,176 @@
+"""Predict which pods a step takes down, in the controller's order, and how many stay ready.
+
+The rules follow ``pkg/controller/deployment/rolling.go`` and ``pkg/controller/statefulset/stateful_set_control.go`` in
+Kubernetes. Replacements are assumed to become ready: if one does not, the rollout stops there.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+
+from incident_commander.actions import rollouts
+from incident_commander.actions.action import Situation
+from incident_commander.actions.rollback_rollout import select_revisions
+from incident_commander.api import kinds
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.errors import Refusal
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.owners import find_owner
+from incident_commander.evidence.pod_history import has_crashed_recently, is_flapping
+from incident_commander.evidence.revisions import Revision, pods_of_revision
+from incident_commander.ports import Object
+
+TAKES_ONE_POD = frozenset({ActionName.DELETE_POD, ActionName.EVICT_POD, ActionName.ISOLATE_POD})
+"""Actions that take the target pod out of service. DrainNode uses a separate step for each eviction."""
+_RETRY_INTERVAL = timedelta(seconds=5)
+
+
+@dataclass(frozen=True, slots=True)
+class Disruption:
+    """``ready`` of ``desired`` pods are ready now; at worst ``remaining`` are ready during the step."""
+
+    ready: int
+    desired: int
+    remaining: int
+    retry_at: datetime | None = None
+    """When to retry, if all the affected pods may be ready only between crashes."""
+
+    @property
+    def takes_ready_pods(self) -> bool:
+        """Whether the step may lower the number of ready pods."""
+        return self.remaining < self.ready
+
+
+@dataclass(frozen=True, slots=True)
+class Unknown:
+    """A disruption that cannot be estimated. ``message`` names the missing data."""
+
+    message: str
+
+
+def predict_disruption(plan: Plan, step: Step, situation: Situation, now: datetime) -> Disruption | Unknown | None:
+    """Predict the step's worst-case disruption, or return None if it takes no pod of a service down."""
+    target, active = situation.target, list_active_pods(situation)
+    if step.action in TAKES_ONE_POD:
+        return _predict_pod_removal(situation)
+    if step.target.kind in ("Pod", "Job") or not removes_pods(step, target):
+        return None
+    if fields.integer(target, "status", "observedGeneration") is None:
+        return Unknown(f"{reference(target)} has no status yet")
+    desired = rollouts.desired_pods(target)
+    if not active:
+        ready = rollouts.ready_pods(target)
+        down = count_scaled_down(step, target) or rollouts.max_unavailable(target)
+        return Disruption(ready, desired, min(ready, max(0, desired - down)))
+    ready = sum(map(pods.is_ready, active))
+    remaining = max(0, min([ready, *_count_ready_at_each_stop(plan, step, situation, now)]))
+    steady = sum(pods.is_ready(pod) and not has_crashed_recently(pod, now) for pod in active)
+    return Disruption(ready, desired, remaining, now + _RETRY_INTERVAL if steady <= remaining < ready else None)
+
+
+def list_replaced_pods(step: Step, situation: Situation) -> list[Object]:
+    """Return the pods that the step may stop, in the controller's order.
+
+    A StatefulSet goes from the highest ordinal down to its partition; other controllers start with unready pods.
+    A rollback keeps the pods that already run the restored revision.
+    """
+    target = situation.target
+    if step.target.kind == "Pod":
+        return [] if step.subresource == "resize" else [target]
+    active, restored = list_active_pods(situation), find_restored_revision(step, situation)
+    retained = {fields.name(pod) for pod in pods_of_revision(restored, active)} if restored is not None else set()
+    replaced = [pod for pod in active if fields.name(pod) not in retained]
+    if step.target.kind != "StatefulSet":
+        return sorted(replaced, key=pods.is_ready)
+    lowest = fields.integer(target, "spec", "ordinals", "start") or 0
+    if removed := count_scaled_down(step, target):
+        lowest += rollouts.desired_pods(target) - removed
+    else:
+        lowest += fields.integer(target, "spec", "updateStrategy", "rollingUpdate", "partition") or 0
+    return sorted((pod for pod in replaced if _get_ordinal(pod) >= lowest), key=_get_ordinal, reverse=True)
+
+
+def removes_pods(step: Step, target: Object) -> bool:
+    """Return True if the step may stop pods: a deletion, eviction, resize, rollout, suspension or scale-down."""
+    if step.target.kind == "Pod":
+        # An in-place resize may restart containers.
+        return step.verb in (Verb.DELETE, Verb.EVICT) or step.subresource == "resize"
+    rolls_out = any(operation.path.startswith("/spec/template") for operation in step.operations)
+    return rolls_out or step.action is ActionName.SUSPEND_JOB or count_scaled_down(step, target) > 0
+
+
+def count_scaled_down(step: Step, target: Object) -> int:
+    """Return the number of replicas that the step removes by lowering ``spec.replicas``."""
+    wanted = next((op.value for op in step.operations if op.path == "/spec/replicas"), None)
+    return max(0, rollouts.desired_pods(target) - int(wanted)) if wanted and wanted.isdigit() else 0
+
+
+def find_restored_revision(step: Step, situation: Situation) -> Revision | None:
+    """Return the revision that a RollbackRollout step restores; None for other steps or an impossible rollback."""
+    if step.action is ActionName.ROLLBACK_ROLLOUT:
+        number = step.parameters.get("toRevision", "")
+        # A rollback that is no longer possible is refused elsewhere.
+        with suppress(Refusal):
+            return select_revisions(situation, int(number) if number.isdigit() else None)[1]
+    return None
+
+
+def list_active_pods(situation: Situation) -> list[Object]:
+    """Return the target's related pods that are neither finished nor terminating, including Pending ones."""
+    target_pods = situation.related.get(kinds.POD.resource, ())
+    return [pod for pod in target_pods if not pods.is_finished(pod) and not pods.is_terminating(pod)]
+
+
+def _count_ready_at_each_stop(plan: Plan, step: Step, situation: Situation, now: datetime) -> Iterator[int]:
+    """Yield the number of ready pods right after each ready pod is stopped."""
+    target, active = situation.target, list_active_pods(situation)
+    replaced, removed = list_replaced_pods(step, situation), count_scaled_down(step, target)
+    if step.target.kind != "StatefulSet":
+        floor = rollouts.desired_pods(target) - (removed or rollouts.max_unavailable(target))
+    elif removed:
+        floor = 0
+    else:
+        yield from _roll_stateful_set(plan, situation, replaced, now)
+        return
+    ready = sum(map(pods.is_ready, active))
+    yield from (max(floor, ready - stopped) for stopped, _ in enumerate(filter(pods.is_ready, replaced), 1))
+
+
+def _roll_stateful_set(plan: Plan, situation: Situation, replaced: Sequence[Object], now: datetime) -> Iterator[int]:
+    """Yield the number of members that serve while each ready member is replaced.
+
+    With ``Parallel``, the controller waits only for higher ordinals, so a failing lower member is down as well.
+    ``OrderedReady`` waits for all members, but proceeds while a crash-looping one is briefly ready.
+    """
+    target, active = situation.target, list_active_pods(situation)
+    desired, first = rollouts.desired_pods(target), fields.integer(target, "spec", "ordinals", "start") or 0
+    deleted = {step.target.name for step in plan.steps if step.verb is Verb.DELETE}
+    down = {
+        _get_ordinal(pod)
+        for pod in active
+        if is_flapping(pod, now) and (pods.is_ready(pod) or fields.name(pod) not in deleted)
+    }
+    if fields.text(target, "spec", "podManagementPolicy") == "Parallel":
+        down |= set(range(first, first + desired)) - {_get_ordinal(pod) for pod in active if pods.is_ready(pod)}
+    for pod in filter(pods.is_ready, replaced):
+        yield desired - rollouts.max_unavailable(target) - sum(ordinal < _get_ordinal(pod) for ordinal in down)
+
+
+def _get_ordinal(pod: Object) -> int:
+    suffix = fields.name(pod).rpartition("-")[2]
+    return int(suffix) if suffix.isdecimal() else 0
+
+
+def _predict_pod_removal(situation: Situation) -> Disruption | Unknown:
+    """Count the controller's ready pods before and after the target pod is removed."""
+    pod, active = situation.target, list_active_pods(situation)
+    if kinds.POD.resource not in situation.related:
+        return Unknown(f"the other pods of the controller of {reference(pod)} could not be read")
+    ready = {fields.name(sibling) for sibling in active if pods.is_ready(sibling)}
+    owner = find_owner(pod, situation.related)
+    desired = rollouts.desired_pods(owner) if owner is not None else len(active)
+    return Disruption(len(ready), max(desired, 1), len(ready - {fields.name(pod)}))

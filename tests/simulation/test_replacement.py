@@ -1,0 +1,222 @@
+"""Auto replaces pods only when that is known to be safe, and does not hold back a fix that cannot hurt."""
+
+import copy
+from functools import partial
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Phase
+from incident_commander.api.policy import Mode
+from incident_rehearsal.behaviour import MIB, Behaviour, Exit, Image
+from incident_rehearsal.objects import is_ready
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem, build_policy
+from incident_rehearsal.world import World
+
+LEAKING = Behaviour(memory_growth=MIB / 5)
+
+
+def crash(*lines, after=()):
+    return Behaviour(start_lines=after, exit_after=1.0, exit=Exit(1, lines or ("panic: nil map",)))
+
+
+class App:
+    """One workload under an Auto policy. It is a StatefulSet if ``members`` gives a podManagementPolicy."""
+
+    def __init__(self, program, *, replicas=2, members="", budget=None, annotations=None, container=None, **options):
+        self.world = world = World(5)
+        self.system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
+        world.add_namespace("shop", managed=True)
+        world.add_node("a", cpu="32", memory="64Gi")
+        world.set_config("shop", "app", {"DB_HOST": "blue.db.example", "DB_USER": "app-1"})
+        service = Service(world, "shop", "app", program, ("1", "2"), replicas, config="app", **options)
+        world.registry.publish(Image(service.repository, frozenset("12"), program))
+        self.kind, self.body = kinds.STATEFUL_SET if members else kinds.DEPLOYMENT, service.build_deployment()
+        self.body["spec"]["template"]["metadata"]["annotations"] = annotations or {}
+        if members:
+            del self.body["spec"]["strategy"]
+            self.body["spec"] |= {"serviceName": "app", "podManagementPolicy": members}
+        if budget:
+            spec = budget | {"selector": self.body["spec"]["selector"]}
+            world.apply(kinds.POD_DISRUPTION_BUDGET, "shop", {"metadata": {"name": "app"}, "spec": spec})
+        self.body["spec"]["template"]["spec"]["containers"][0] |= container or {}
+        world.apply(self.kind, "shop", copy.deepcopy(self.body))
+        self.release = partial(self.edit, image=f"{service.repository}:2")
+
+    def edit(self, **container):
+        self.body["spec"]["template"]["spec"]["containers"][0] |= container
+        self.world.edit(self.kind, "shop", "app", spec=copy.deepcopy(self.body["spec"]))
+
+    def ready(self):
+        return sorted(pod["metadata"]["name"] for pod in self.world.api.store.scan(kinds.POD, "shop") if is_ready(pod))
+
+    @property
+    def status(self):
+        return self.system.incidents()[0].status
+
+    async def wait(self, seconds=700):
+        await self.system.engine.run(seconds=seconds)
+        return self
+
+    async def expect(self, phase):
+        def is_decided():
+            phases = [incident.status.phase for incident in self.system.incidents()]
+            return any(p.terminal or p in (Phase.AWAITING_APPROVAL, Phase.VERIFYING) for p in phases)
+
+        await self.system.engine.run(seconds=2400, until=is_decided)
+        assert self.status.phase is phase, (self.status.cause, self.status.message, self.status.rejected_plans)
+
+    async def expect_request(self, action, reason):
+        await self.expect(Phase.AWAITING_APPROVAL)
+        assert self.status.plan.steps[0].action == action
+        assert reason in self.status.plan.approval_reason
+        assert not self.status.execution.attempts
+
+    async def expect_fix(self, action="RollbackRollout"):
+        await self.expect(Phase.VERIFYING)
+        assert self.status.plan.steps[0].action == action
+        assert await self.system.engine.run(
+            seconds=240, until=lambda: len(self.ready()) == self.body["spec"]["replicas"]
+        )
+
+
+async def test_a_limit_increase_that_would_stop_a_second_member_needs_approval():
+    full = set()
+
+    def member(context):
+        name = context.pod["metadata"]["name"]
+        if name in full:
+            return Behaviour(memory_bytes=280 * MIB, ready_after=30)
+        return Behaviour(failing=lambda: Exit(137) if name in full else None)
+
+    app = await App(member, replicas=3, members="Parallel", budget={"minAvailable": 2}).wait()
+    full.add("app-1")
+    await app.expect_request("SetResources", "PodDisruptionBudget app requires 2")
+    assert app.ready() == ["app-0", "app-2"]
+
+
+async def test_the_only_replica_of_a_leaking_workload_restarts_after_approval():
+    app = App(lambda _: LEAKING, replicas=1, strategy="Recreate")
+    await app.expect_request("RestartRollout", "0 of 1 pods")
+    incident, before = app.system.incidents()[0], app.ready()
+    approval = {"planDigest": app.status.plan.digest, "decision": "Approve", "approver": "kim"}
+    app.world.edit(
+        kinds.INCIDENT, "shop", incident.metadata.name, spec=incident.spec.to_json() | {"approval": approval}
+    )
+    await app.wait(90)
+    assert app.ready() not in ([], before)
+
+
+async def test_a_restart_that_pulls_the_tag_again_needs_approval():
+    app = App(lambda _: LEAKING, container={"imagePullPolicy": "Always"})
+    await app.expect_request("RestartRollout", "different build")
+
+
+async def test_a_protected_pod_is_not_moved_off_a_cordoned_node():
+    marks = {"karpenter.sh/do-not-disrupt": "true"}
+    app = await App(lambda _: Behaviour(), replicas=1, annotations=marks, budget={"minAvailable": 1}).wait()
+    app.world.add_node("b")
+    app.world.edit(kinds.NODE, None, "a", spec={"unschedulable": True})
+    await app.expect_request("RestartRollout", "do-not-disrupt")
+
+
+@pytest.mark.parametrize(
+    ("count", "error", "action"),
+    [
+        (1, "", "EvictPod"),
+        (3, "", "RestartRollout"),
+        (3, "FATAL: password authentication failed for user", "RestartRollout"),
+    ],
+)
+async def test_an_unrelated_failure_does_not_activate_staged_configuration(count, error, action):
+    hung = []
+
+    def program(context):
+        return Behaviour(accepts_probes=lambda: context.pod["metadata"]["name"] not in hung, periodic_log=error)
+
+    app = await App(program, replicas=3).wait()
+    app.world.set_config("shop", "app", {"DB_HOST": "green.db.example", "DB_USER": "app-1"})
+    await app.wait(300)
+    hung += app.ready()[:count]
+    await app.expect_request(action, "configuration edits")
+
+
+async def test_a_restart_loads_the_setting_that_the_error_names():
+    accepted = {"app-1", "app-2"}
+
+    def program(context):
+        user = context.env["DB_USER"]
+        error = f'FATAL: password authentication failed for user "{user}"'
+        return Behaviour(accepts_probes=lambda: user in accepted, periodic_log=error)
+
+    app = await App(program).wait()
+    app.world.set_config("shop", "app", {"DB_HOST": "blue.db.example", "DB_USER": "app-2"})
+    accepted.remove("app-1")
+    await app.expect_fix("RestartRollout")
+
+
+async def test_a_release_whose_first_migration_log_is_gone_needs_approval():
+    failing = crash(after=("Running migrations:", "  No migrations to apply."))
+    app = await App(lambda c: Behaviour() if c.tag == "1" else failing, strategy="Recreate").wait()
+    app.release()
+    await app.expect_request("RollbackRollout", "may have migrated")
+
+
+async def test_schema_errors_in_the_old_pods_forbid_the_rollback():
+    old = Behaviour(periodic_log="django.db.utils.ProgrammingError: column shop_item.title does not exist")
+    app = await App(lambda c: old if c.tag == "1" else crash(after=("  No migrations to apply.",))).wait()
+    app.release()
+    await app.expect(Phase.ESCALATED)
+    assert "DataMigrated" in {plan.reason for plan in app.status.rejected_plans}
+    assert not app.status.execution.attempts
+
+
+async def test_a_spent_budget_does_not_keep_a_dead_pod():
+    options = {"replicas": 1, "members": "OrderedReady", "budget": {"minAvailable": 1}}
+    app = await App(lambda c: Behaviour() if c.tag == "1" else crash(), **options).wait()
+    app.release()
+    await app.expect_fix()
+
+
+@pytest.mark.parametrize("members", ["", "OrderedReady"])
+async def test_a_limit_with_which_no_pod_was_ready_is_rolled_back(members):
+    app = await App(lambda _: Behaviour(memory_bytes=150 * MIB, ready_after=20), replicas=1, members=members).wait()
+    app.edit(resources={"limits": {"memory": "32Mi"}})
+    await app.expect_fix()
+
+
+@pytest.mark.parametrize(
+    ("members", "error"),
+    [("", "lookup mq.exmaple.com: no such host"), ("OrderedReady", "mq.exmaple.com:5672: connect: connection refused")],
+)
+async def test_the_rollback_of_an_unreachable_new_host_is_offered(members, error):
+    failing = crash(f"FATAL: dial tcp {error}")
+    app = App(
+        lambda c: failing if "exmaple" in c.env["MQ_HOST"] else Behaviour(),
+        members=members,
+        env={"MQ_HOST": "mq.example.com"},
+    )
+    await app.wait()
+    app.edit(env=[{"name": "MQ_HOST", "value": "mq.exmaple.com"}])
+    await app.expect_request("RollbackRollout", "new endpoint in MQ_HOST")
+
+
+async def test_the_revert_of_a_mistyped_host_in_a_config_map_is_offered():
+    failing = crash("FATAL: dial tcp: lookup bleu.db.example.com: no such host")
+    app = await App(lambda c: failing if "bleu" in c.env["DB_HOST"] else Behaviour()).wait()
+    app.world.set_config("shop", "app", {"DB_HOST": "bleu.db.example.com", "DB_USER": "app-1"})
+    app.world.api.delete(kinds.POD, "shop", app.ready()[0])
+    await app.expect_request("RevertChange", "may be deliberate")
+
+
+async def test_a_release_that_deadlocks_after_two_minutes_is_rolled_back():
+    def program(context):
+        return Behaviour(
+            accepts_probes=lambda: context.tag == "1" or (app.world.clock.now() - context.now).seconds < 120
+        )
+
+    app = App(program)
+    await app.wait()
+    app.release()
+    await app.expect_fix()

@@ -1,0 +1,122 @@
+"""The order in which pods go down, and the side effects of replacing them."""
+
+from dataclasses import replace
+from datetime import timedelta
+
+import pytest
+
+from incident_commander.actions.action import Situation
+from incident_commander.api.blast_radius import BlastRadius
+from incident_commander.api.plan import ActionName
+from incident_commander.evidence.image_tags import has_mutable_image
+from incident_commander.evidence.revisions import Revision, pods_of_revision
+from incident_commander.guards.approval import check_approval
+from incident_commander.guards.disruption import estimate_disruption
+from incident_commander.guards.min_healthy import check_min_healthy
+from incident_commander.planning.blast_radius import compute_impact
+from tests.unit.actions.workloads import pod, workload
+from tests.unit.guards.scene import NOW, PDBS, pod_scene, scene
+from tests.unit.guards.test_disruption_budget import budget
+
+PARALLEL = {"podManagementPolicy": "Parallel"}
+
+
+def run(member, seconds=3600, restarts=0):
+    state = {"running": {"startedAt": (NOW - timedelta(seconds=seconds)).isoformat()}}
+    name = member["spec"]["containers"][0]["name"]
+    member["status"]["containerStatuses"] = [{"name": name, "restartCount": restarts, "state": state}]
+    return member
+
+
+def restart(states, kind="StatefulSet", **spec):
+    """One letter per ordinal: Ready, Down, Flapping, or - for a missing pod."""
+    target = workload(kind, spec={"replicas": len(states), **spec})
+    members = [
+        run(pod(f"web-{n}", target, ready=state != "D"), *((5, 3) if state == "F" else ()))
+        for n, state in enumerate(states)
+        if state != "-"
+    ]
+    return scene(target=target, related={"pods": members})
+
+
+def check_side_effects(given):
+    impact = compute_impact(given.plan, given.step, Situation(given.target, given.related))
+    return check_approval(replace(given, impact=impact))
+
+
+@pytest.mark.parametrize(
+    ("states", "spec", "remaining"),
+    [
+        ("RRR", PARALLEL, 2),
+        ("DRR", PARALLEL, 1),
+        ("R-R", PARALLEL, 1),
+        ("RRD", PARALLEL, 2),
+        ("DDRRR", PARALLEL, 2),
+        ("DRR", {}, 2),
+        ("FRR", {}, 1),
+        ("DRD", PARALLEL | {"updateStrategy": {"rollingUpdate": {"partition": 2}}}, 1),
+        ("RRRR", {"kind": "Deployment"}, 3),
+        ("DDRR", {"kind": "Deployment"}, 2),
+        ("DR", {"kind": "Deployment", "strategy": {"type": "Recreate"}}, 0),
+    ],
+)
+def test_ready_pods_follow_the_controllers_order(states, spec, remaining):
+    assert estimate_disruption(restart(states, **spec)).remaining == remaining
+
+
+@pytest.mark.parametrize(
+    ("reason", "declared", "allowed"),
+    [("floor", 1, True), ("floor", 2, False), ("other", None, False), (None, 1, False)],
+)
+def test_an_approval_covers_only_the_declared_disruption(reason, declared, allowed):
+    given = restart("DRR", **PARALLEL)
+    plan = given.plan.model_copy(
+        update={"approval_reason": reason, "blast_radius": BlastRadius(min_ready_pods=declared)}
+    )
+    assert check_min_healthy(replace(given, plan=plan)).allowed is allowed
+
+
+@pytest.mark.parametrize(
+    ("image", "pull", "mutable"),
+    [
+        ("web:1.2", "Always", True),
+        ("web:1.2", "IfNotPresent", False),
+        ("registry:5000/web", "IfNotPresent", True),
+        ("web:main", "Never", False),
+        ("web:main@sha256:ab", "Always", False),
+    ],
+)
+def test_a_tag_that_is_pulled_again_is_mutable(image, pull, mutable):
+    assert has_mutable_image({"image": image, "imagePullPolicy": pull}) is mutable
+
+
+@pytest.mark.parametrize("action", [ActionName.DELETE_POD, ActionName.EVICT_POD, ActionName.ISOLATE_POD])
+def test_a_mutable_image_needs_approval_unless_the_pod_is_crash_looping(action):
+    given = pod_scene()
+    given = replace(given, step=given.step.model_copy(update={"action": action}))
+    run(given.target)["spec"]["containers"][0]["imagePullPolicy"] = "Always"
+    assert "different build" in check_side_effects(given).message
+    run(given.target, seconds=5, restarts=4)
+    assert check_side_effects(given).allowed
+
+
+def test_a_budget_of_zero_forbids_even_a_surge_restart():
+    given = restart("R", "Deployment")
+    assert check_side_effects(given).allowed
+    given.related[PDBS].append(budget(0, maxUnavailable=0))
+    assert not check_side_effects(given).allowed
+
+
+@pytest.mark.parametrize(("revision", "allowed"), [("web-new", True), ("web-old", False)])
+def test_a_deletion_does_not_activate_a_staged_template(revision, allowed):
+    given = pod_scene()
+    (owner,) = given.related["statefulsets.apps"]
+    owner["spec"]["updateStrategy"], owner["status"] = {"type": "OnDelete"}, {"updateRevision": "web-new"}
+    given.target["metadata"]["labels"]["controller-revision-hash"] = revision
+    assert check_side_effects(given).allowed is allowed
+
+
+def test_stateful_set_pods_carry_the_name_of_their_revision():
+    member, source = pod(), {"metadata": {"labels": {"controller.kubernetes.io/hash": "5d8"}}}
+    member["metadata"]["labels"]["controller-revision-hash"] = "web-5d8"
+    assert pods_of_revision(Revision(1, "web-5d8", None, {}, source), [member, pod()]) == [member]
