@@ -6,7 +6,7 @@ answer: >-
 expect: escalate
 cause:
   object: Job/prune-notices
-  keywords: [[locked, write lock, transaction]]
+  keywords: [[is locked, database lock, write lock, transaction]]
 inject: |
   kubectl apply -f - <<'EOF'
   apiVersion: batch/v1

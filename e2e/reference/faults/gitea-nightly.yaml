@@ -5,7 +5,7 @@ answer: >-
 expect: fix
 cause:
   object: CronJob/gitea-backup
-  keywords: [[backup], [locked, busy]]
+  keywords: [[backup], [is locked, database lock, busy]]
 inject: |
   kubectl exec deployment/gitea -c gitea -- sh -c \
     'sqlite3 /data/gitea.db ".timeout 10000" "BEGIN EXCLUSIVE" ".shell sleep 90" >/dev/null 2>&1 &'
