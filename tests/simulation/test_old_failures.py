@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from typing import Any
 
 import pytest
@@ -10,6 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import IncidentStatus, Outcome, Phase, StepOutcome
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
+from incident_commander.guards.gather import TargetContext, read_target_context
 from incident_commander.ports import Object
 from incident_rehearsal.behaviour import MIB, Behaviour, Context, Exit, Image, Program
 from incident_rehearsal.campaign.invariants import InvariantMonitor
@@ -36,7 +38,7 @@ def nginx(context: Context) -> Behaviour:
 class Shop:
     def __init__(self, program: Program, kind: kinds.Kind = kinds.DEPLOYMENT, replicas: int = 1, **policy: Any) -> None:
         self.world, self.kind = World(1, rules=STOCK_RULES, target_labels=True), kind
-        self.system = RehearsedSystem(self.world, policies=[build_policy(Mode.AUTO, **policy)])
+        self.system = RehearsedSystem(self.world, policies=[build_policy(policy.pop("mode", Mode.AUTO), **policy)])
         self.monitor = InvariantMonitor(self.system, ())
         self.world.add_namespace("shop", managed=True)
         self.world.add_node("node", cpu="32", memory="64Gi")
@@ -145,3 +147,41 @@ async def test_rollback_is_not_remediated_while_old_pods_log_new_errors(is_routi
     assert list_applied(status) == ["RollbackRollout"]
     assert status.outcome is (Outcome.REMEDIATED if is_routine else Outcome.ESCALATED), status.message
     assert ("could not render the cart" in status.message) is not is_routine
+
+
+@pytest.mark.parametrize("lag_seconds", [10, 3600])
+async def test_pod_is_not_deleted_before_the_controller_sees_the_fix(
+    lag_seconds: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    shop, first_read = Shop(nginx, kinds.STATEFUL_SET), []
+
+    async def read_lagging(*args: Any, **options: Any) -> TargetContext:
+        context = copy.deepcopy(await read_target_context(*args, **options))
+        for owner in context.situation.related.get(kinds.STATEFUL_SET.resource, ()):
+            first_read.append(shop.world.clock.now())
+            if (first_read[-1] - first_read[0]).total_seconds() < lag_seconds:
+                owner["status"]["observedGeneration"] = 2
+        return context
+
+    monkeypatch.setattr("incident_commander.executor.check.read_target_context", read_lagging)
+    await shop.release("missing")
+    await until(shop.system, Phase.VERIFYING)
+    _, deletion = shop.system.incidents()[0].status.execution.attempts[0].steps
+    assert deletion.outcome is (StepOutcome.APPLIED if lag_seconds == 10 else StepOutcome.NO_OP)
+    assert deletion.finished_at is not None
+    assert (deletion.finished_at - first_read[0]).total_seconds() >= 10
+
+
+async def test_approved_fix_runs_although_its_stuck_pod_is_gone() -> None:
+    shop = Shop(nginx, mode=Mode.APPROVE)
+    await shop.break_config()
+    await until(shop.system, Phase.AWAITING_APPROVAL)
+    (incident,) = shop.system.incidents()
+    plan = incident.status.plan
+    assert plan is not None
+    shop.world.api.delete(kinds.POD, "shop", plan.steps[1].target.name)
+    await shop.system.engine.run(seconds=45)
+    approval = {"planDigest": plan.digest, "decision": "Approve", "approver": "ann"}
+    edit(shop.world, kinds.INCIDENT, "shop", incident.metadata.name, lambda spec: spec.update(approval=approval))
+    await until(shop.system, Phase.VERIFYING)
+    assert list_applied(shop.system.incidents()[0].status) == ["RevertChange"]

@@ -24,6 +24,7 @@ from incident_commander.evidence.evidence import Evidence, build_target_ref
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.heads import get_level
+from incident_commander.evidence.logs.times import has_time_zone
 from incident_commander.evidence.logs.transcript import IndexedLog
 from incident_commander.ports import Object
 from incident_commander.verification.cause import ONGOING_ERRORS
@@ -34,6 +35,7 @@ _MIN_FAILED_REQUEST_RATIO = 0.05
 _MIN_RISE_FACTOR = 5
 _MAX_ALERT_DELAY = timedelta(minutes=30)
 """Covers a progress deadline followed by a 15-minute ``for``."""
+_WESTERN_OFFSETS = frozenset(timedelta(hours=hours) for hours in range(-10, -2))
 _CONFIDENCE = 80
 
 
@@ -121,7 +123,7 @@ def _build_timeline(parsed: IndexedLog, pod: Object, incident: Incident, now: da
     if started is None or fixed_at is None or log.previous or not log.lines:
         return None
     alerted_at = min((alert.starts_at for alert in incident.spec.alerts), default=fixed_at)
-    count, is_complete = len(log.lines), bool(log.numbers)
+    count = len(log.lines)
     first, last = parsed.started_at, parsed.get_timestamp(count - 1)
     if first is None or last is None or last - first < timedelta(seconds=10):
         # The last lines may predate the fix. They still apply after a rollback, which left this container as it was.
@@ -132,9 +134,13 @@ def _build_timeline(parsed: IndexedLog, pod: Object, incident: Incident, now: da
             return None
         is_old = started < alerted_at
         return _Timeline(
-            range(count), count * (0.75 if is_old else 0.5), count - 1, count / 4 if is_old else 0, is_complete
+            range(count),
+            count * (0.75 if is_old else 0.5),
+            count - 1,
+            count / 4 if is_old else 0,
+            is_baseline_healthy=False,
         )
-    ahead = max(timedelta(), last - now)  # local time without a zone
+    ahead = _estimate_zone_offset(parsed, last - now)
     positions: list[float] = []
     for index in range(count):
         at = parsed.get_timestamp(index)
@@ -146,8 +152,17 @@ def _build_timeline(parsed: IndexedLog, pod: Object, incident: Incident, now: da
     healthy_until = alerted_at - _MAX_ALERT_DELAY
     baseline_until = max(healthy_until, first + (alerted_at - first) / 3)
     recent_from = max(first, recovered_at + (now - recovered_at) / 2)
-    is_healthy = is_complete or first < healthy_until
+    is_healthy = first < healthy_until
     return _Timeline(positions, recent_from.timestamp(), now.timestamp(), baseline_until.timestamp(), is_healthy)
+
+
+def _estimate_zone_offset(parsed: IndexedLog, lead: timedelta) -> timedelta:
+    """Return the UTC offset of a log in local time, given how far its last timestamp is ahead of now."""
+    if lead > timedelta():
+        return lead
+    hours = timedelta(hours=round(lead / timedelta(hours=1)))
+    is_local = not any(has_time_zone(group.line.encode(errors="replace")) for group in parsed.remarks)
+    return hours if is_local and hours in _WESTERN_OFFSETS and abs(lead - hours) < timedelta(minutes=1) else timedelta()
 
 
 def _iter_errors(parsed: IndexedLog, timeline: _Timeline, suspected: set[str]) -> Iterator[str]:

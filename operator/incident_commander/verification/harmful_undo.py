@@ -33,11 +33,10 @@ def explain_harmful_undo(incident: Incident, checks: Sequence[Check]) -> str:
     if plan is None or observation.failing & {CHANGE_IN_PLACE, BYSTANDERS_HEALTHY}:
         return ""
     restored = next((step for step in plan.steps if step.action in _RESTORING_ACTIONS), None)
-    if restored is None:
-        return ""
-    if plan.cause in _INVALID_VALUE_CAUSES or plan.reverts_invalid_edit:
+    if restored is not None and (plan.cause in _INVALID_VALUE_CAUSES or plan.reverts_invalid_edit):
         return f"an undo would restore an invalid value in {restored.target.short_ref} ({plan.cause})"
     breaks_pods = plan.cause in _POD_FAILURE_CAUSES or plan.cause.record.startup_only
-    if breaks_pods and observation.result(WORKLOAD_HEALTHY) is CheckResult.PASS:
+    changes_pods = restored is not None or any(step.action is ActionName.SET_RESOURCES for step in plan.steps)
+    if changes_pods and breaks_pods and observation.result(WORKLOAD_HEALTHY) is CheckResult.PASS:
         return f"the pods are healthy, and an undo would bring back failing ones ({plan.cause})"
     return ""

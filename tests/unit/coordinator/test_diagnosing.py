@@ -13,6 +13,7 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
+from incident_commander.consensus.digest import with_digest
 from tests.unit.coordinator.board import Board, a_plan, a_step, later
 
 
@@ -137,6 +138,15 @@ class TestDiagnosing:
         board.step()
         board.step(board.diagnosed(), board.proposed(a_plan("ask", a_step(ActionName.ESCALATE))))
         assert (board.status.phase, board.status.consensus.round) == (Phase.ESCALATED, 0)
+
+    def test_advice_follows_the_diagnosis_rather_than_another_causes_runbook(self) -> None:
+        board = Board()
+        board.step()
+        step = a_step(ActionName.ESCALATE).model_copy(update={"summary": "push the image"})
+        plan = with_digest(a_plan("ask", step).model_copy(update={"cause": Cause.IMAGE_NOT_FOUND}))
+        board.step(board.diagnosed(), board.proposed(plan))
+        assert "push the image" not in board.status.message
+        assert "deadlock" in board.status.message
 
     def test_a_gitops_target_ends_as_a_recommendation(self) -> None:
         board = Board()

@@ -1,0 +1,58 @@
+"""After a fix, new errors are reported and routine noise is not."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+import pytest
+
+from incident_agents.diagnosis.ongoing_errors import find_ongoing_errors
+from incident_commander.api.incident import Alert, AlertStatus, IncidentStatus, Verification
+from incident_commander.evidence.evidence import Log, build_target_ref
+from tests.unit.agents.board import a_plan
+from tests.unit.diagnosis.builders import NOW, ago, deployment, evidence, incident, pod, replica_set
+
+HOUR, FAULT, ALERT, FIX = 3600, 1560, 660, 600
+"""Seconds ago."""
+OK, FAILED = '"GET /cart HTTP/1.1" 200 512', '"GET /cart HTTP/1.1" 500 145'
+SCHEMA, NOISE = "ERROR column item.title does not exist", "ERROR failed to export traces: connection refused"
+CASES = {
+    "errors since the fault": (HOUR, SCHEMA, range(FAULT, 0, -20), True),
+    "failing requests in a short log": (200, FAILED, range(200, 0, -10), True),
+    "log begins during the outage": (1200, FAILED, range(1200, 0, -10), True),
+    "errors until the fix": (HOUR, SCHEMA, range(FAULT, FIX - 60, -20), False),
+    "one burst": (HOUR, SCHEMA, range(30, 10, -1), False),
+    "routine errors": (HOUR, NOISE, range(HOUR, 0, -20), False),
+    "routine failed requests": (HOUR, FAILED, range(HOUR, 0, -40), False),
+    "noise without a baseline": (FIX, NOISE, range(FIX, 0, -20), False),
+    "client errors": (HOUR, '"GET /favicon.ico HTTP/1.1" 404 0', range(FIX, 0, -5), False),
+}
+
+
+@pytest.mark.parametrize("zone_hours", [0, 2, -6])
+@pytest.mark.parametrize("name", CASES)
+def test_only_new_and_continuing_errors_are_reported(name: str, zone_hours: int) -> None:
+    span, text, ages, is_reported = CASES[name]
+    records = sorted([*((age, OK) for age in range(span, 0, -10)), *((age, text) for age in ages)], reverse=True)
+    lines = tuple(f"{NOW + timedelta(hours=zone_hours, seconds=-age):%F %T} {line}" for age, line in records)
+    web = deployment()
+    revision = replica_set(web, "6d4b75cb6d", revision=1)
+    member = pod(revision, "aaaaa")
+    (container,) = member["status"]["containerStatuses"]
+    container["state"]["running"]["startedAt"] = ago(seconds=2 * HOUR)
+    log = Log(
+        member["metadata"]["namespace"],
+        member["metadata"]["name"],
+        container["name"],
+        False,
+        lines,
+        tuple(range(1, len(lines) + 1)),
+    )
+    alert = Alert(fingerprint="f", status=AlertStatus.FIRING, labels={}, starts_at=NOW - timedelta(seconds=ALERT))
+    verification = Verification(started_at=NOW - timedelta(seconds=FIX))
+    status = IncidentStatus(plan=a_plan(object=build_target_ref(web)), verification=verification)
+    fixed = incident().model_copy(
+        update={"status": status, "spec": incident().spec.model_copy(update={"alerts": [alert]})}
+    )
+    hypothesis = find_ongoing_errors(evidence(web, revision, member, logs=[log]), fixed, [], NOW)
+    assert (hypothesis is not None) is is_reported
