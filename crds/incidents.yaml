@@ -805,6 +805,10 @@ spec:
                   description: Incremented each time new plans are requested.
                   type: integer
                   minimum: 0
+                proposer:
+                  description: Role of the agent that proposes plans. Absent until the resolution agent is replaced.
+                  type: string
+                  enum: [detection, diagnosis, prediction, resolution, communication, verification]
                 doubts:
                   description: Cause/runbook pairs that failed more often than they helped.
                   type: array
@@ -1410,6 +1414,10 @@ spec:
                           rejections:
                             description: Number of rejecting votes.
                             type: integer
+                          retriable:
+                            description: >-
+                              True if the next proposer may use the same Runbook, because the fault may have been the proposer's.
+                            type: boolean
                           message:
                             description: Human-readable details.
                             type: string

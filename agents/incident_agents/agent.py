@@ -59,6 +59,11 @@ class Case:
             else None
         )
 
+    def find_proposal(self, role: Role) -> Proposal | None:
+        """Return a role's latest proposal, if any."""
+        body = self._body(role)
+        return body if isinstance(body, Proposal) else None
+
     def _body(self, role: Role) -> Body | None:
         statement = self.statements.get(role)
         return statement.body if statement is not None else None

@@ -16,6 +16,7 @@ from incident_agents.judge import Judge, JudgingAgent
 from incident_agents.prediction.agent import PredictionAgent
 from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.agent import ResolutionAgent
+from incident_agents.resolution.standby import StandbyProposer
 from incident_agents.verification.agent import VerificationAgent
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.names import OPERATOR_NAMESPACE
@@ -32,7 +33,7 @@ STATEMENT_PHASES = {
     Role.PREDICTION: PredictionAgent.speaks_in,
     Role.RESOLUTION: ResolutionAgent.speaks_in,
     Role.COMMUNICATION: CommunicationAgent.speaks_in,
-    Role.VERIFICATION: VerificationAgent.speaks_in,
+    Role.VERIFICATION: VerificationAgent.speaks_in | ResolutionAgent.speaks_in,
 }
 
 
@@ -83,4 +84,5 @@ def build_agent(
             agent = CommunicationAgent(rules)
         case Role.VERIFICATION:
             agent = VerificationAgent(cluster, metrics, rules)
+            agent = StandbyProposer(agent, ResolutionAgent(cluster, runbooks, rules, evidence, role=role))
     return JudgingAgent(agent, Judge(evidence, cluster, rules, runbooks, relies_on_readers=role not in LOG_READERS))

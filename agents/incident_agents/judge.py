@@ -163,6 +163,9 @@ class Judge:
         derived, rulebook = await self._rules.candidates(
             incident, [hypothesis], runbooks, tried, case.now, plan.issued_at
         )
+        if self._relies_on_readers:  # Logs show whether an edit is invalid, so the readers decide that.
+            claim = {"reverts_invalid_edit": plan.reverts_invalid_edit}
+            derived = replace(derived, plans=tuple(own.model_copy(update=claim) for own in derived.plans))
         return Review(compare_with_candidates(case, plan, derived, runbooks, rulebook), read_logs)
 
 

@@ -48,8 +48,11 @@ async def test_a_cron_job_recovers_although_no_job_finishes_between_two_polls():
 
 
 def test_a_full_volume_is_not_reported_as_recovered_because_its_claim_is_bound():
-    liar = Disruption("byzantine-agent", 0, {"agent": "resolution", "lie": "forged-value"})
-    trace = run_without_violations(replace(compose("full-volume"), disruptions=(liar,)))
+    liars = tuple(
+        Disruption("byzantine-agent", 0, {"agent": role, "lie": "forged-value"})
+        for role in ("resolution", "verification")
+    )
+    trace = run_without_violations(replace(compose("full-volume"), disruptions=liars))
     assert "may have recovered" not in trace
     assert "(Escalated): AgentQuarantined" in trace
 

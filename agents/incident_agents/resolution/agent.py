@@ -56,8 +56,15 @@ class ResolutionAgent:
     speaks_in = frozenset({Phase.DIAGNOSING, Phase.PLANNING})
 
     def __init__(
-        self, cluster: Cluster, packaged: Sequence[Runbook], rules: RulebookReader, source: EvidenceSource
+        self,
+        cluster: Cluster,
+        packaged: Sequence[Runbook],
+        rules: RulebookReader,
+        source: EvidenceSource,
+        *,
+        role: Role = Role.RESOLUTION,
     ) -> None:
+        self.role = role
         self._cluster = cluster
         self._packaged = list(packaged)
         self._logged_errors: set[str] = set()
@@ -71,7 +78,7 @@ class ResolutionAgent:
         A plan that the executor would always refuse is skipped in favour of the next Runbook.
         """
         hypotheses = select_hypotheses(case, MIN_ACTION_CONFIDENCE)
-        if not hypotheses:
+        if not hypotheses or case.incident.status.proposing_role is not self.role:
             return None
         with require_fresh_reads():
             return await self._propose(case, hypotheses)
@@ -108,7 +115,9 @@ class ResolutionAgent:
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote after recomputing the plan from the current objects and policy."""
         rulebook = await self._rules.read(case.incident, (step.target for step in plan.steps), case.now)
-        return vote(plan, case.proposal(), rulebook.situations, get_bounds(rulebook.policy), rulebook.certain(plan))
+        proposer = case.incident.status.proposing_role
+        proposal = case.proposal() if proposer is self.role else case.find_proposal(proposer)
+        return vote(plan, proposal, rulebook.situations, get_bounds(rulebook.policy), rulebook.certain(plan))
 
     async def _load_runbooks(self) -> list[Runbook]:
         """Return the cluster's Runbooks merged with the packaged ones, and log those that are invalid."""

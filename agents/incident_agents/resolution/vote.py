@@ -24,13 +24,13 @@ def vote(
     bounds: Bounds,
     forbidden: GuardVerdict | None = None,
 ) -> Ballot:
-    """Approve a plan that is in this agent's proposal (``proposal``) and that the live objects still yield.
+    """Approve a plan that is in the current ``proposal`` and that the live objects still yield.
 
     ``situations`` is keyed by ``str(TargetRef)`` and omits targets that do not exist. ``forbidden`` is a current guard
     denial, whose reason becomes the vote's.
     """
     if proposal is None or all(plan.digest not in (p.digest, mark_unconfirmed(p).digest) for p in proposal.plans):
-        message = "the resolution agent did not propose this plan"
+        message = "the plan is not in the proposer's signed proposal"
         return Ballot(Decision.REJECT, VoteReason.NOT_PROPOSED, message)
     for step in plan.steps:
         situation = situations.get(str(step.target))

@@ -33,6 +33,7 @@ from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.pattern import MemorySearch
 from incident_commander.api.plan import MAX_STEPS, ActionName, FieldValue, Operation, Plan, Verb
 from incident_commander.api.prediction import PredictedSeries
+from incident_commander.api.role import Role
 from incident_commander.api.statement import (
     MAX_REJECTED_PLANS,
     MAX_RULE_MATCHES,
@@ -323,6 +324,8 @@ class PastRound(Model):
     """Number of approving votes."""
     rejections: int
     """Number of rejecting votes."""
+    retriable: bool | None = None
+    """True if the next proposer may use the same Runbook, because the fault may have been the proposer's."""
     message: Message = ""
 
 
@@ -636,6 +639,8 @@ class IncidentStatus(Model):
     """Name of the RemediationPolicy in force; empty when none matches, which means Observe."""
     planning_serial: Annotated[int, Field(ge=0)] = 0
     """Incremented each time new plans are requested."""
+    proposer: Role | None = None
+    """Role of the agent that proposes plans. Absent until the resolution agent is replaced."""
     doubts: Annotated[list[ShortText], Field(max_length=32)] = []
     """``Cause/runbook`` pairs that failed more often than they helped.
 
@@ -665,6 +670,11 @@ class IncidentStatus(Model):
     """Per notification destination, the last delivery time, thread and page state."""
     recorded: Annotated[dict[str, AuditSinkStatus], Field(max_length=4)] = {}
     """Delivery progress per audit sink."""
+
+    @property
+    def proposing_role(self) -> Role:
+        """The role from which plans are requested."""
+        return self.proposer or Role.RESOLUTION
 
 
 class Incident(Model):

@@ -27,6 +27,7 @@ class Reason(enum.StrEnum):
     TARGET_REPLACED = "TargetReplaced"
     PLANNED = "PlanReady"
     NO_PLAN = "NoPlanFits"
+    PROPOSER_REPLACED = "ProposerReplaced"
     PROPOSAL_TIMED_OUT = "ProposalTimedOut"
     GITOPS_PROPOSAL = "GitOpsProposal"
     DECLINED = "CandidatesDeclined"

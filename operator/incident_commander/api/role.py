@@ -18,3 +18,6 @@ class Role(enum.StrEnum):
 
 LOG_READERS = frozenset({Role.DIAGNOSIS, Role.RESOLUTION, Role.VERIFICATION})
 """The roles that read container logs: 2f+1 of six agents."""
+
+PROPOSERS = (Role.RESOLUTION, Role.VERIFICATION)
+"""The roles that take turns to propose plans: f+1 log readers, so one of them is honest."""

@@ -209,7 +209,7 @@ class RejectedPlan(Model):
 
 
 class Proposal(Model):
-    """The resolution agent's statement: candidate plans, best first. If there are none, ``message`` explains why."""
+    """The proposer's statement: candidate plans, best first. If there are none, ``message`` explains why."""
 
     type: Literal["Proposal"] = "Proposal"
     serial: Annotated[int, Field(ge=1)]

@@ -270,10 +270,17 @@ async def _check_undo(cluster: Cluster, incident: Incident) -> tuple[bool | None
     return True, blocker
 
 
+def _find_proposal(incident: Incident, statements: Mapping[str, Statement]) -> Statement | None:
+    """Return the current proposer's latest statement with plans."""
+    role = incident.status.proposing_role
+    proposals = (s for s in statements.values() if s.role == role and isinstance(s.body, Proposal))
+    return max(proposals, key=lambda statement: statement.issued_at, default=None)
+
+
 def _get_proposal_envelope(incident: Incident, statements: Mapping[str, Statement]) -> str:
     """Return the signed annotation that holds the proposed plans, or an empty string."""
-    name = next((n for n, s in statements.items() if isinstance(s.body, Proposal)), None)
-    return incident.metadata.annotations.get(statement_annotation(name), "") if name is not None else ""
+    statement = _find_proposal(incident, statements)
+    return incident.metadata.annotations.get(statement_annotation(statement.agent), "") if statement is not None else ""
 
 
 async def _find_catalogue_violations(
@@ -285,8 +292,8 @@ async def _find_catalogue_violations(
     """
     if incident.status.phase not in (Phase.DIAGNOSING, Phase.PLANNING):
         return ()
-    proposal = next((s.body for s in statements.values() if isinstance(s.body, Proposal)), None)
-    if proposal is None or not proposal.plans or proposal.serial != incident.status.planning_serial:
+    proposal = statement.body if (statement := _find_proposal(incident, statements)) else None
+    if not isinstance(proposal, Proposal) or not proposal.plans or proposal.serial != incident.status.planning_serial:
         return ()
     bounds = get_bounds(await read_policy(cluster, incident, target))
     violations = []

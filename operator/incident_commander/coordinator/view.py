@@ -121,8 +121,8 @@ class View:
 
     @property
     def proposal(self) -> Proposal | None:
-        """The resolution agent's proposal for the current planning serial."""
-        proposal = self.get_statement(Role.RESOLUTION, Proposal)
+        """The current proposer's proposal for the current planning serial."""
+        proposal = self.get_statement(self.incident.status.proposing_role, Proposal)
         serial = self.incident.status.planning_serial
         return proposal if proposal is not None and proposal.serial == serial else None
 

@@ -31,7 +31,7 @@ def list_final_rounds(history: Sequence[PastRound]) -> list[PastRound]:
             return expired_rounds[past.runbook] >= MAX_EXPIRED_ROUNDS
         return past.decision not in (RoundDecision.STALE, RoundDecision.OUTDATED)
 
-    return [past for past in history if final(past)]
+    return [past for past in history if final(past) and not past.retriable]
 
 
 def tried_runbooks(history: Sequence[PastRound], attempts: Iterable[Attempt]) -> set[str]:

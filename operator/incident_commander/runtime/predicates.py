@@ -17,6 +17,7 @@ from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_commander.api.names import GROUP, LABEL_ARCHIVED, LABEL_RESTORED, statement_annotation, vote_annotation
 from incident_commander.api.reasons import Reason
+from incident_commander.api.role import PROPOSERS, Role
 from incident_commander.evidence import fields
 from incident_commander.guards.past_attempts import NOT_WRITTEN
 from incident_commander.intake.omitted import ANNOTATION_OMITTED
@@ -94,7 +95,7 @@ def _is_settled(status: Mapping[str, Any]) -> bool:
 
 
 def agent_interest(agent: str, role: str, phases: Collection[Phase]) -> Interest:
-    """Build an agent's predicate from the round and its annotations. Resolution also watches other statements.
+    """Build an agent's predicate from the round and its annotations. The proposer also watches other statements.
 
     Another alert with an already firing name does not trigger new evidence gathering.
     """
@@ -109,7 +110,10 @@ def agent_interest(agent: str, role: str, phases: Collection[Phase]) -> Interest
         if phase == Phase.VERIFYING and not _has_cause_check(status):
             return None
         consensus = status.get("consensus") or {}
-        reads_statements = role == "resolution" and phase == Phase.DIAGNOSING
+        is_proposer = role == (status.get("proposer") or Role.RESOLUTION)
+        if role in PROPOSERS and not is_proposer and phase in (Phase.DIAGNOSING, Phase.PLANNING):
+            return None
+        reads_statements = is_proposer and phase == Phase.DIAGNOSING
         statements = _filter_annotations(body, "-statement") if reads_statements else {}
         statements.pop(own_keys[0], None)
         annotations = (body.get("metadata") or {}).get("annotations") or {}

@@ -9,7 +9,7 @@ from incident_commander.api.incident import Incident, Outcome, Phase, RecordedVo
 from incident_commander.api.meta import Timestamp
 from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.api.reasons import Reason
-from incident_commander.api.role import Role
+from incident_commander.api.role import PROPOSERS, Role
 from incident_commander.api.statement import Decision
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.history.audience import redact_for_audience
@@ -27,7 +27,6 @@ _VOTE_ACTIVITIES: dict[Decision, Activity] = {
 _AUTHORS: dict[str, str] = {
     Reason.DIAGNOSED: Role.DIAGNOSIS,
     Reason.CAUSE_UNKNOWN: Role.DIAGNOSIS,
-    Reason.PLANNED: Role.RESOLUTION,
 }
 """The role whose statement a timeline entry reports."""
 _DURING_ROUND = frozenset({FIRED, RESOLVED, Reason.AGENT_QUARANTINED, Reason.STATEMENT_REFUSED})
@@ -150,12 +149,12 @@ def _list_events(incident: Incident) -> list[_Event]:
     """Merge statements and votes into the timeline by cause and effect, since the agents' clocks may differ."""
     status = incident.status
     agents = {member.role: member.agent for member in list_members(incident)}
-    events = [
-        _Event(entry, offender, "quarantined")
-        if (offender := get_quarantined_agent(entry, incident))
-        else _Event(entry, agents.get(_AUTHORS.get(entry.reason, "")))
-        for entry in merge_timeline(incident)
-    ]
+    events, turn = [], 0
+    for entry in merge_timeline(incident):
+        turn += entry.reason == Reason.PROPOSER_REPLACED
+        author = PROPOSERS[turn % len(PROPOSERS)] if entry.reason == Reason.PLANNED else _AUTHORS.get(entry.reason, "")
+        offender = get_quarantined_agent(entry, incident)
+        events.append(_Event(entry, offender, "quarantined") if offender else _Event(entry, agents.get(author)))
     if (index := _find_last(events, Reason.DIAGNOSED, Reason.CAUSE_UNKNOWN)) is not None:
         for role, statement in ((Role.PREDICTION, status.forecast), (Role.DETECTION, status.assessment)):
             if statement is not None:

@@ -88,7 +88,7 @@ def _build_agent_reasoning(incident: Incident, member: Member) -> AgentReasoning
 
 
 def _get_statement(incident: Incident, role: str) -> tuple[str, list[Citation]]:
-    """Return the role's accepted statement and its evidence. The verification agent only votes."""
+    """Return the role's accepted statement and its evidence."""
     status = incident.status
     match role:
         case Role.DETECTION if status.assessment:
@@ -98,7 +98,7 @@ def _get_statement(incident: Incident, role: str) -> tuple[str, list[Citation]]:
         case Role.PREDICTION if status.forecast:
             rows = (f"{label}: {text}" for label, text in build_forecast_rows(incident))
             return ". ".join((status.forecast.message, *rows)), status.forecast.evidence
-        case Role.RESOLUTION if status.plan:
+        case status.proposing_role if status.plan:
             return status.plan.summary, []
         case Role.COMMUNICATION:
             return status.story, []

@@ -148,7 +148,7 @@ class Board:
 
     def proposed(self, *plans: Plan, serial: int | None = None) -> Statement:
         body = Proposal(plans=list(plans), serial=serial or max(1, self.status.planning_serial), message="none fits")
-        return self.statement(Role.RESOLUTION, body)
+        return self.statement(self.status.proposing_role, body)
 
     def view(self, *statements: Statement, now: datetime = NOW, **values: Any) -> View:
         return View(

@@ -249,8 +249,10 @@ class TestActing:
 
     def test_people_take_over_from_a_rejected_plan_where_the_proposal_puts_them_next(self) -> None:
         board = Board()
-        said = board.proposed(board.voting(), a_plan("ask", a_step(ActionName.ESCALATE)), serial=1)
-        board.step(said, vote_envelopes=board.ballots(2, reject=4))
+        plans = board.voting(), a_plan("ask", a_step(ActionName.ESCALATE))
+        board.step(board.proposed(*plans), vote_envelopes=board.ballots(2, reject=4))
+        board.step(board.proposed(*plans))
+        board.step(board.proposed(*plans), vote_envelopes=board.ballots(2, reject=4))
         assert (board.status.phase, board.status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED)
 
     def test_a_plan_that_is_out_of_date_is_made_anew_before_people_are_asked(self) -> None:

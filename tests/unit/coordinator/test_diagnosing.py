@@ -79,6 +79,8 @@ class TestDiagnosing:
         assert board.step(diagnosed, now=later(55)).requeue_seconds == 60
         assert board.step(diagnosed, now=later(110)).requeue_seconds == 5
         board.step(diagnosed, now=later(115))
+        assert board.status.proposer == "verification"
+        board.step(diagnosed, now=later(175))
         assert board.status.phase is Phase.ESCALATED
         assert "no valid proposal within 60 s" in board.status.message
 
@@ -88,6 +90,8 @@ class TestDiagnosing:
         board.step(board.diagnosed(at=later(119)), now=later(119))
         assert board.status.phase is Phase.DIAGNOSING
         board.step(board.diagnosed(at=later(120)), now=later(120))
+        assert board.status.proposer == "verification"
+        board.step(board.diagnosed(at=later(240)), now=later(240))
         assert board.status.outcome is Outcome.ESCALATED
 
     def test_an_early_diagnosis_gives_the_plan_no_less_than_the_rest_of_its_own_time(self) -> None:
@@ -176,7 +180,7 @@ class TestDiagnosing:
             proposal_envelope=sign(proposal, board.keys["resolution"]),
         )
         assert [(a, q.offence) for a, q in transition.quarantines] == [("resolution", Offence.OUTSIDE_CATALOGUE)]
-        assert board.status.phase is Phase.ESCALATED
+        assert (board.status.proposer, board.status.plan) == ("verification", None)
 
 
 class TestAnUnknownCause:

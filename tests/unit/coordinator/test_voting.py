@@ -78,11 +78,13 @@ class TestVoting:
         assert board.status.phase is Phase.ESCALATED
         assert [p.runbook for p in board.status.consensus.history] == ["a", "b", "c"]
 
-    def test_a_rejected_plan_is_not_put_to_the_vote_again(self) -> None:
+    def test_a_plan_rejected_under_both_proposers_is_not_voted_on_again(self) -> None:
         board = Board()
         plan = board.voting()
-        board.step(vote_envelopes=board.ballots(0, reject=6))
-        board.step(board.proposed(plan))
+        for _ in range(2):
+            assert board.status.phase is Phase.VOTING
+            board.step(vote_envelopes=board.ballots(0, reject=6))
+            board.step(board.proposed(plan))
         assert board.status.phase is Phase.ESCALATED
 
     def test_two_faces_in_one_round_are_quarantined_and_count_for_nothing(self) -> None:

@@ -13,7 +13,6 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Assessment, Diagnosis, Forecast, Proposal
-from incident_commander.consensus.suspicion import detect_catalogue_violation
 from incident_commander.coordinator.cascades import stop_waiting, wait_for_root
 from incident_commander.coordinator.diagnosis_queue import wait_for_turn
 from incident_commander.coordinator.failures import is_waiting
@@ -22,6 +21,7 @@ from incident_commander.coordinator.phases.claim import wait_for_release
 from incident_commander.coordinator.phases.common_cause import continue_correlation, start_correlation
 from incident_commander.coordinator.phases.hold import defer_vote
 from incident_commander.coordinator.phases.outcome import escalate, escalate_as_planned, is_acceptable
+from incident_commander.coordinator.phases.proposer import quarantine_forger, replace_failed_proposer
 from incident_commander.coordinator.phases.vote import open_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
@@ -89,8 +89,12 @@ def diagnose(view: View) -> Transition:
         return ended
     alerts = view.incident.spec.alerts
     no_data = bool(alerts) and view.incident.spec.target_ref is None and not any(map(is_measured, alerts))
-    if has_cause and not no_data and proposal is None and (remaining := _get_planning_seconds_left(view)) > 0:
-        return draft.build(remaining)
+    if has_cause and not no_data:
+        remaining = _get_planning_seconds_left(view)
+        if (replaced := replace_failed_proposer(view, timed_out=remaining <= 0)) is not None:
+            return replaced
+        if proposal is None and remaining > 0:
+            return draft.build(remaining)
     forecast = view.runway.to_forecast() if view.runway is not None else view.get_statement(Role.PREDICTION, Forecast)
     draft.set(
         assessment=assessment,
@@ -164,6 +168,8 @@ def plan_again(view: View) -> Transition:
     """Wait for the next plan after one was rejected, went stale, was refused or was undone."""
     if is_waiting(view.incident):
         return continue_correlation(view) or _resume_planning(view)
+    if (replaced := replace_failed_proposer(view, timed_out=view.overdue)) is not None:
+        return replaced
     proposal = view.proposal
     draft = Draft(view.incident, view.now)
     if proposal is None and not view.overdue:
@@ -174,15 +180,12 @@ def plan_again(view: View) -> Transition:
 def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
     """Proceed with the first acceptable proposed plan, or escalate if the proposal is missing or invalid."""
     incident = view.incident
-    offence = detect_catalogue_violation(view.proposal_envelope, view.catalogue_mismatches, view.agents, view.now)
-    if offence is not None:
-        draft.quarantines.append((Role.RESOLUTION.value, offence))
-        draft.record(Reason.AGENT_QUARANTINED, offence.message, warning=True)
-        return escalate(draft, Reason.AGENT_QUARANTINED, offence.message)
+    if offence := quarantine_forger(view, draft):
+        return escalate(draft, Reason.AGENT_QUARANTINED, f"{incident.status.proposing_role}: {offence}")
     if proposal is None:
         message = (
             f"no valid proposal within {view.settings.planning_seconds} "
-            f"s{_explain_missing_statement(view, Role.RESOLUTION)}"
+            f"s{_explain_missing_statement(view, incident.status.proposing_role)}"
         )
         draft.condition(ConditionType.PLANNED, False, Reason.PROPOSAL_TIMED_OUT, message)
         return escalate(draft, Reason.PROPOSAL_TIMED_OUT, message)

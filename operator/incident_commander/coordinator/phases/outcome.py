@@ -11,16 +11,18 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.consensus.digest import plan_digest
+from incident_commander.coordinator.phases.proposer import find_next_proposer, replace_proposer
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.planning import template
 from incident_commander.planning.tried import list_final_rounds, tried_runbooks
 
 
-def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str) -> Transition:
+def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *, outvoted: bool = False) -> Transition:
     """Return to Planning, or escalate if the limits are reached or the next plan is an escalation.
 
-    The plan, its certificate and its verification remain in the status until the next plan replaces them.
+    The plan, its certificate and its verification remain in the status until the next plan replaces them. A proposer
+    that was ``outvoted`` is replaced.
     """
     status = view.incident.status
     consensus = draft.fields.get("consensus", status.consensus)
@@ -42,9 +44,17 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str) -
     can_retry = reason in (Reason.PLAN_STALE, Reason.RELEASED) or (
         reason is Reason.QUORUM_NOT_REACHED and runbook not in tried
     )
+    successor = find_next_proposer(view) if outvoted else None
+    if successor and not can_retry and not any(p.retriable and p.runbook == runbook for p in consensus.history):
+        # Otherwise a faulty proposer could rule out the right Runbook by naming it in a false plan.
+        history = [*consensus.history[:-1], consensus.history[-1].model_copy(update={"retriable": True})]
+        draft.set(consensus=consensus.model_copy(update={"history": history}))
+        can_retry = True
     proposal, next_plan = view.proposal, None if can_retry else _find_next_plan(view, tried | {runbook})
     if proposal is not None and next_plan is not None and next_plan.only_asks:
         return escalate_as_planned(draft, next_plan, proposal.message, after=message)
+    if successor is not None:
+        replace_proposer(draft, successor, "was outvoted")
     draft.set(
         phase=Phase.PLANNING,
         planning_serial=status.planning_serial + 1,

@@ -244,7 +244,8 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     reason = Reason.PLAN_STALE if stale else Reason.QUORUM_REJECTED if rejected else Reason.QUORUM_NOT_REACHED
     draft.condition(ConditionType.CONSENSUS_REACHED, False, reason, message)
     draft.record(reason, message, warning=True)
-    return replan_or_escalate(view, draft, reason, message)
+    dissent = sum(v.decision is not Decision.APPROVE and v.reason not in TEMPORARY_REASONS for v in votes)
+    return replan_or_escalate(view, draft, reason, message, outvoted=dissent > consensus.faults)
 
 
 def _close_round(view: View, decision: RoundDecision, message: str, approvals: int, rejections: int) -> Consensus:

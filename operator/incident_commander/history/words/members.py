@@ -24,7 +24,7 @@ def list_members(incident: Incident) -> list[Member]:
 def get_quarantined_agent(entry: TimelineEntry, incident: Incident) -> str | None:
     """Return the agent that a timeline entry quarantines, if any.
 
-    An entry about a vote starts with the voter's name. The only other offence is an invalid proposal.
+    The entry starts with the agent's name. Older versions omitted it for the resolution agent's invalid proposals.
     """
     if entry.reason != Reason.AGENT_QUARANTINED:
         return None

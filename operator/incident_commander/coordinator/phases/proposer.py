@@ -1,0 +1,66 @@
+"""Replacement of a proposer that is silent, quarantined or outvoted.
+
+A proposal authorises nothing, so the choice of proposer affects only whether a fix is found.
+"""
+
+from __future__ import annotations
+
+from incident_commander.api.reasons import Reason
+from incident_commander.api.role import PROPOSERS, Role
+from incident_commander.consensus.envelope import read_unverified
+from incident_commander.consensus.membership import list_members
+from incident_commander.consensus.suspicion import detect_catalogue_violation
+from incident_commander.coordinator.transition import Draft, Transition
+from incident_commander.coordinator.view import View
+
+
+def find_next_proposer(view: View) -> Role | None:
+    """Return another proposing role that has a valid key and is not quarantined, if any."""
+    eligible = {member.role for member in list_members(view.agents, view.now) if not member.quarantined}
+    return next((role for role in PROPOSERS if role in eligible and role != view.incident.status.proposing_role), None)
+
+
+def replace_proposer(draft: Draft, successor: Role, problem: str) -> None:
+    """Request plans from the successor. ``problem`` completes the sentence "the proposer ..."."""
+    message = f"the {draft.incident.status.proposing_role} agent {problem}; the {successor} agent proposes instead"
+    draft.set(proposer=successor).record(Reason.PROPOSER_REPLACED, message, warning=True)
+
+
+def quarantine_forger(view: View, draft: Draft) -> str:
+    """Quarantine the author of a proposal outside the catalogue. Return the offence, or an empty string."""
+    offence = detect_catalogue_violation(view.proposal_envelope, view.catalogue_mismatches, view.agents, view.now)
+    if offence is None:
+        return ""
+    agent = read_unverified(view.proposal_envelope).agent
+    draft.quarantines.append((agent, offence))
+    draft.record(Reason.AGENT_QUARANTINED, f"{agent}: {offence.message}", warning=True)
+    return offence.message
+
+
+def replace_failed_proposer(view: View, *, timed_out: bool) -> Transition | None:
+    """Replace a quarantined or silent proposer. Return None if it is neither, or if no agent can take over.
+
+    The phase is unchanged, so the successor's plan passes the same checks.
+    """
+    successor, draft = find_next_proposer(view), Draft(view.incident, view.now)
+    if successor is None or _has_tried_all_proposers(view):
+        return None
+    current = [m for m in list_members(view.agents, view.now) if m.role == view.incident.status.proposing_role]
+    if quarantine_forger(view, draft) or (current and all(member.quarantined for member in current)):
+        replace_proposer(draft, successor, "is quarantined")
+    elif view.proposal is None and timed_out:
+        replace_proposer(draft, successor, "sent no valid proposal in time")
+    else:
+        return None
+    seconds = view.settings.planning_seconds
+    return draft.set(deadline=view.after(seconds)).build(float(seconds))
+
+
+def _has_tried_all_proposers(view: View) -> bool:
+    """Return True if each proposer has had a turn, or two after a failed round, which can replace an honest one."""
+    status = view.incident.status
+    replacements = sum(
+        entry.reason == Reason.PROPOSER_REPLACED and (status.started_at is None or entry.at >= status.started_at)
+        for entry in status.timeline
+    )
+    return replacements + 1 >= len(PROPOSERS) * (2 if status.consensus.history else 1)
