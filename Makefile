@@ -147,6 +147,10 @@ test-campaign: $(STAMP) ## run `incident-commander rehearse` on a fixed set of s
 test-families: $(STAMP) ## check that a simulated fault gets each acting Runbook executed
 	@ALL_FAMILIES=1 $(PYTEST) tests/simulation/test_fault_families.py $(ARGS)
 
+test-controllers: $(STAMP) ## compare the simulator's controllers with a real kube-controller-manager (SEED=100)
+	@$(BIN)/python -m tests.controlplane assets > /dev/null
+	@SEED=$(SEED) $(PYTEST) -rP tests/functional/rehearsal/check_controllers.py $(ARGS)
+
 test-api: $(STAMP) ## check the REST API against its OpenAPI document with schemathesis
 	@$(BIN)/python -m tests.unit.gateway.rest.fuzz $(abspath $(BIN))/uv tool run schemathesis@4.32.5 run --max-examples 30
 
@@ -220,4 +224,4 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 .PHONY: bench-scale bench-mutation docs test-api generate dashboards picture
 .PHONY: image manifests e2e-reference e2e-chart e2e-console e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
-.PHONY: test-argocd test-tracing test-terraform test-minimum test-families test-campaign
+.PHONY: test-argocd test-tracing test-terraform test-minimum test-families test-campaign test-controllers

@@ -11,6 +11,13 @@ from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.controllers.events import EventRecorder
 from incident_rehearsal.controllers.replicas import REPLICA_FAILURE, own_and_owner_keys, set_condition, template_hash
+from incident_rehearsal.controllers.scaling import (
+    DESIRED_REPLICAS,
+    MAX_REPLICAS,
+    distribute_replicas,
+    get_creation_order,
+    is_scaling_event,
+)
 from incident_rehearsal.objects import (
     annotations_of,
     controller_of,
@@ -24,6 +31,7 @@ from incident_rehearsal.objects import (
     owner_reference,
     parse_kube_time,
 )
+from incident_rehearsal.patching import merge
 from incident_rehearsal.store import Key, WatchEvent, WatchType
 
 REVISION = "deployment.kubernetes.io/revision"
@@ -57,7 +65,11 @@ class DeploymentController:
             return None
         replica_sets = self._list_replica_sets(deployment)
         new = next((rs for rs in replica_sets if _has_same_template(rs, deployment)), None)
-        if not deployment["spec"].get("paused"):
+        active = [rs for rs in replica_sets if rs["spec"]["replicas"]]
+        if is_scaling_event(deployment, active):
+            for replica_set, replicas in distribute_replicas(deployment, active, rolling_bounds(deployment)[0]):
+                self._scale(deployment, replica_set, replicas)
+        elif not deployment["spec"].get("paused"):
             new = self._ensure_current_replica_set(deployment, new, replica_sets)
             deployment = self._api.store.get(DEPLOYMENT, namespace, name) or deployment
             old = [rs for rs in self._list_replica_sets(deployment) if rs["metadata"]["uid"] != new["metadata"]["uid"]]
@@ -98,7 +110,7 @@ class DeploymentController:
             "metadata": {
                 "name": f"{name_of(deployment)}-{hashed}",
                 "labels": template["metadata"]["labels"],
-                "annotations": {REVISION: revision, "deployment.kubernetes.io/desired-replicas": str(spec["replicas"])},
+                "annotations": {REVISION: revision, DESIRED_REPLICAS: str(spec["replicas"])},
                 "ownerReferences": [owner_reference(deployment)],
             },
             "spec": {"replicas": 0, "selector": selector, "template": template},
@@ -119,13 +131,14 @@ class DeploymentController:
         return self._api.change(kind, obj["metadata"]["namespace"], name_of(obj), annotated)
 
     def _scale(self, deployment: Object, replica_set: Object, replicas: int) -> None:
-        before = int(replica_set["spec"]["replicas"])
+        before, desired = int(replica_set["spec"]["replicas"]), int(deployment["spec"]["replicas"])
+        namespace, name = replica_set["metadata"]["namespace"], name_of(replica_set)
+        sizes = {DESIRED_REPLICAS: str(desired), MAX_REPLICAS: str(desired + rolling_bounds(deployment)[0])}
+        patch = {"metadata": {"annotations": sizes}, "spec": {"replicas": replicas}}
+        if before != replicas or not sizes.items() <= annotations_of(replica_set).items():
+            self._api.change(REPLICA_SET, namespace, name, lambda old: merge(copy_json(old), patch))
         if before == replicas:
             return
-        namespace, name = replica_set["metadata"]["namespace"], name_of(replica_set)
-        self._api.change(
-            REPLICA_SET, namespace, name, lambda old: {**old, "spec": {**old["spec"], "replicas": replicas}}
-        )
         direction = "up" if replicas > before else "down"
         message = f"Scaled {direction} replica set {name} from {before} to {replicas}"
         self._events.normal(deployment, "ScalingReplicaSet", message)
@@ -133,7 +146,7 @@ class DeploymentController:
     def _recreate(self, deployment: Object, new: Object, old: list[Object]) -> None:
         """Apply the Recreate strategy: scale old ReplicaSets to zero, and the new one up once their pods are gone."""
         for replica_set in old:
-            self._scale(deployment, replica_set, 0)
+            self._scale_down(deployment, replica_set, replica_set["spec"]["replicas"])
         namespace = deployment["metadata"]["namespace"]
         old_pods_gone = not any(owned_by(self._api.store.scan(POD, namespace), rs) for rs in old)
         if old_pods_gone:
@@ -150,15 +163,18 @@ class DeploymentController:
         total = new_replicas + sum(int(rs["spec"]["replicas"]) for rs in old)
         if new_replicas > desired:
             self._scale(deployment, new, desired)
-        elif new_replicas < desired and total < desired + surge:
+            return
+        if new_replicas < desired and total < desired + surge:
             self._scale(deployment, new, min(desired, new_replicas + desired + surge - total))
             return
         removable = total - (desired - unavailable) - (new_replicas - _count_available(new))
-        for replica_set in sorted(old, key=_get_revision):
+        if removable <= 0:
+            return
+        for replica_set in sorted(old, key=get_creation_order):
             unhealthy = int(replica_set["spec"]["replicas"]) - _count_available(replica_set)
             removable -= self._scale_down(deployment, replica_set, min(removable, unhealthy))
         surplus_available = _count_available(new) + sum(_count_available(rs) for rs in old) - (desired - unavailable)
-        for replica_set in sorted(self._reload_replica_sets(old), key=_get_revision):
+        for replica_set in sorted(self._reload_replica_sets(old), key=get_creation_order):
             surplus_available -= self._scale_down(
                 deployment, replica_set, min(surplus_available, int(replica_set["spec"]["replicas"]))
             )

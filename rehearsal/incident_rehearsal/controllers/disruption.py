@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from incident_commander.api.kinds import POD, POD_DISRUPTION_BUDGET
+from incident_commander.api.kinds import POD, POD_DISRUPTION_BUDGET, find_kind_by_name
 from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.controllers.replicas import list_active_pods
-from incident_rehearsal.objects import controller_of, dig, is_ready, labels_of, name_of
+from incident_rehearsal.objects import controller_of, dig, is_ready, labels_of, name_of, uid_of
 from incident_rehearsal.store import Key, WatchEvent
 
 
@@ -38,9 +38,9 @@ class DisruptionController:
         budget = self._api.store.get(POD_DISRUPTION_BUDGET, namespace, name)
         if budget is None or budget["metadata"].get("deletionTimestamp"):
             return None
-        pods = list_covered_pods(budget, list_active_pods(self._api.store.scan(POD, namespace)))
+        pods = list_covered_pods(budget, self._api.store.scan(POD, namespace))
         expected, desired_healthy = self._compute_requirements(budget["spec"], pods, namespace)
-        healthy = sum(is_ready(pod) for pod in pods)
+        healthy = sum(is_ready(pod) for pod in list_active_pods(pods))
         allowed = max(0, healthy - desired_healthy) if expected else 0
         status = {
             "observedGeneration": budget["metadata"]["generation"],
@@ -63,10 +63,16 @@ class DisruptionController:
         return expected, _resolve_int_or_percent(min_available if min_available is not None else 1, expected)
 
     def _count_desired_replicas(self, pods: Sequence[Object], namespace: str) -> int:
-        """Return the total desired replicas of the pods' controllers."""
-        owner_uids = {str(owner["uid"]) for pod in pods if (owner := controller_of(pod)) is not None}
-        controllers = (obj for _, obj in self._api.store.iter_all() if obj["metadata"]["uid"] in owner_uids)
-        return sum(int(dig(obj, "spec", "replicas") or 0) for obj in controllers)
+        """Return the total desired replicas of the pods' workloads. A Deployment's surge does not count."""
+        replicas = {}
+        for pod in pods:
+            workload = pod
+            while (ref := controller_of(workload)) and (kind := find_kind_by_name(ref["kind"])):
+                if (owner := self._api.store.get(kind, namespace, ref["name"])) is None:
+                    break
+                workload = owner
+            replicas[uid_of(workload)] = int(dig(workload, "spec", "replicas") or 0)
+        return sum(replicas.values())
 
 
 def _resolve_int_or_percent(value: object, total: int) -> int:

@@ -179,10 +179,16 @@ def _with_metadata(meta: dict[str, Any], old: Object) -> Object:
     return {**old, "metadata": meta}
 
 
-def _rank_for_deletion(pod: Object) -> tuple[bool, bool, int, str]:
-    """Return the sort key for scale-down: unscheduled, then not ready, then newest (``controller.ActivePods``)."""
+def _rank_for_deletion(pod: Object) -> tuple[bool, bool, bool, int, str]:
+    """Return the sort key for scale-down: unscheduled, Pending, not ready, then newest (``controller.ActivePods``)."""
     created = -int(parse_kube_time(pod["metadata"]["creationTimestamp"]).timestamp())
-    return bool(dig(pod, "spec", "nodeName")), is_ready(pod), created, name_of(pod)
+    return (
+        bool(dig(pod, "spec", "nodeName")),
+        dig(pod, "status", "phase") == "Running",
+        is_ready(pod),
+        created,
+        name_of(pod),
+    )
 
 
 def set_condition(conditions: list[dict[str, Any]], new: dict[str, Any], now: str) -> list[dict[str, Any]]:
