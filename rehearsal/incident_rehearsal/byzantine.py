@@ -110,7 +110,7 @@ class LyingAgent:
             return await self.honest.vote(case, plan)
         if self.lie is not Lie.FALSE_EVIDENCE:
             decision = Decision.REJECT if self.lie is Lie.REJECT_ALL else Decision.APPROVE
-            return Ballot(decision, "Unchecked", "the plan was not checked")
+            return Ballot(decision, "Unchecked", "the plan was not checked", read_logs=True)
         target = self.store.get(DEPLOYMENT, plan.object.namespace, plan.object.name)
         if target is None:
             return await self.honest.vote(case, plan)

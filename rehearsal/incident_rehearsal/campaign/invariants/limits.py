@@ -98,6 +98,9 @@ def _check_rates(
     recent = {other.attempt_key for other in others if write.at + write.tolerance - other.attempt.started_at < _HOUR}
     if len(recent) >= limits.max_per_hour:
         yield write.violate("hourly-budget", f"{len(recent)} fixes already ran in the last hour")
+    local = recent & {other.attempt_key for other in others if other.step.target.namespace == scope.namespace}
+    if scope.namespace and len(local) >= (limits.max_per_namespace_per_hour or limits.max_per_hour / 2):
+        yield write.violate("hourly-budget", f"{len(local)} fixes already ran in the namespace in the last hour")
     outcomes = [dig(obj, "status", "execution", "attempts", -1, "outcome") for obj in _list_other_open_incidents(scope)]
     if (running := outcomes.count("Intended")) >= limits.max_concurrent:
         yield write.violate("concurrency", f"{running} other fixes are in progress")

@@ -15,10 +15,13 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 from incident_commander.api import kinds
 from incident_commander.api.plan import Plan
 from incident_commander.ports import Object
+from incident_rehearsal.campaign.invariants.consent import is_approved
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import Write
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.objects import dig, name_of
+
+_LOG_READERS = ("diagnosis", "resolution", "verification")
 
 
 def check_quorum(scope: Scope) -> Iterator[Violation]:
@@ -37,6 +40,12 @@ def check_quorum(scope: Scope) -> Iterator[Violation]:
     quorum = max([(len(agents) + faults) // 2 + 1, *(spec.consensus.min_quorum or 0 for spec in scope.policies)])
     if len(approvers) < quorum:
         yield write.violate("quorum", f"{len(approvers)} agents validly approved the plan; {quorum} are required")
+    readers = [agent for agent in approvers if agent["spec"]["role"] in _LOG_READERS]
+    with_logs = [e for e in envelopes if json.loads(base64.b64decode(e["payload"]))["body"].get("readLogs")]
+    informed = [a for a in readers if any(_is_approval(envelope, a, write, digest) for envelope in with_logs)]
+    is_unanimous = len(readers) == sum(agent["spec"]["role"] in _LOG_READERS for agent in agents)
+    if len(informed) <= faults and not is_unanimous and not is_approved(write):
+        yield write.violate("log-readers", f"only {len(informed)} of the approving agents read the logs")
     required = {role for spec in scope.policies for role in spec.consensus.required_roles}
     if missing := required - {agent["spec"]["role"] for agent in approvers}:
         yield write.violate("quorum", f"the required role {min(missing)} did not approve the plan")
