@@ -26,12 +26,13 @@ class DisruptionController:
         self._api = api
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """Yield the key of a changed budget, or of all budgets in a changed pod's namespace."""
+        """Yield the key of a changed budget, or of the budgets that cover a changed pod."""
         if event.kind == POD_DISRUPTION_BUDGET:
             yield event.key
         elif event.kind == POD:
             for budget in self._api.store.scan(POD_DISRUPTION_BUDGET, event.key[0]):
-                yield event.key[0], name_of(budget)
+                if list_covered_pods(budget, [event.object, event.old or event.object]):
+                    yield event.key[0], name_of(budget)
 
     def reconcile(self, namespace: str, name: str) -> float | None:
         """Update the budget's status."""
