@@ -64,12 +64,12 @@ async def start_stack(
     session = await exits.enter_async_context(aiohttp.ClientSession(connector=aiohttp.TCPConnector(force_close=True)))
     registry = await exits.enter_async_context(EmptyRegistry())
     await take_possession(api, OPERATOR_NAMESPACE, say)
-    await delete_leftovers(api, say)
     monitors, installation, _ = await asyncio.gather(
         monitoring.start(exits, api, rules, private, logs, say),
         install(api, private, say),
         asyncio.to_thread(lambda: [builds.load_app_image(folder) for folder in images]),
     )
+    await delete_leftovers(api, say)
     await exits.enter_async_context(meanwhile(volumes.provision(api)))
     await api.apply([*map(build_namespace, namespaces), *read(HERE / "policy.yaml")])
 
