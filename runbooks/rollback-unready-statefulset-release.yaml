@@ -8,7 +8,7 @@ spec:
     limit or a new securityContext.
   match:
     causes: [MemoryLimitTooLow, CPUThrottled, AppNotAnswering, VolumePermissionDenied, DependencyAddressWrong,
-      DatabaseCredentialsInvalid, UnschedulableResources]
+      DatabaseCredentialsInvalid, UnschedulableResources, ApplicationError]
     kinds: [StatefulSet]
     minConfidence: 60
   priority: 220

@@ -142,7 +142,8 @@ async def test_an_unrelated_failure_does_not_activate_staged_configuration(count
     await app.expect_request(action, "configuration edits")
 
 
-async def test_a_restart_loads_the_setting_that_the_error_names():
+@pytest.mark.parametrize("host", ["blue.db.example", "green.db.example"])
+async def test_a_restart_loads_the_named_setting_unless_another_is_staged(host):
     accepted = {"app-1", "app-2"}
 
     def program(context):
@@ -151,9 +152,14 @@ async def test_a_restart_loads_the_setting_that_the_error_names():
         return Behaviour(accepts_probes=lambda: user in accepted, periodic_log=error)
 
     app = await App(program).wait()
-    app.world.set_config("shop", "app", {"DB_HOST": "blue.db.example", "DB_USER": "app-2"})
+    for user in ("app-1", "app-2"):
+        await app.wait(60)
+        app.world.set_config("shop", "app", {"DB_HOST": host, "DB_USER": user})
     accepted.remove("app-1")
-    await app.expect_fix("RestartRollout")
+    if host.startswith("blue"):
+        await app.expect_fix("RestartRollout")
+    else:
+        await app.expect_request("RestartRollout", "configuration edits")
 
 
 async def test_a_release_whose_first_migration_log_is_gone_needs_approval():

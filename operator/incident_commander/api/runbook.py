@@ -23,7 +23,7 @@ class Precondition(enum.StrEnum):
     EARLIER_REVISION_SERVED = "EarlierRevisionServed"
     RECENT_ROLLOUT = "RecentRollout"
     LATEST_REVISION_NEVER_READY = "LatestRevisionNeverReady"
-    """No pod of the latest revision has been ready."""
+    """No pod of the latest revision has been ready, and none runs a new image on a persistent volume."""
     OTHER_REPLICAS_HEALTHY = "OtherReplicasHealthy"
     OWNED_BY_CONTROLLER = "OwnedByController"
     OWN_POOL_EMPTY = "OwnPoolEmpty"

@@ -17,7 +17,7 @@ from incident_commander.evidence.owners import find_controller, list_pods
 from incident_commander.evidence.pod_history import was_never_ready
 from incident_commander.evidence.pods import containers
 from incident_commander.evidence.revisions import has_served_traffic, list_revisions
-from incident_commander.evidence.storage import local_data
+from incident_commander.evidence.storage import has_claims, local_data
 
 _Check = Callable[[Hypothesis, Situation], object]
 
@@ -61,11 +61,15 @@ def _require_recent_rollout(hypothesis: Hypothesis, situation: Situation) -> Non
 
 
 def _require_never_ready(hypothesis: Hypothesis, situation: Situation) -> None:
-    """Require that no pod of the newest revision has been ready, so that it has accepted no writes."""
-    if not was_never_ready(situation.target, situation.related):
-        raise Refusal(
-            "RevisionWasReady", f"pods of the latest revision of {reference(situation.target)} may have served"
-        )
+    """Require that the newest revision has neither served nor been able to upgrade the files on its volumes."""
+    target = situation.target
+    if not was_never_ready(target, situation.related):
+        raise Refusal("RevisionMayHaveWritten", f"pods of the latest revision of {reference(target)} may have served")
+    new, old = (
+        {c.spec.get("image") for c in containers(revision.template)} for revision in select_revisions(situation)
+    )
+    if new != old and has_claims(target):
+        raise Refusal("RevisionMayHaveWritten", f"the new image of {reference(target)} may have upgraded its data")
 
 
 def _require_others_healthy(hypothesis: Hypothesis, situation: Situation) -> None:

@@ -497,8 +497,8 @@ def test_nor_is_one_that_its_pods_passed_before_a_restart(since, cause):
 
 @pytest.mark.parametrize(
     ("unready", "sibling", "way_back"),
-    [(300, False, True), (100, False, False), (300, True, False)],
-    ids=["none has answered", "it had answered", "another one answers"],
+    [(300, False, True), (100, False, True), (0, False, False), (300, True, False)],
+    ids=["none has answered", "it hung soon", "it hung after five minutes", "another one answers"],
 )
 def test_a_release_whose_pods_never_answer_has_a_way_back(unready, sibling, way_back):
     web = deployment(revision=2, template=template("web", container(image="web:2", readinessProbe=HTTP)))

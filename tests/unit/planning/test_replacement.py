@@ -8,15 +8,20 @@ import pytest
 from incident_commander.actions.action import Situation
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.plan import ActionName
+from incident_commander.api.runbook import Precondition
+from incident_commander.errors import Refusal
 from incident_commander.evidence.image_tags import has_mutable_image
 from incident_commander.evidence.revisions import Revision, pods_of_revision
 from incident_commander.guards.approval import check_approval
 from incident_commander.guards.disruption import estimate_disruption
 from incident_commander.guards.min_healthy import check_min_healthy
 from incident_commander.planning.blast_radius import compute_impact
+from incident_commander.planning.preconditions import require
 from tests.unit.actions.workloads import pod, workload
 from tests.unit.guards.scene import NOW, PDBS, pod_scene, scene
 from tests.unit.guards.test_disruption_budget import budget
+from tests.unit.planning.case import hypothesis
+from tests.unit.planning.test_intent import roll_out
 
 PARALLEL = {"podManagementPolicy": "Parallel"}
 
@@ -120,3 +125,13 @@ def test_stateful_set_pods_carry_the_name_of_their_revision():
     member, source = pod(), {"metadata": {"labels": {"controller.kubernetes.io/hash": "5d8"}}}
     member["metadata"]["labels"]["controller-revision-hash"] = "web-5d8"
     assert pods_of_revision(Revision(1, "web-5d8", None, {}, source), [member, pod()]) == [member]
+
+
+@pytest.mark.parametrize(("old", "message"), [({"args": ["-v"]}, "may have served"), ({"image": "db:15"}, "upgraded")])
+def test_a_revision_that_may_have_changed_its_volume_is_not_treated_as_unused(old, message):
+    target, related = roll_out(old, {})
+    target["spec"]["volumeClaimTemplates"] = [{"metadata": {"name": "data"}}]
+    if "image" in old:
+        related["pods"] = []
+    with pytest.raises(Refusal, match=message):
+        require(Precondition.LATEST_REVISION_NEVER_READY, hypothesis(), Situation(target, related))

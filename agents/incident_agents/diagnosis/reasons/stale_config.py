@@ -13,6 +13,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence import fields
+from incident_commander.evidence.config_state import has_started_since, list_edit_times
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import extract_message
@@ -38,7 +39,9 @@ def confirm_stale_config(case: Case, finding: Finding) -> Finding:
     if workload is None or kind not in ("ConfigMap", "Secret"):
         return finding
     error = finding.facts.get("staleConfigError") or _find_error(case, workload, finding, kind, name)
-    if is_refuted_by_ready_pods(workload):
+    if is_refuted_by_ready_pods(workload) or (
+        error and kind == "ConfigMap" and _has_earlier_edit(case, workload, name)
+    ):
         dropped = "staleConfigError" if error else "changedSinceStart"
         return replace(finding, facts={fact: value for fact, value in finding.facts.items() if fact != dropped})
     if not error:
@@ -65,6 +68,14 @@ def find_error_naming_edit(case: Case, workload: Workload, config_map: str) -> t
             ):
                 return parsed.log, group.line
     return None
+
+
+def _has_earlier_edit(case: Case, workload: Workload, name: str) -> bool:
+    """Return True if other keys were already staged before the ConfigMap's last edit."""
+    config_map = case.find(kinds.CONFIG_MAP, workload.namespace, name) or {}
+    versions = list_versions(case.evidence.versions, kinds.CONFIG_MAP, workload.namespace, name)
+    earlier = list_edit_times(config_map, workload.object, versions)[1:]
+    return any(not has_started_since(pod, at) for at in earlier for pod in workload.active_pods)
 
 
 def _find_error(case: Case, workload: Workload, finding: Finding, kind: str, name: str) -> str:

@@ -48,4 +48,6 @@ def _find_shortfalls(
         situation = situations[str(step.target)]
         if disruption := predict_disruption(plan, step, situation, plan.issued_at):
             floor = find_floor_shortfall(step, disruption, policy)
-            yield from filter(None, (floor, find_budget_shortfall(step, disruption, situation)))
+            # No approval can make the API server exceed a budget for an eviction.
+            budget = find_budget_shortfall(step, disruption, situation) if step.verb is not Verb.EVICT else None
+            yield from filter(None, (floor, budget))
