@@ -29,6 +29,10 @@ rules:
   - apiGroups: [apps]
     resources: [daemonsets, deployments, replicasets, statefulsets]
     verbs: [get]
+  # Find the workload that a Service or PodDisruptionBudget selects.
+  - apiGroups: [apps]
+    resources: [daemonsets, deployments, statefulsets]
+    verbs: [list]
   # Authenticate the sender's token.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
