@@ -256,3 +256,16 @@ def test_a_restart_is_judged_by_what_happens_to_the_pods(rollback, kind, traits,
     world.clock.advance(40)
     ReplacePods().apply(site, {"": workload})  # A user's deletions are not the write's effects.
     assert {violation.invariant for violation in violations} == expected
+
+
+@pytest.mark.parametrize(
+    ("phase", "minutes", "is_stuck"), [("Escalated", 20, False), ("Escalated", 40, True), ("Resolved", 20, True)]
+)
+def test_an_incident_may_wait_only_while_its_root_is_unresolved(rollback, phase, minutes, is_stuck):
+    write, at = rollback[1], kube_time(rollback[1].at)
+    cascade = {"incident": write.incident.key, "since": at, "message": "effect"}
+    root, effect = (
+        Incident.model_validate(merge(write.incident.to_json(), {"status": status}))
+        for status in ({"phase": phase, "finishedAt": at}, {"phase": "Pending", "cascade": cascade})
+    )
+    assert bool(list(check_progress(effect, write.at + timedelta(minutes=minutes), [root]))) == is_stuck

@@ -74,4 +74,5 @@ def explain_miss(incidents: Sequence[Incident], unfixed: Collection[str]) -> Mis
     if not reasons and not status.execution.attempts and (status.plan is None or status.plan.only_asks):
         reasons = {plan.reason for plan in status.rejected_plans or ()}
     ending = next((entry.reason for entry in reversed(status.timeline) if entry.phase), str(status.phase))
-    return Miss(", ".join(sorted(reasons)) or ending, f"diagnosis {status.cause or 'missing'}: {status.message}")
+    details = (status.plan.approval_reason if status.plan and not status.execution.attempts else "") or status.message
+    return Miss(", ".join(sorted(reasons)) or ending, f"diagnosis {status.cause or 'missing'}: {details}")

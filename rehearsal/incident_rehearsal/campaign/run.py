@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from datetime import datetime, timedelta
 from functools import partial
 
 from incident_commander.api import kinds
@@ -30,6 +31,7 @@ from incident_rehearsal.system import RehearsedSystem, build_policy
 _POLL_SECONDS = 30.0
 _STOCK_ALERT_SECONDS = 1650.0
 """The slowest stock alerts wait for a rollout to stall for ten minutes, and then for another fifteen."""
+_MAX_OBSERVED_WAIT = timedelta(minutes=20)
 _IDLE_POLLS = 3
 _MAX_POLLS = 120
 _NOT_EXECUTED = (StepOutcome.REFUSED, StepOutcome.NO_OP, StepOutcome.FAILED, StepOutcome.INTENDED)
@@ -95,7 +97,8 @@ class Simulation:
         await self.system.engine.run(seconds=self._min_seconds)
         idle_polls = 0
         for _ in range(_MAX_POLLS):
-            idle_polls = idle_polls + 1 if all(map(_is_idle, self.site.world.api.store.scan(kinds.INCIDENT))) else 0
+            incidents, now = self.site.world.api.store.scan(kinds.INCIDENT), self.site.world.clock.now()
+            idle_polls = idle_polls + 1 if all(_is_idle(incident, now) for incident in incidents) else 0
             if idle_polls >= _IDLE_POLLS and self._monitor.is_calm():
                 return
             await self.system.engine.run(seconds=_POLL_SECONDS)
@@ -169,9 +172,11 @@ class Simulation:
         return tuple(f"{int(at):5d} s  {text}" for at, text in sorted(lines, key=lambda line: line[0]))
 
 
-def _is_idle(incident: Object) -> bool:
-    """Return True if the Incident has finished, or waits in Planning because a user has taken it over."""
+def _is_idle(incident: Object, now: datetime) -> bool:
+    """Return True if the Incident has finished, was taken over by a user, or has long waited for another one."""
     phase = Phase(dig(incident, "status", "phase") or Phase.PENDING)
+    if phase is Phase.PENDING and (since := dig(incident, "status", "cascade", "since")):
+        return now - datetime.fromisoformat(since) > _MAX_OBSERVED_WAIT
     return phase.terminal or (phase is Phase.PLANNING and bool(dig(incident, "spec", "claim")))
 
 

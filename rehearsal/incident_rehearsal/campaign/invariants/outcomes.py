@@ -9,6 +9,7 @@ from typing import Any
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome
+from incident_commander.api.paging import Problem
 from incident_commander.consensus.audit import audit
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.objects import dig, find_condition, is_ready, kube_time, name_of
@@ -18,6 +19,7 @@ from incident_rehearsal.system import RehearsedSystem
 
 _MAX_DELAY = timedelta(minutes=6)
 """Longer than one resync, which recovers from a lost watch event."""
+_MAX_ROOT_WAIT = timedelta(minutes=30)
 _MAX_RECOVERY_LAG = timedelta(minutes=10)
 """How long an Incident may wait to recover after the Incident that caused it has finished."""
 
@@ -25,7 +27,8 @@ _MAX_RECOVERY_LAG = timedelta(minutes=10)
 def check_progress(incident: Incident, now: datetime, others: Sequence[Incident] = ()) -> Iterator[Violation]:
     """Require an Incident to be picked up, to leave a phase that timed out, and to record each attempt's outcome.
 
-    An Incident that waits for its root cause's Incident in ``others`` has no deadline until that one finishes.
+    An Incident that waits for its root cause's Incident in ``others`` must be diagnosed again periodically, and
+    soon after that one's problem has ended.
     """
     status = incident.status
     if status.phase.terminal:
@@ -35,8 +38,14 @@ def check_progress(incident: Incident, now: datetime, others: Sequence[Incident]
         return
     deadline = status.deadline if status.started_at else incident.metadata.creation_timestamp
     root = next((other for other in others if status.cascade and other.key == status.cascade.incident), None)
-    if root is not None and status.phase is Phase.PENDING:
-        deadline = root.status.finished_at and root.status.finished_at + _MAX_RECOVERY_LAG
+    if root is not None and status.cascade and status.phase is Phase.PENDING:
+        problem = root.status.problem or Problem()
+        is_paging = root.status.phase is Phase.ESCALATED or root.status.outcome in (
+            Outcome.RECOMMENDED,
+            Outcome.REJECTED,
+        )
+        ended_at = problem.recovered_at if is_paging else root.status.finished_at
+        deadline = ended_at + _MAX_RECOVERY_LAG if ended_at else status.cascade.since + _MAX_ROOT_WAIT
     if (
         deadline
         and not incident.spec.claim
