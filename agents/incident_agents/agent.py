@@ -35,6 +35,7 @@ class Case:
     incident: Incident
     statements: Mapping[Role, Statement] = field(default_factory=dict)
     previous_statement: Statement | None = None
+    quarantined_roles: frozenset[Role] = frozenset()
 
     def assessment(self) -> Assessment | None:
         """Return the detection agent's statement, if any."""

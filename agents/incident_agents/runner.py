@@ -269,7 +269,8 @@ class AgentRunner:
                 verified.append(statement)
         previous = next((s for s in verified if s.agent == self._identity.name), None)
         latest = {Role(s.role): s for s in sorted(verified, key=lambda s: s.issued_at)}
-        return Case(now=now, incident=incident, statements=latest, previous_statement=previous)
+        quarantined = frozenset(agent.spec.role for agent in agents if agent.status.quarantine is not None)
+        return Case(now, incident, statements=latest, previous_statement=previous, quarantined_roles=quarantined)
 
     def _has_valid_identity(self, agents: Sequence[AgentResource]) -> bool:
         """Return True if this agent's signature would be accepted.

@@ -54,6 +54,15 @@ async def test_a_quarantined_proposer_is_replaced_in_later_incidents_too():
     assert [a.metadata.name for a in await read_agents(shop.world.cluster()) if a.status.quarantine] == ["resolution"]
 
 
+async def test_a_quarantined_diagnosis_agent_does_not_block_later_incidents():
+    shop = Shop()
+    compromise(shop, "diagnosis", "false-evidence")
+    await release(shop)
+    status = await release(shop, "api")
+    assert [member.agent for member in status.consensus.members if member.quarantined] == ["diagnosis"]
+    assert status.outcome == "Remediated", status.message
+
+
 async def test_two_silent_proposers_escalate():
     shop = Shop()
     shop.system.engine.stop("resolution")

@@ -77,11 +77,23 @@ class ResolutionAgent:
 
         A plan that the executor would always refuse is skipped in favour of the next Runbook.
         """
-        hypotheses = select_hypotheses(case, MIN_ACTION_CONFIDENCE)
-        if not hypotheses or case.incident.status.proposing_role is not self.role:
+        if case.incident.status.proposing_role is not self.role:
             return None
         with require_fresh_reads():
-            return await self._propose(case, hypotheses)
+            if case.diagnosis() is None and Role.DIAGNOSIS in case.quarantined_roles:
+                hypotheses = await self._diagnose_without_report(case)
+            else:
+                hypotheses = select_hypotheses(case, MIN_ACTION_CONFIDENCE)
+            return await self._propose(case, hypotheses) if hypotheses else None
+
+    async def _diagnose_without_report(self, case: Case) -> list[Hypothesis]:
+        """Return this agent's own hypotheses if a proposal is due and it could read the logs."""
+        previous = case.proposal()
+        if previous is not None and previous.serial == case.incident.status.planning_serial and previous.hold is None:
+            return []
+        evidence, own = await self._source.diagnosis(case.incident, changes=True)
+        is_usable = self._source.has_read_logs(evidence) and is_confident(own, MIN_ACTION_CONFIDENCE)
+        return redact_diagnosis(case, evidence, own).hypotheses if is_usable else []
 
     async def _propose(self, case: Case, hypotheses: Sequence[Hypothesis]) -> Proposal | None:
         """Derive plans from the Runbooks not yet tried, and return the proposal to publish.
