@@ -152,3 +152,7 @@
   verbs: [patch]
   resources: [diagnosisrules/status.incidentcommander.io]
   why: no scenario creates a DiagnosisRule; tests/functional/operator covers its status
+- identities: [executor, agent-verification]
+  verbs: [patch]
+  resources: [replicasets.apps]
+  why: used only when an undo leaves failing pods behind; both identities share the role of the enabled actions
