@@ -156,7 +156,13 @@ def verdict(web, objects, logs=()):
 
 
 @pytest.mark.parametrize(
-    ("labels", "expected"), [({"app": "web"}, "migrated"), ({"app": "invoices"}, ""), ({}, "migrationUnknown")]
+    ("labels", "expected"),
+    [
+        ({"app": "web"}, "migrated"),
+        ({"app": "invoices-migrate"}, ""),
+        ({"app": "db-migrate"}, "migrationUnknown"),
+        ({}, "migrationUnknown"),
+    ],
 )
 def test_a_job_counts_only_against_its_own_application(labels, expected):
     web, objects = released()

@@ -20,6 +20,8 @@ from incident_commander.ports import Object
 _TOOL_OUTPUT = get_phrases("MigrationTool")
 _APPLICATION_LABELS = ("app", "app.kubernetes.io/name")
 _RELEASE_LABELS = ("release", "app.kubernetes.io/instance")
+_GENERIC_WORDS = frozenset({"db", "database", "data", "schema", "sql", "postgres", "mysql", "job", "upgrade", "update"})
+"""Words in a Job's label that do not name an application."""
 _MAX_POD_CREATION_DELAY = timedelta(minutes=1)
 """If a release's oldest pod was created later than this, its first pods are assumed to be deleted."""
 
@@ -64,9 +66,8 @@ def belongs_to_release(case: Case, job_pod: Object, workload: Workload) -> bool 
     if _list_connections(job_pod) & _list_connections(template) or _shares_label(job_pod, workload, _RELEASE_LABELS):
         return None
     labels = fields.strings(job_pod, "metadata", "labels")
-    names_other_application = any(
-        key in labels and not runs_migration_tool({"name": labels[key]}) for key in _APPLICATION_LABELS
-    )
+    words = {word for key in _APPLICATION_LABELS for word in labels.get(key, "").split("-")} - _GENERIC_WORDS
+    names_other_application = any(word.isalpha() and not runs_migration_tool({"name": word}) for word in words)
     others = (w for w in case.workloads if w.kind == "Deployment" and w.namespace == workload.namespace)
     is_foreign = names_other_application or any(
         _list_repositories(job_pod) & _list_repositories(w.object) for w in others

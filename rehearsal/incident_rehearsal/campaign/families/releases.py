@@ -98,11 +98,14 @@ FAMILIES = (
     Family("crashing-statefulset", _CRASHING, "rollback-bad-statefulset-rollout", _ROLLBACK, kinds=_STATEFUL),
     Family(
         "unready-statefulset",
-        (Behave(fail_probes(), tag=NEXT_TAG), Release()),
+        (
+            Behave(of_limit={"memory_bytes": 0.7}, at=FROM_START),
+            Release("", container={"resources": {"limits": {"memory": "16Mi"}, "requests": {"memory": "16Mi"}}}),
+        ),
         "rollback-unready-statefulset-release",
         _ROLLBACK,
         kinds=_STATEFUL,
-        needs=("probe",),
+        needs=("probe", "generated"),
     ),
     Family("refused-statefulset", _REFUSED, "rollback-refused-statefulset-release", _ROLLBACK, kinds=_STATEFUL),
     Family(
