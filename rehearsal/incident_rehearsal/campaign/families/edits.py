@@ -84,11 +84,11 @@ FAMILIES = (
     Family(
         "lowered-memory-limit",
         (
-            Behave(of_limit={"memory_bytes": 0.7}, at=FROM_START),
+            Behave({"ready_after": 10.0}, {"memory_bytes": 0.7}, at=FROM_START),
             Release("", container={"resources": {"limits": {"memory": "160Mi"}}}, manager="kubectl-set"),
         ),
         fixes=(ActionName.ROLLBACK_ROLLOUT, ActionName.SET_RESOURCES),
-        needs=("generated",),
+        needs=("generated", "probe"),
     ),
     Family(
         "selector-typo",
