@@ -65,7 +65,11 @@ class Ledger:
             # Attempts of archived Incidents come from the ConfigMap or ``recall``; see ``coordinator/archiving.py``.
             listed = await list_attempts(self._cluster, NOT_ARCHIVED if stored is not None else None)
             listed_uids = {past.incident_uid for past in listed}
-            unlisted = [replace(past, terminal=True) for past in stored or () if past.incident_uid not in listed_uids]
+            unlisted = [
+                replace(past, terminal=True)
+                for past in stored or ()
+                if past.incident_uid not in listed_uids or (past.rejected_by and past not in listed)
+            ]
             self._attempts = {}
             for past in (*unlisted, *listed):
                 self._attempts.setdefault(past.incident_uid, []).append(past)

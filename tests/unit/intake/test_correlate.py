@@ -123,7 +123,7 @@ class TestAnotherAlertOfWhatPeopleHave:
     def test_joins_for_another_diagnosis_when_it_began_later(self) -> None:
         board = self.escalated()
         assert board.send(alert("a2", at=313)) == [Fate.JOINED]
-        assert [len(stored.spec.alerts) for stored in board.specs] == [1, 1]
+        assert [len(stored.spec.alerts) for stored in board.specs] == [2]
 
     @pytest.mark.parametrize(("cause", "confidence"), [("Unknown", 90), ("", None), ("ImageNotFound", 49)])
     def test_is_a_new_incident_when_the_cause_was_not_known(self, cause: str, confidence: int | None) -> None:
