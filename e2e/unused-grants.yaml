@@ -106,6 +106,10 @@
   verbs: [list]
   resources: [nodes]
   why: a node that an alert names by its address; kube-state-metrics names it as the API server does
+- identities: [gateway]
+  verbs: [list]
+  resources: [daemonsets.apps, deployments.apps, statefulsets.apps]
+  why: used only for an alert about a Service or PodDisruptionBudget, to find its workload
 - identities: [agent-detection, agent-verification]
   verbs: [list, watch]
   resources: [httproutes.gateway.networking.k8s.io]
