@@ -197,6 +197,9 @@ e2e-all: $(STAMP) ## run all scenarios
 e2e-reference: $(STAMP) ## inject faults into real software on a stock monitoring stack (STOCK_RULES=DIR; ARGS=--help)
 	@$(BIN)/python -m e2e.reference $(ARGS)
 
+e2e-reference-fast: $(STAMP) ## run the three reference faults that CI runs
+	@$(BIN)/python -m e2e.reference --fast --baseline 90 celery-redis-memory celery-redis-typo django-nginx-typo
+
 e2e-chart: $(STAMP) ## run the core scenarios against the image and Helm chart
 	@$(BIN)/python -m e2e --chart
 
@@ -222,6 +225,6 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 .PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
 .PHONY: console console-pages console-lint test-browser test-login node browser
 .PHONY: bench-scale bench-mutation docs test-api generate dashboards picture
-.PHONY: image manifests e2e-reference e2e-chart e2e-console e2e-lifecycle
+.PHONY: image manifests e2e-reference e2e-reference-fast e2e-chart e2e-console e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
 .PHONY: test-argocd test-tracing test-terraform test-minimum test-families test-campaign test-controllers
