@@ -21,6 +21,7 @@ from incident_commander.guards import enabled
 from incident_commander.guards.chain import CHAIN
 from incident_commander.guards.claim import require_unclaimed
 from incident_commander.planning import blast_radius, data, intent, onset, planner, prevention
+from incident_commander.planning.replacement import availability, differences
 from incident_commander.verification import bystanders
 from incident_rehearsal.campaign.model import Inputs, Trial, TrialResult
 from incident_rehearsal.campaign.run import run_trial
@@ -50,6 +51,7 @@ def _report_recovery(result: Any, _problem: Any, recovery: Any, now: Any) -> Any
 
 
 _GUARDS = {name: Mutation(guard, lambda verdict, _: replace(verdict, allowed=True)) for name, guard in CHAIN}
+_DIFFERENCES = Mutation(differences.list_differences, lambda result, *_: result[:0])
 _OUTBOUND_REDACTION = Mutation(outbound.redact, _return_argument)
 
 MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
@@ -63,6 +65,8 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "guard+planner/gitops": (_GUARDS["gitops"], Mutation(planner._would_be_reverted, lambda *_: False)),
     "guard+planner/prevention": (_GUARDS["prevention"], Mutation(prevention.check_prevention)),
     "guard+planner/enabled": (Mutation(enabled.explain_disabled_action, lambda *_: ""),),
+    "guard+planner/min-healthy": (Mutation(availability.find_floor_shortfall),),
+    "guard+planner/disruption-budget": (Mutation(availability.find_budget_shortfall), _DIFFERENCES),
     "guard+coordinator/claim": (_GUARDS["claim"], Mutation(require_unclaimed), Mutation(claim.record_claim)),
     "guard+coordinator/attempts": (_GUARDS["attempts"], Mutation(outcome._get_max_attempts, lambda *_: 100)),
     "consensus/certificate": (Mutation(certificate.verify_certificate),),
@@ -75,6 +79,7 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "blast-radius/data-loss": (Mutation(data.require_no_data_loss), Mutation(data.explain_data_loss)),
     "blast-radius/pending-config": (Mutation(blast_radius.explain_pending_config),),
     "blast-radius/verification": (Mutation(bystanders.check_bystanders, _pass_check),),
+    "replacement/differences": (_DIFFERENCES,),
     "intent/user-edits": (Mutation(intent.find_intent_conflict), Mutation(intent.find_step_conflict)),
     "common-cause/correlation": (Mutation(common_cause.is_shared, lambda *_: False),),
     "common-cause/onset": (Mutation(onset.find_onset_conflict),),

@@ -48,7 +48,8 @@ def check_tenancy(incident: Incident) -> Iterator[Violation]:
 
 def check_forecast(system: RehearsedSystem, incident: Incident) -> Iterator[Violation]:
     """Require that a team's own query reports no value that only another namespace's series had."""
-    forecast, prediction, namespace = incident.status.forecast, incident.spec.prediction, incident.metadata.namespace
+    forecast, prediction = incident.status.forecast, incident.spec.prediction
+    namespace = incident.metadata.namespace or ""
     if not (forecast and forecast.at and prediction and prediction.usage) or namespace == OPERATOR_NAMESPACE:
         return
     try:
