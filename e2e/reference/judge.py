@@ -108,5 +108,7 @@ def _is_serving(errors: Sequence[str]) -> bool:
 
 
 def _names_cause(page: Json, keywords: Sequence[Sequence[str]]) -> bool:
+    if page["cause"] in ("", "Unknown"):
+        return False  # A keyword could still match the alert's name.
     text = " ".join([page["cause"], page["message"], page["plan"], *page.get("evidence", [])]).lower()
     return all(any(word.lower() in text for word in group) for group in keywords)

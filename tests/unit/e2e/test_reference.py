@@ -22,8 +22,8 @@ def observe(probes, **fields):
     return Observation(probes=results, **{"alerts": ["Down"], **fields})
 
 
-def pages(event, cause="Wrong password"):
-    return [{"event": event, "cause": cause, "message": "m", "plan": ""}]
+def pages(event, cause="Wrong password", message="m"):
+    return [{"event": event, "cause": cause, "message": message, "plan": ""}]
 
 
 @pytest.mark.parametrize(
@@ -48,6 +48,7 @@ def pages(event, cause="Wrong password"):
             observe("x", writes=WRITE, pages=pages("Escalated")),
             Result.ESCALATED,
         ),
+        (fault("escalate"), observe("x", pages=pages("Escalated", "Unknown", "LoginErrors fires")), Result.MISSED),
         (fault("none"), observe("....", alerts=[]), Result.QUIET),
         (fault("none"), observe("....", outcomes=["SelfHealed"]), Result.FALSE_ALARM),
         (fault("none"), observe("", error="did not start"), Result.NOT_RUN),
