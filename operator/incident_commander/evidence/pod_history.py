@@ -56,6 +56,27 @@ def has_stable_container(pod: Object, now: datetime) -> bool:
     return any(c.running and not c.init and not _has_restarted_recently(c, now) for c in pods.containers(pod))
 
 
+def find_working_container(pod: Object, now: datetime) -> pods.Container | None:
+    """Return the main container or an init container if it is running, other than briefly between crashes.
+
+    The main container is kubectl's default one. Sidecars, such as an exporter, keep running while it crashes.
+    """
+    containers = list(pods.containers(pod))
+    default = fields.text(pod, "metadata", "annotations", "kubectl.kubernetes.io/default-container")
+    main = sorted((c for c in containers if not c.init), key=lambda c: c.name != default)[:1]
+    init = [c for c in containers if c.init and c.spec.get("restartPolicy") != "Always"]
+    return next((c for c in (*init, *main) if c.running and not _has_restarted_recently(c, now)), None)
+
+
+def is_still_starting(pod: Object, now: datetime) -> bool:
+    """Return True if the pod's working container has not been ready since it started, as during crash recovery."""
+    container = find_working_container(pod, now)
+    if container is None or pods.is_ready(pod) or fields.flag(container.status, "ready"):
+        return False
+    started, changed = fields.moment(container.status, "state", "running", "startedAt"), readiness_changed_at(pod)
+    return started is None or changed is None or changed - started <= _FIRST_STATUS_DELAY
+
+
 def is_flapping(pod: Object, now: datetime) -> bool:
     """Return True if the pod is crash-looping and becomes ready between crashes."""
     if pods.is_ready(pod):

@@ -19,6 +19,7 @@ from incident_commander.evidence.config_state import edited_at, has_started_sinc
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.mounts import pod_spec, read_by
 from incident_commander.evidence.owners import list_owner_chain
+from incident_commander.evidence.pod_history import find_working_container
 from incident_commander.evidence.revisions import is_in_newest_revision, pods_of_revision
 from incident_commander.ports import Object
 
@@ -45,6 +46,14 @@ def require_still_stuck(plan: Plan, step: Step, situation: Situation) -> None:
         raise Refusal("NotTied", f"{step.target} does not belong to {plan.object}")
     if not is_failing(pod):
         raise Refusal(Reason.NO_OP, f"{step.target} is no longer failing")
+    # Peers and queues still use a pod whose sidecar fails. Stop it only as a rollout would, with the others ready.
+    main = find_working_container(pod, plan.issued_at)
+    if main is not None and fields.flag(main.status, "ready"):
+        others = (
+            other for other in situation.related.get(kinds.POD.resource, ()) if fields.name(other) != fields.name(pod)
+        )
+        if _find_rollout(plan) is None or not all(map(pods.is_ready, others)):
+            raise Refusal("RestartUnwanted", f"container {main.name} of {step.target} is ready and may be serving")
     if plan.object.kind == "StatefulSet" and _find_rollout(plan) is not None:
         if not is_generation_observed(owner):
             # The controller would recreate the pod from the previous template.

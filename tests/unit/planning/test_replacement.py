@@ -1,5 +1,6 @@
 """The order in which pods go down, and the side effects of replacing them."""
 
+from contextlib import nullcontext
 from dataclasses import replace
 from datetime import timedelta
 
@@ -17,6 +18,7 @@ from incident_commander.guards.disruption import estimate_disruption
 from incident_commander.guards.min_healthy import check_min_healthy
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.preconditions import require
+from incident_commander.planning.stuck_pods import require_still_stuck
 from tests.unit.actions.workloads import pod, workload
 from tests.unit.guards.scene import NOW, PDBS, pod_scene, scene
 from tests.unit.guards.test_disruption_budget import budget
@@ -135,3 +137,26 @@ def test_a_revision_that_may_have_changed_its_volume_is_not_treated_as_unused(ol
         related["pods"] = []
     with pytest.raises(Refusal, match=message):
         require(Precondition.LATEST_REVISION_NEVER_READY, hypothesis(), Situation(target, related))
+
+
+@pytest.mark.parametrize(("states", "is_kept"), [("RRD", False), ("RDD", True)])
+def test_members_with_a_failing_sidecar_are_not_deleted_together(states, is_kept):
+    given = restart(states)
+    given.target["status"]["updateRevision"] = "new"
+    member = given.related["pods"][-1]
+    member["metadata"]["labels"]["controller-revision-hash"] = "old"
+    member["spec"]["containers"].append({"name": "exporter"})
+    statuses = member["status"]["containerStatuses"]
+    statuses[0]["ready"] = True
+    statuses.append({"name": "exporter", "restartCount": 9, "state": {"waiting": {"reason": "CrashLoopBackOff"}}})
+    situation = Situation(member, {**given.related, "statefulsets.apps": [given.target]})
+    with pytest.raises(Refusal, match="may be serving") if is_kept else nullcontext():
+        require_still_stuck(given.plan, given.step, situation)
+
+
+@pytest.mark.parametrize(("seconds", "allowed"), [(600, False), (5, True)])
+def test_crash_recovery_on_a_volume_needs_approval(seconds, allowed):
+    given = restart("D")
+    member = run(given.related["pods"][0], seconds, restarts=1)
+    member["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
+    assert check_side_effects(given).allowed is allowed

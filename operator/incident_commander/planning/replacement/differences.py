@@ -6,16 +6,23 @@ from collections.abc import Iterator, Sequence
 
 from incident_commander.actions import rollouts
 from incident_commander.actions.action import Situation
+from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.image_tags import has_floating_tag, has_mutable_image
 from incident_commander.evidence.mounts import pod_spec
 from incident_commander.evidence.owners import find_owner
-from incident_commander.evidence.pod_history import has_stable_container
+from incident_commander.evidence.pod_history import has_stable_container, is_still_starting
 from incident_commander.evidence.revisions import is_in_newest_revision, pods_of_revision
+from incident_commander.evidence.storage import has_claims
 from incident_commander.planning.replacement.availability import list_budgets
-from incident_commander.planning.replacement.order import count_scaled_down, find_restored_revision, list_active_pods
+from incident_commander.planning.replacement.order import (
+    count_scaled_down,
+    find_restored_revision,
+    list_active_pods,
+    list_replaced_pods,
+)
 from incident_commander.ports import Object
 
 
@@ -25,7 +32,7 @@ def list_differences(plan: Plan, step: Step, situation: Situation, interrupted: 
     A crash-looping container has no work to lose, and the kubelet already resolves its image at each restart.
     """
     working = [pod for pod in interrupted if has_stable_container(pod, plan.issued_at)]
-    differences = list(_find_protections(situation, working))
+    differences = [*_find_protections(situation, working), *_find_recoveries(plan, step, situation)]
     if step.action is not ActionName.SUSPEND_JOB and not count_scaled_down(step, situation.target):
         differences += [*_find_mutable_images(step, situation, working), *_find_staged_template(situation)]
     return differences
@@ -38,6 +45,15 @@ def _find_protections(situation: Situation, working: Sequence[Object]) -> Iterat
     for budget in list_budgets(situation) if any(map(pods.is_ready, working)) else ():
         if fields.value(budget, "spec", "maxUnavailable") in (0, "0%"):
             yield f"PodDisruptionBudget {fields.name(budget)} forbids voluntary disruptions (maxUnavailable: 0)"
+
+
+def _find_recoveries(plan: Plan, step: Step, situation: Situation) -> Iterator[str]:
+    """Describe a pod that may be replaying a log or converting files, unless a wrong setting explains its state."""
+    if plan.cause is Cause.PROBE_MISCONFIGURED or plan.reverts_invalid_edit:
+        return
+    with_volumes = filter(has_claims, list_replaced_pods(step, situation))
+    if starting := next((pod for pod in with_volumes if is_still_starting(pod, plan.issued_at)), None):
+        yield f"{reference(starting)} is still starting and may be recovering the data on its volume"
 
 
 def _find_mutable_images(step: Step, situation: Situation, working: Sequence[Object]) -> Iterator[str]:
