@@ -35,6 +35,7 @@ from incident_commander.evidence.owners import list_pods
 from incident_commander.evidence.pods import all_containers
 from incident_commander.evidence.revisions import is_in_newest_revision, list_revisions
 from incident_commander.ports import Object
+from incident_commander.verification.cause import LOGS_UNREAD
 
 _MISSING_REFERENCE_CONFIDENCE = 90
 """High, because both the reference and the absence are observed directly."""
@@ -73,7 +74,19 @@ def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime)
     after.case.close()
     errors = find_ongoing_errors(evidence, incident, after.diagnosis.hypotheses, now)
     hypotheses = [*filter(None, (masked, next_failure, pending_edit, errors)), *after.diagnosis.hypotheses][:8]
-    return after.diagnosis.model_copy(update={"hypotheses": hypotheses, "after": verification.attempt_id})
+    gaps = after.diagnosis.gaps
+    if any(_has_unread_logs(evidence, ref) for ref in (plan.object, incident.spec.target_ref)):
+        gaps = [LOGS_UNREAD, *gaps][:16]
+    return after.diagnosis.model_copy(update={"hypotheses": hypotheses, "gaps": gaps, "after": verification.attempt_id})
+
+
+def _has_unread_logs(evidence: Evidence, ref: TargetRef | None) -> bool:
+    """Return True if log requests failed, and none of the workload's ready pods has a current log."""
+    workload = _find_workload(evidence, ref)
+    if workload is None or not evidence.has_unread_logs:
+        return False
+    ready = {fields.name(pod) for pod in list_pods(workload, evidence.objects) if pods.is_ready(pod)}
+    return bool(ready) and not any(log.pod in ready and not log.previous for log in evidence.logs)
 
 
 def _find_masked_cause(evidence: Evidence, original: Hypothesis, changed_at: datetime) -> Hypothesis | None:

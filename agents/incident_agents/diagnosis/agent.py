@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from datetime import timedelta
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.diagnosis.aftermath import diagnose_after_change
@@ -14,13 +15,16 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Decision, Diagnosis, Hypothesis, RuleMatch
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.verification.cause import is_cause_check_requested
+from incident_commander.verification.cause import LOGS_UNREAD, is_cause_check_requested
 
 _MIN_CONFIDENCE_CHANGE = 5
 """A smaller change in confidence is not worth a status write, which wakes every agent."""
 
 Adviser = Callable[[str, Evidence, Diagnosis], Awaitable[list[RuleMatch]]]
 """Returns a namespace's advice on a finished diagnosis."""
+
+_PUBLISH_MARGIN = timedelta(seconds=45)
+"""Unreadable logs are retried until this long before the follow-up diagnosis is due."""
 
 
 class DiagnosisAgent:
@@ -74,6 +78,9 @@ class DiagnosisAgent:
             return None
         async with self._source.collect_after_change(case.incident) as evidence:
             diagnosis = diagnose_after_change(evidence, case.incident, case.now)
+        has_time = (case.incident.status.deadline or case.now) - case.now > _PUBLISH_MARGIN
+        if diagnosis is not None and LOGS_UNREAD in diagnosis.gaps and has_time:
+            return None
         return diagnosis and redact_diagnosis(case, evidence, diagnosis)
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:

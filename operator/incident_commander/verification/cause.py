@@ -17,6 +17,8 @@ CAUSE_GONE = "CauseGone"
 SERVICE_RESTORED = "ServiceRestored"
 ONGOING_ERRORS = "ongoing_errors"
 """The analyser name of a follow-up hypothesis about errors that continue after the fix."""
+LOGS_UNREAD = "the workload's logs could not be read after the fix; check the kubelet and the pods/log permission"
+"""The gap with which a follow-up diagnosis reports that it could not search for errors."""
 _STARTUP_CAUSES = frozenset({Cause.CONFIG_MISSING, Cause.CONFIGURATION_CHANGED})
 """Causes that can break the next pod to start, regardless of the plan's cause."""
 CAUSE_CHECK_PENDING = Check(
@@ -61,6 +63,8 @@ def check_service_restored(before: Sequence[Hypothesis], after: Diagnosis) -> Ch
         ):
             message = ". ".join(filter(None, (hypothesis.summary, hypothesis.facts.get("remedy"))))
             return Check(name=SERVICE_RESTORED, result=CheckResult.FAIL, message=message[:1024])
+    if LOGS_UNREAD in after.gaps:
+        return Check(name=SERVICE_RESTORED, result=CheckResult.INCONCLUSIVE, message=LOGS_UNREAD)
     return Check(name=SERVICE_RESTORED, result=CheckResult.PASS, message="no new errors or other cause found")
 
 

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from typing import Any, cast
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, Verb, VerificationPlan
+from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, PromQLCheck, Verb, VerificationPlan
 from incident_commander.coordinator.measurement import observe
 from incident_commander.errors import NotFound, Unavailable
+from incident_commander.evidence.health.batch import check_job
 from incident_commander.ports import Clock, Cluster
 from tests.unit.coordinator.board import NOW
 
@@ -138,3 +141,20 @@ async def test_a_field_is_somebodys_own_when_it_is_neither_as_written_nor_as_bef
     )
     assert [check.result for check in seen.checks] == [result]
     assert bool(seen.changed_since) is theirs
+
+
+@pytest.mark.parametrize(("seconds_after_fix", "healthy"), [(-60, None), (60, False)])
+def test_only_a_job_failure_after_the_fix_fails_it(seconds_after_fix: int, healthy: bool | None) -> None:
+    at = (NOW + timedelta(seconds=seconds_after_fix)).isoformat()
+    failed = job("u1") | {"status": {"conditions": [{"type": "Failed", "status": "True", "lastTransitionTime": at}]}}
+    assert check_job(JOB, failed, {}, NOW).healthy is healthy
+
+
+@pytest.mark.parametrize(("minutes", "value", "result"), [(9, 5, "Inconclusive"), (10, 5, "Fail"), (9, 0, "Pass")])
+async def test_range_that_predates_the_fix_cannot_fail_it(minutes: int, value: float, result: str) -> None:
+    check = PromQLCheck(name="errors", query="rate(errors_total[10m])", operator="<", threshold="1")
+    plan = NOTHING_ELSE.model_copy(update={"promql": [check], "window_seconds": 60})
+    metrics = Mock(query=AsyncMock(return_value=[Mock(points=[(NOW, value)])]))
+    incident = Incident.model_validate({"metadata": {"name": "i"}, "spec": {"severity": "Warning"}})
+    seen = await observe(Mock(), metrics, Mock(now=lambda: NOW), incident, plan, JOB, NOW - timedelta(minutes=minutes))
+    assert [measured.result for measured in seen.checks] == [result]
