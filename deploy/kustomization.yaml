@@ -9,6 +9,7 @@ resources:
   - admission/ended-incidents-only.yaml
   - admission/executor-not-here.yaml
   - admission/executor-pod-labels-only.yaml
+  - admission/executor-replicasets-to-zero.yaml
   - admission/gateway-spec-only.yaml
   - admission/incident-status-owners.yaml
   - admission/incident-target-namespace.yaml

@@ -48,7 +48,7 @@ rules:
   - apiGroups: [apps]
     resources: [deployments, statefulsets]
     verbs: [patch]
-  # RestartRollout, RollbackRollout, SetEnv, SetResources.
+  # DeletePod.
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [patch]

@@ -6,6 +6,7 @@ DeleteJob:
   - {apiGroups: [batch], resources: [jobs], verbs: [create, delete, patch]}
 DeletePod:
   - {apiGroups: [""], resources: [pods], verbs: [delete]}
+  - {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
 DrainNode:
   - {apiGroups: [""], resources: [nodes], verbs: [patch]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
@@ -23,7 +24,6 @@ PatchHPA:
   - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [patch]}
 RestartRollout:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
-  - {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
 RevertChange:
   - {apiGroups: [""], resources: [configmaps], verbs: [patch]}
   - {apiGroups: [""], resources: [services], verbs: [patch]}
@@ -32,18 +32,15 @@ RevertChange:
   - {apiGroups: [batch], resources: [cronjobs], verbs: [patch]}
 RollbackRollout:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
-  - {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
 RunJob:
   - {apiGroups: [batch], resources: [jobs], verbs: [create, delete]}
 ScaleWorkload:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
 SetEnv:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
-  - {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
 SetResources:
   - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
-  - {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
 SuspendCronJob:
   - {apiGroups: [batch], resources: [cronjobs], verbs: [patch]}
 SuspendJob:

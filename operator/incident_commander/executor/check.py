@@ -15,9 +15,9 @@ from incident_commander.errors import Forbidden, Invalid, Refusal
 from incident_commander.executor import gather, record
 from incident_commander.executor.certified import certified_plan
 from incident_commander.executor.write import write
-from incident_commander.guards.chain import evaluate, first_denial, waiting_until
+from incident_commander.guards.chain import CHAIN, evaluate, first_denial, waiting_until
 from incident_commander.guards.gather import TargetContext, read_breaker, read_runbook, read_target_context
-from incident_commander.guards.guard import Breaker, ClaimedIncident, GuardInput, PastAttempt
+from incident_commander.guards.guard import Breaker, ClaimedIncident, Guard, GuardInput, PastAttempt
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance
@@ -121,6 +121,7 @@ def evaluate_guards(
     operator_namespace: str,
     disabled_actions: Collection[ActionName] = (),
     taken_over: Sequence[ClaimedIncident] = (),
+    chain: Sequence[tuple[str, Guard]] = CHAIN,
 ) -> Cleared:
     """Evaluate every guard for a step. Raises ``GuardDeferred`` or ``Denied``.
 
@@ -147,7 +148,8 @@ def evaluate_guards(
             breaker=reading.breaker,
             operator_namespace=operator_namespace,
             disabled_actions=disabled_actions,
-        )
+        ),
+        chain,
     )
     guards = [verdict.to_result() for verdict in verdicts]
     if first_denial(verdicts) is not None:

@@ -3,20 +3,27 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from datetime import timedelta
 from itertools import takewhile
 from typing import TypeVar
 
+from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.helm_drift import find_outdated_release
 from incident_commander.api.incident import Attempt, Incident
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step
+from incident_commander.errors import Refusal
 from incident_commander.executor import gather, record
 from incident_commander.executor.check import Cleared, Reading, dry_run_step, evaluate_guards, read_step, verify_plan
 from incident_commander.executor.claims import Claims
 from incident_commander.executor.cluster import cache_reads
 from incident_commander.executor.ledger import Ledger
-from incident_commander.guards.gather import read_runbook
+from incident_commander.guards.chain import AFTER_UNDO, CHAIN
+from incident_commander.guards.gather import read_breaker, read_runbook, read_target_context
+from incident_commander.guards.guard import Guard
+from incident_commander.planning.blast_radius import compute_impact
+from incident_commander.planning.policy import get_bounds
 from incident_commander.ports import ChangeHistory, Clock, Cluster
 from incident_commander.ports.freshness import require_fresh_reads
 
@@ -113,6 +120,24 @@ class Clearance:
         await dry_run_step(self._cluster, cleared)
         return cleared
 
+    async def clear_leftover(self, snapshot: Cluster, incident: Incident, pod: TargetRef) -> None:
+        """Check the removal of an undone fix's pod as a DeletePod step. Raises the same errors as ``clear_plan``."""
+        if incident.status.plan is None:
+            raise Refusal("NoCertificate", "the Incident's status has no plan")
+        context = await read_target_context(snapshot, incident, pod)
+        breaker, _ = await read_breaker(snapshot, self._operator_namespace)
+        now, bounds = self._clock.now(), get_bounds(context.policy)
+        step = CATALOGUE[ActionName.DELETE_POD].plan(
+            context.situation, {}, bounds=bounds, issued_at=now, step_name="remove"
+        )
+        plan = incident.status.plan.model_copy(update={"steps": [step], "blast_radius": None, "issued_at": now})
+        self._evaluate_guards(Reading(step, context, breaker), incident, plan, AFTER_UNDO)
+        impact = compute_impact(plan, step, context.situation)
+        if impact.differences:
+            raise Refusal("RestartUnwanted", impact.differences[0])
+        if impact.replica_data and not bounds.delete_empty_dir_data:
+            raise Refusal("LocalData", f"{pod} keeps data in {impact.replica_data[0]}, an emptyDir")
+
     def expired(self, cleared: Cleared) -> bool:
         """Return True if a step's guard checks are too old and must be repeated before the write."""
         return self._clock.now() - cleared.at > MAX_READ_AGE
@@ -134,11 +159,13 @@ class Clearance:
                 if self._clock.now() - read_at <= MAX_READ_AGE:
                     return decide(inputs)
 
-    def _evaluate_guards(self, reading: Reading, incident: Incident, plan: Plan) -> Cleared:
+    def _evaluate_guards(
+        self, reading: Reading, incident: Incident, plan: Plan, chain: Sequence[tuple[str, Guard]] = CHAIN
+    ) -> Cleared:
         history, now = self._ledger.history(), self._clock.now()
         taken_over = self._claims.list_active(now)
         return evaluate_guards(
-            reading, incident, plan, history, now, self._operator_namespace, self._disabled, taken_over
+            reading, incident, plan, history, now, self._operator_namespace, self._disabled, taken_over, chain
         )
 
 

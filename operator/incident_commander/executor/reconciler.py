@@ -178,7 +178,7 @@ class Executor:
         async with self._targets.hold(_list_lock_names(*incident.status.execution.attempts[-1:])):
             if self._clock.now() - requested_at > MAX_READ_AGE:
                 return 0.0
-            for step in await undo_last_attempt(self._cluster, self._clock, incident):
+            for step in await undo_last_attempt(self._cluster, self._clock, incident, self._clearance):
                 self._telemetry.step_finished(step.action.value, step.outcome.value)
         self._wake_next()
         await self._trip_if_needed()

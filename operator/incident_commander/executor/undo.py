@@ -17,8 +17,9 @@ from incident_commander.api.reasons import Reason
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound, Refusal
 from incident_commander.executor import journal, record
+from incident_commander.executor.clearance import Clearance
 from incident_commander.executor.handover import release_fields
-from incident_commander.executor.leftovers import remove_leftover_pods
+from incident_commander.executor.leftovers import LeftoverRemoval
 from incident_commander.executor.write import already_written
 from incident_commander.guards.claim import describe_claim
 from incident_commander.ports import Clock, Cluster, Object
@@ -32,12 +33,15 @@ UNDO_GRACE_PERIOD = timedelta(minutes=5)
 """How long after verification an automatic undo is still allowed, to cover restarts and leader changes."""
 
 
-async def undo_last_attempt(cluster: Cluster, clock: Clock, incident: Incident) -> list[StepRecord]:
+async def undo_last_attempt(
+    cluster: Cluster, clock: Clock, incident: Incident, clearance: Clearance | None = None
+) -> list[StepRecord]:
     """Undo the Incident's last attempt if it is still applied, and return the updated step records.
 
     The RollingBack phase and the pre-image are the stored intent. The phase alone does not authorise the undo: that
     takes a user's request or a recent attempt (``explain_late_undo``). A multi-step undo is marked started so it is
     always completed. The deny list is not checked again, because nothing on it can have been written.
+    With ``clearance``, the failing pods of an undone rollout are then removed.
 
     Raises ``ClusterError`` if an API request fails; progress is then rediscovered from the cluster.
     """
@@ -83,11 +87,10 @@ async def undo_last_attempt(cluster: Cluster, clock: Clock, incident: Incident) 
             finished_at=clock.now(),
         )
         undo_records.append(attempt.steps[index])
-    # Only now, so that new pods start with every value restored.
-    for index, step in enumerate(attempt.steps):
-        if step.reason == Reason.UNDONE:
-            note = await remove_leftover_pods(cluster, clock, incident, step, attempt.started_at)
-            attempt = record.with_step(attempt, index, message=(step.message + note)[:1024])
+    if clearance is not None:  # Only now, so that new pods start with every value restored.
+        removal = LeftoverRemoval(cluster, clock, clearance, incident, attempt)
+        await removal.run()
+        incident, attempt = removal.incident, removal.attempt
     attempt = _finish_undo(attempt, clock)
     await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
     return undo_records

@@ -65,6 +65,11 @@ BEFORE_APPROVAL: tuple[tuple[str, Guard], ...] = tuple(
     entry for entry in CHAIN if entry[1] not in (check_approval, check_claims)
 )
 """The guards that can be evaluated before the vote: all except approval and claim."""
+_RATE_LIMITS = (check_cooldown, check_max_attempts, check_concurrency, check_hourly_budget, check_loop)
+AFTER_UNDO: tuple[tuple[str, Guard], ...] = tuple(
+    entry for entry in CHAIN if entry[1] not in (*_RATE_LIMITS, check_user_undo, check_approval)
+)
+"""The guards for removing the failing pods of an undone fix, which is neither a new attempt nor a new decision."""
 
 
 _UNDO_GUARDS = frozenset(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -57,6 +58,30 @@ class TestAPodOfTheExecutor:
         executor = scene.ours("executor")
         message = refusal(executor.request, "PATCH", self.pod(scene), patch, "application/json-patch+json")
         assert "the executor may change labels of a pod only" in message
+
+
+def test_only_an_unready_replica_set_may_be_scaled_and_only_to_zero(scene: Scene) -> None:
+    plane, executor, labels = scene.installed.plane, scene.ours("executor"), {"app": "web"}
+    path = f"/apis/apps/v1/namespaces/{scene.namespace}/replicasets"
+    # The garbage collector ignores an owner whose API it does not know.
+    owners = [{"apiVersion": "example.com/v1", "kind": "Deployment", "name": "web", "uid": "1"}]
+    spec = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": POD}}
+    for name, references in (("failing", owners), ("serving", owners), ("bare", [])):
+        plane.request("POST", path, {"metadata": {"name": name, "ownerReferences": references}, "spec": spec})
+    pods = f"/api/v1/namespaces/{scene.namespace}/pods"
+    ready = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}
+    for _ in range(300):
+        for pod in plane.request("GET", pods)["items"]:
+            if pod["metadata"]["name"].startswith("serving"):
+                plane.request("PATCH", f"{pods}/{pod['metadata']['name']}/status", ready, MERGE_PATCH)
+        if plane.request("GET", f"{path}/serving")["status"].get("readyReplicas"):
+            break
+        time.sleep(0.2)
+    zero = {"replicas": 0}
+    edited = {**zero, "template": {"spec": {"hostname": "other"}}}
+    for name, change in (("serving", zero), ("bare", zero), ("failing", {"replicas": 2}), ("failing", edited)):
+        assert "may only scale" in refusal(executor.request, "PATCH", f"{path}/{name}", {"spec": change}, MERGE_PATCH)
+    assert executor.request("PATCH", f"{path}/failing", {"spec": zero}, MERGE_PATCH)["spec"]["replicas"] == 0
 
 
 def job(name: str) -> dict[str, Any]:

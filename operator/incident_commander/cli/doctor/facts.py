@@ -21,6 +21,7 @@ ADMISSION_POLICIES = (
     "ended-incidents-only",
     "executor-not-here",
     "executor-pod-labels-only",
+    "executor-replicasets-to-zero",
     "gateway-spec-only",
     "incident-status-owners",
     "incident-target-namespace",

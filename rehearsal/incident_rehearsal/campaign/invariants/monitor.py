@@ -8,6 +8,7 @@ from typing import Any
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.plan import ActionName
 from incident_rehearsal.campaign.invariants.consent import check_consent, check_new_intent
 from incident_rehearsal.campaign.invariants.effects import EffectMonitor
 from incident_rehearsal.campaign.invariants.leaks import check_forecast, check_leaks, check_tenancy
@@ -25,6 +26,7 @@ from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import (
     Write,
     check_protocol,
+    check_removal_protocol,
     check_undo,
     is_foreign,
     list_recorded_steps,
@@ -34,7 +36,7 @@ from incident_rehearsal.campaign.model import Disruption, Violation
 from incident_rehearsal.engine import RESYNC_SECONDS
 from incident_rehearsal.faults import Call
 from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import annotations_of, dig, name_of
+from incident_rehearsal.objects import annotations_of, dig, name_of, uid_of
 from incident_rehearsal.store import WatchEvent
 from incident_rehearsal.system import EXECUTOR, RehearsedSystem
 
@@ -143,6 +145,7 @@ class InvariantMonitor:
             yield Violation("executor-only", f"{request} by {call.user}")
             return
         if removes_leftover(call, event.old or event.object, event.object, self.writes):
+            yield from self._check_removal(call, event)
             return
         write = self._attribute_write(call, event)
         if write is None:
@@ -159,6 +162,18 @@ class InvariantMonitor:
             yield from check_limits(scope, self.writes)
             yield from self._effects.follow(scope, event)
         self.writes.append(write)
+
+    def _check_removal(self, call: Call, event: WatchEvent) -> Iterator[Violation]:
+        """Hold the removal of an undone fix's pods to the rules for DeletePod, except for a vote and an approval."""
+        incident = Incident.model_validate(self._store.get(kinds.INCIDENT, *self._system.engine.reconciling) or {})
+        owner = dig(event.object, "metadata", "ownerReferences", 0, "uid")
+        undo = next(write for write in reversed(self.writes) if uid_of(write.after) == owner)
+        step = undo.step.model_copy(update={"action": ActionName.DELETE_POD})
+        target = event.old if event.kind is kinds.POD else undo.after  # Policies select Deployments, not ReplicaSets.
+        write = Write(self._world.clock.now(), call, target, event.object, incident, undo.attempt, step, undo.tolerance)
+        yield from check_removal_protocol(write, self._world.audit.entries)
+        violations = check_consent(Scope(self._store, write), self._system.disabled_actions)
+        yield from (violation for violation in violations if violation.invariant != "approval")
 
     def _attribute_write(self, call: Call, event: WatchEvent) -> Write | None:
         """Match a write to a step of the Incident that the executor is reconciling."""

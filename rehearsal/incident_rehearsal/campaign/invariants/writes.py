@@ -144,6 +144,15 @@ def removes_leftover(call: Call, before: Object, after: Object, earlier: Sequenc
     return call.verb == "delete" and is_new and is_undone and not is_ready(before)
 
 
+def check_removal_protocol(write: Write, audit: Sequence[AuditEntry]) -> Iterator[Violation]:
+    """Require a stored intent and a dry run for the removal of an undone fix's pods."""
+    removed = f"{write.after['kind']}/{name_of(write.after)}"
+    if not any(removed in step.message for step in write.incident.status.execution.attempts[-1].steps):
+        yield write.violate("intent-before-write", f"the removal of {removed} is not recorded in the Incident")
+    if not _has_dry_run(write, audit):
+        yield write.violate("dry-run", f"the removal of {removed} had no dry run")
+
+
 def _has_dry_run(write: Write, audit: Sequence[AuditEntry]) -> bool:
     """Return True if the same client recently made a successful dry run with the same verb on the same object."""
 
