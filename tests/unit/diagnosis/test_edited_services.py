@@ -9,8 +9,10 @@ from datetime import timedelta
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.evidence.content import get_content
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.trim import LAST_APPLIED, trim
@@ -81,3 +83,38 @@ def test_a_caller_is_not_blamed_for_a_port_that_was_taken_from_under_it(was, oth
     made.services["orders"] = trim(kinds.SERVICE, orders, ())
     top = diagnose(replace(made.evidence(), target=build_target_ref(made.deployments["web"])), None, NOW).hypotheses[0]
     assert (top.cause is Cause.SERVICE_WRONG_PORT and top.confidence >= PLANNED_FROM) is sure, top
+
+
+def score_retargeted_port(alerted: str, edited_minutes_ago: int) -> int:
+    """Return the confidence in a wrong port when all pods are ready and the Service's metrics port still works."""
+    app = shop()
+    orders, metrics = app.services["orders"], {"port": 9100, "targetPort": 8080}
+    before = {"spec": {**orders["spec"], "ports": [{"port": 8080, "targetPort": 8080}, metrics]}}
+    orders["spec"]["ports"] = [{"port": 8080, "targetPort": 3000}, metrics]
+    edited_at = (NOW - timedelta(minutes=edited_minutes_ago)).isoformat()
+    orders["metadata"] |= {
+        "annotations": {LAST_APPLIED: json.dumps(before)},
+        "creationTimestamp": (NOW - timedelta(days=9)).isoformat(),
+        "managedFields": [
+            {"manager": "kubectl-patch", "operation": "Update", "time": edited_at, "fieldsV1": {"f:spec": {}}}
+        ],
+    }
+    app.services["orders"] = trim(kinds.SERVICE, orders, ())
+    alert = Alert(
+        fingerprint="a",
+        status=AlertStatus.FIRING,
+        labels={"alertname": "HighErrorRate"},
+        starts_at=NOW - timedelta(minutes=5),
+    )
+    evidence = replace(app.evidence(), target=build_target_ref(app.services[alerted]), alerts=(alert,))
+    hypotheses = diagnose(evidence, None, NOW).hypotheses
+    return max((h.confidence for h in hypotheses if h.cause is Cause.SERVICE_WRONG_PORT), default=0)
+
+
+@pytest.mark.parametrize(("edited_minutes_ago", "is_cause"), [(21, True), (2, False), (120, False)])
+def test_ready_caller_counts_only_if_its_alert_closely_follows_the_edit(edited_minutes_ago, is_cause):
+    assert (score_retargeted_port("web", edited_minutes_ago) >= PLANNED_FROM) is is_cause
+
+
+def test_edited_port_of_the_alerted_service_is_a_suspicion_for_log_readers_to_confirm():
+    assert CONFIDENCE_THRESHOLD <= score_retargeted_port("orders", 21) < PLANNED_FROM

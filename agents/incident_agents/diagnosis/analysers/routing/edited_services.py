@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from datetime import timedelta
 from typing import Any
 
 from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.symptoms.callees import is_unchanged
 from incident_agents.diagnosis.symptoms.presumed_callers import presumed_callers
 from incident_agents.diagnosis.topology.callers import requested_port
 from incident_agents.diagnosis.topology.calls import build_call_graph
@@ -20,22 +22,41 @@ from incident_commander.evidence.trim import read_last_applied
 from incident_commander.evidence.versions import list_versions
 from incident_commander.ports import Object
 
+_MAX_ALERT_DELAY = timedelta(minutes=20)
+"""Allows for a five-minute rate window and the usual ``for: 15m``."""
+
+
+def was_target_declared(
+    case: Case, service: Object, port: dict[str, Any], container_ports: Collection[int | str]
+) -> bool:
+    """Return True if a Service port targeted one of the container ports before an edit."""
+    old_ports = (p for before in _list_previous_versions(case, service) for p in fields.items(before, "spec", "ports"))
+    old_targets = {p.get("targetPort", p.get("port")) for p in old_ports if p.get("port") == port.get("port")}
+    return not old_targets.isdisjoint(container_ports)
+
 
 def find_retargeted_callers(
     case: Case, service: Object, port: dict[str, Any], container_ports: Collection[int | str]
 ) -> list[Workload]:
-    """Return the unhealthy callers of a Service port whose targetPort was valid before an edit."""
-    old_ports = (p for before in _list_previous_versions(case, service) for p in fields.items(before, "spec", "ports"))
-    old_targets = {p.get("targetPort", p.get("port")) for p in old_ports if p.get("port") == port.get("port")}
+    """Return the unhealthy or alerting callers of a Service port whose targetPort was valid before an edit."""
     backend = find_service_backend(case, service)
-    if backend is None or not old_targets & {*container_ports}:
+    if backend is None or not was_target_declared(case, service, port, container_ports):
         return []
     callers = [
         caller
         for caller in case.workloads
-        if backend.ref in build_call_graph(case)[caller.ref] and case.list_unhealthy_pods(caller)
+        if backend.ref in build_call_graph(case)[caller.ref]
+        and (case.list_unhealthy_pods(caller) or _has_alerted_since_edit(case, caller, service))
     ]
     return callers or infer_callers_from_edit(case, service)
+
+
+def _has_alerted_since_edit(case: Case, caller: Workload, service: Object) -> bool:
+    """Return True if the caller is the unchanged target, and its first alert began soon after the Service's edit."""
+    edit = last_alteration(service)
+    if edit is None or not case.alerts or caller.ref not in case.target_refs or not is_unchanged(caller):
+        return False
+    return edit.at <= min(alert.starts_at for alert in case.alerts) <= edit.at + _MAX_ALERT_DELAY
 
 
 def infer_callers_from_edit(case: Case, service: Object) -> list[Workload]:

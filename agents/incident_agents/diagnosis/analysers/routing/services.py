@@ -12,6 +12,7 @@ from incident_agents.diagnosis.analysers.routing.edited_services import (
     find_callers_of_removed_port,
     find_retargeted_callers,
     infer_callers_from_edit,
+    was_target_declared,
 )
 from incident_agents.diagnosis.analysers.routing.protocol_selection import (
     find_misdeclared_protocols,
@@ -209,13 +210,18 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
         else:
             number = int(target) if isinstance(target, (int, str)) and len(str(target)) < 6 else 0
             # containerPort is informational, so without a logged error this is only a suspicion. It is dropped if a
-            # declared port is also exposed, since metrics and peer ports are often undeclared.
+            # declared port is also exposed, since metrics and peer ports are often undeclared, unless it was edited.
             wrong = bool(declared) and number not in declared and not _is_port_configured(selected[0], number)
             has_errors = any(requested == exposed[n] or (requested is None and n == 0) for requested in failed_ports)
-            wrong = wrong and (has_errors or not _is_declared_port_exposed(case, service, declared | names))
+            affected = find_retargeted_callers(case, service, port, declared | names) if wrong else []
+            is_edited = bool(affected) or (
+                case.is_target(service) and was_target_declared(case, service, port, declared | names)
+            )
+            wrong = wrong and (
+                has_errors or is_edited or not _is_declared_port_exposed(case, service, declared | names)
+            )
             confidence = 46
             is_only_port = len(declared) == 1 and len(exposed) == 1 and _is_main_service(case, service, selected)
-            affected = find_retargeted_callers(case, service, port, declared | names) if wrong else []
             confidence += (
                 40 if has_errors else 30 if affected else (10 if is_only_port else 8 if case.is_target(service) else 0)
             )
