@@ -123,7 +123,7 @@ def _can_parse(parse: Callable[[str], object], text: str) -> bool:
 
 def _service_offers_address(address: re.Match[str], services: Sequence[Object]) -> bool | None:
     """Return whether a Service offers the address; None if the address is outside the Services' namespace."""
-    name, _, domain = address["host"].removesuffix(".cluster.local").removesuffix(".svc").partition(".")
+    name, _, domain = re.sub(r"\.cluster\.local\.?$", "", address["host"]).removesuffix(".svc").partition(".")
     if not services or name == "localhost" or domain not in ("", fields.namespace(services[0])):
         return None
     service = next((service for service in services if fields.name(service) == name), None)

@@ -92,7 +92,10 @@ def test_lowered_limit_that_served_is_rolled_back_automatically_only_with_a_new_
     assert is_automatic(ActionName.SET_RESOURCES, *roll_out(lowered, {}), memory="256Mi")
 
 
-@pytest.mark.parametrize(("address", "automatic"), [("db:5433", True), ("bd:5432", True), ("db.example:5432", False)])
+@pytest.mark.parametrize(
+    ("address", "automatic"),
+    [("db:5433", True), ("bd:5432", True), ("db.example:5432", False), ("bd.shop.svc.cluster.local.:5432", True)],
+)
 def test_new_endpoint_needs_approval_unless_it_does_not_exist(address: str, automatic: bool) -> None:
     old, new = ({"env": [{"name": "DB", "value": value}]} for value in ("db:5432", address))
     assert is_automatic(ActionName.ROLLBACK_ROLLOUT, *roll_out(old, new)) is automatic
@@ -106,6 +109,10 @@ def diagnose(log: str) -> Hypothesis:
 @pytest.mark.parametrize(
     ("key", "old", "new", "log", "rejected"),
     [
+        ("DB", "pgx", "pgz", 'failed to connect to database: sql: unknown driver "pgz"', True),
+        ("DB", "sqlite3", "sqlite", "failed to connect to database: unknown database type: sqlite", True),
+        ("DB", "orders", "type", "failed to connect to database: Unknown database 'type'", False),
+        ("DB", "pgx", "pgz", 'unknown driver "pgz", using the default: connection refused', False),
         ("WORKERS", "4", "many", "sh: many: bad number", True),
         ("WORKERS", "4", "0", "WORKERS must be positive", True),
         ("POOL", "10", "1O", "ValueError: invalid literal for int() with base 10: '1O'", True),

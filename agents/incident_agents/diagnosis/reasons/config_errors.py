@@ -24,6 +24,12 @@ _ENVIRONMENT_FAILURE = re.compile(
     r"|(?:out of|enough|insufficient|available|allocate) memory|memory limit|no space)\b|MemoryError",
     re.IGNORECASE,
 )
+_UNSUPPORTED_CHOICE = re.compile(
+    r"\b(?:invalid|unknown|unrecogni[sz]ed|unsupported) (?:\w+ )?(?:adapter|dialect|driver|scheme)\b"
+    r"|\b(?:invalid|unknown|unrecogni[sz]ed|unsupported) (?:cache|database|db|queue|storage) (?:backend|engine|type)\b",
+    re.IGNORECASE,
+)
+"""A client rejects these settings before it connects, although its caller may wrap the error in "failed to connect"."""
 _NOT_AN_ERROR = re.compile(r"\b(?:DEBUG|INFO|NOTICE|WARN(?:ING)?)\b(?!['\",=])|(?i:level\W{1,4}(?:debug|info|warn))")
 _MAX_TAIL_LINES = 40
 _MAX_ERROR_LENGTH = 250
@@ -45,7 +51,7 @@ def find_config_error(lines: Sequence[str]) -> str | None:
     """Return the last parse or validation errors of a log, unless a dependency or resource failure follows them."""
     errors: list[str] = []
     for line in lines[-_MAX_TAIL_LINES:]:
-        if _ENVIRONMENT_FAILURE.search(line):
+        if _ENVIRONMENT_FAILURE.search(_UNSUPPORTED_CHOICE.split(line)[-1]):
             errors.clear()
         elif (match := _REJECTION.search(line)) and not _NOT_AN_ERROR.search(line[: match.start()]):
             errors.append(extract_message(line, _MAX_ERROR_LENGTH, preferred=_REJECTION))
