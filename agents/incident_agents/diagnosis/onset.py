@@ -31,6 +31,9 @@ _RESOURCE_CAUSES = frozenset(
     {Cause.MEMORY_LIMIT_TOO_LOW, Cause.MEMORY_LEAK, Cause.CPU_THROTTLED, Cause.RESOURCE_LIMIT_REACHED}
 )
 """A release takes time to exhaust its own limits, so a late onset does not clear it."""
+_DATABASE_REJECTIONS = frozenset(
+    {Cause.DATABASE_CREDENTIALS_INVALID, Cause.DATABASE_CONNECTIONS_EXHAUSTED, Cause.DATABASE_READ_ONLY}
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,12 +68,25 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
         or hypothesis.facts.get("damagedFiles", "none") != "none"
         or (onset is Onset.AFTER_SHORT_RUN and _crashes_at_fixed_age(workload))
         or "linkedPort" in hypothesis.facts
+        or _names_local_dependency(case, workload, hypothesis)
         or (mode is FailureMode.UNREADY and len(failing) <= len(workload.ready))
     )
     if shareable and not local:
         facts |= {"failingSince": format_time(began), "failureMode": mode.value}
     existing = dict(list(hypothesis.facts.items())[: MAX_FACTS - len(facts)])
     return hypothesis.model_copy(update={"facts": existing | facts})
+
+
+def _names_local_dependency(case: Case, workload: Workload, hypothesis: Hypothesis) -> bool:
+    """Return True if the workload misnames a Service of its namespace, or its namespace's database rejects it.
+
+    Only a StatefulSet is taken for the database: a Deployment may be a proxy for a shared one.
+    """
+    facts, namespace = hypothesis.facts, workload.namespace
+    if hypothesis.cause is Cause.DEPENDENCY_ADDRESS_WRONG:
+        return any(fields.name(service) == facts.get("expected") for service in case.services(namespace))
+    server = f"StatefulSet/{namespace}/{facts.get('dependency', '')}"
+    return hypothesis.cause in _DATABASE_REJECTIONS and server in case.by_ref
 
 
 def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datetime] | None:

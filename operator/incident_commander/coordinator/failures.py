@@ -9,12 +9,13 @@ from datetime import UTC, datetime, timedelta
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import AlertStatus, Incident, Outcome, Phase
 from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import CitationKind, Hypothesis, Severity
+from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis, Severity
 from incident_commander.coordinator.peer_calls import PeerCalls
 from incident_commander.coordinator.unready_workloads import read_unready_workloads
 from incident_commander.evidence import fields
@@ -26,6 +27,15 @@ from incident_commander.ports.cluster import iter_pages
 
 MAX_ONSET_DIFFERENCE = timedelta(seconds=90)
 _CACHE_SECONDS = 5.0
+_SPECIFIC_CAUSES = frozenset(
+    {
+        Cause.DATABASE_CONNECTIONS_EXHAUSTED,
+        Cause.DATABASE_CREDENTIALS_INVALID,
+        Cause.DATABASE_READ_ONLY,
+        Cause.DEPENDENCY_ADDRESS_WRONG,
+        Cause.TLS_CERTIFICATE_INVALID,
+    }
+)
 
 Audience = Callable[[Incident], frozenset[str]]
 """Returns the names of the NotificationPolicies that route an Incident."""
@@ -54,6 +64,8 @@ class Failure:
     """Whether the Incident was escalated for a shared cause."""
     is_dependency: bool = False
     """Whether the workload that it is compared with calls this one."""
+    diagnosis: str = ""
+    """Identifies a diagnosis that a page about an unreachable dependency would not convey; otherwise empty."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -191,9 +203,21 @@ class FailureIndex:
             workload=str(top.object or incident.spec.target_ref),
             started_at=began,
             mode=top.facts.get("failureMode", ""),
+            diagnosis=_identify_diagnosis(top),
             endpoints=frozenset(address.host for address in addresses),
             waiting_since=planned.last_transition_time if planned is not None and is_waiting(incident) else None,
         )
+
+
+def _identify_diagnosis(top: Hypothesis) -> str:
+    """Return a key that is equal for workloads with the same specific error. Known errors are keyed by their remedy."""
+    if top.confidence < MIN_CONFIDENCE:
+        return ""
+    if top.cause is Cause.APPLICATION_ERROR:
+        return top.facts.get("remedy") or top.summary
+    if top.cause is Cause.CRASH_LOOP:
+        return top.facts.get("remedy", "")
+    return top.cause.value if top.cause in _SPECIFIC_CAUSES else ""
 
 
 def _has_own_cause(incident: Incident) -> bool:

@@ -67,3 +67,22 @@ def test_from_prometheus_after_the_pods_were_replaced(measured_for, expected):
 
 def test_a_late_oom_kill_does_not_clear_the_release():
     assert find_onset(unready_for=100, restarts=3, cause=Cause.MEMORY_LEAK) is None
+
+
+@pytest.mark.parametrize(
+    ("cause", "fact"),
+    [(Cause.DEPENDENCY_ADDRESS_WRONG, "expected"), (Cause.DATABASE_CREDENTIALS_INVALID, "dependency")],
+)
+@pytest.mark.parametrize(("name", "is_compared"), [("db", False), ("elsewhere", True)])
+def test_a_cause_in_the_own_namespace_is_not_compared_with_other_namespaces(cause, fact, name, is_compared):
+    web = deployment()
+    replicas = replica_set(web, "old", revision=1, age=90_000)
+    unready = pod(replicas, "aaaaa", age=RELEASE_AGE)
+    unready["status"]["conditions"] = [{"type": "Ready", "status": "False", "lastTransitionTime": ago(400)}]
+    unready["status"]["containerStatuses"][0]["ready"] = False
+    metadata = {"name": "db", "namespace": web["metadata"]["namespace"]}
+    database = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": metadata}
+    service = {"apiVersion": "v1", "kind": "Service", "metadata": metadata}
+    case = build_case(evidence(None, web, replicas, unready, database, service), incident(), NOW)
+    hypothesis = Hypothesis(cause=cause, object=build_target_ref(web), confidence=90, summary="s", facts={fact: name})
+    assert ("failingSince" in add_onset(case, hypothesis).facts) is is_compared

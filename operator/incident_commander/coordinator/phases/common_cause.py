@@ -17,7 +17,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.coordinator.failures import MAX_ONSET_DIFFERENCE, Correlation, Failure, get_planning_reason
 from incident_commander.coordinator.phases.again import reopen_incident
-from incident_commander.coordinator.phases.outcome import escalate
+from incident_commander.coordinator.phases.outcome import escalate, escalate_as_planned, is_acceptable
 from incident_commander.coordinator.suppression import can_wait_for
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -49,6 +49,7 @@ def continue_correlation(view: View) -> Transition | None:
         return None
     failure, peers = correlation.own, _find_peers(correlation)
     grouped = get_planning_reason(view.incident) == Reason.SHARED_CAUSE_GROUPED
+    covering = [peer for peer in peers if _covers_diagnosis(peer, failure)]
     if not grouped:
         if view.incident.status.deadline is None:  # Paused between two crashes, so the diagnosis is outdated.
             return reopen_incident(view, draft)
@@ -56,9 +57,13 @@ def continue_correlation(view: View) -> Transition | None:
             return draft.build(view.until_deadline(_CORRELATION_POLL_SECONDS))
         if not is_shared(failure, peers, reverts=_top_plan_is_revert(view)):
             return None
-        draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
+        plan = next(iter(view.proposal.plans), None) if view.proposal is not None else None
+        if not covering and plan is not None and plan.only_asks and is_acceptable(plan, view.incident):
+            return escalate_as_planned(draft, plan, "")
+        if not failure.diagnosis:
+            draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
     message = _describe_shared_cause(failure, peers)
-    if not any(can_wait_for(peer, failure, view.now) for peer in peers):
+    if not any(can_wait_for(peer, failure, view.now) for peer in covering):
         if any(peer.escalated and peer.recovered_at is not None for peer in peers):
             message = f"Still failing although another affected workload has recovered. {message}"
         draft.condition(ConditionType.PLANNED, False, Reason.SHARED_CAUSE, message)
@@ -79,6 +84,11 @@ def is_shared(failure: Failure, peers: Sequence[Failure], *, reverts: bool) -> b
     if reverts:
         return bool(alike) or len({peer.workload for peer in peers}) >= MIN_PEERS
     return len(alike) >= MIN_PEERS
+
+
+def _covers_diagnosis(peer: Failure, failure: Failure) -> bool:
+    """Return True unless the failure has a specific diagnosis that the peer's page would omit."""
+    return failure.diagnosis in ("", peer.diagnosis) or peer.is_dependency or bool(peer.endpoints & failure.endpoints)
 
 
 def _find_peers(correlation: Correlation) -> list[Failure]:
