@@ -88,6 +88,22 @@ async def test_the_callers_of_a_stopped_database_share_one_page():
     assert all(incident.status.hypotheses for incident in platform.system.incidents())
 
 
+@pytest.mark.parametrize("order", [1, -1])
+async def test_a_warning_on_a_dependency_and_a_critical_caller_page_once(order):
+    platform = Platform()
+    platform.deploy("redis")
+    full = ("ERROR redis:8080 OOM command not allowed when used memory > 'maxmemory'.",) * 5
+    platform.deploy("web", lambda _: Behaviour(start_lines=full), env={"REDIS_URL": "redis://redis:8080"})
+    await platform.run(seconds=60)
+    for number, (name, severity) in enumerate([("redis", "warning"), ("web", "critical")][::order]):
+        await platform.fire(number, alertname="Errors", deployment=name, severity=severity)
+    await platform.run(seconds=200)
+    states = [
+        (i.status.target, i.status.cause, [e.reason for e in i.status.timeline]) for i in platform.system.incidents()
+    ]
+    assert [notice.severity for notice in platform.pager.notices] == ["Critical"], states
+
+
 async def test_late_alerts_join_an_escalation_and_page_only_if_more_severe():
     platform = Platform(actions=["ScaleWorkload"])
     platform.deploy("web")

@@ -18,7 +18,13 @@ from incident_commander.api.reasons import Reason
 from incident_commander.coordinator.failures import Audience
 from incident_commander.coordinator.phases.again import list_new_alerts
 from incident_commander.coordinator.phases.shared_fix import keep_diagnosis
-from incident_commander.coordinator.roots import MAX_ROOT_WAIT, NamespaceTopology, build_member, select_root
+from incident_commander.coordinator.roots import (
+    MAX_ROOT_WAIT,
+    NamespaceTopology,
+    build_member,
+    is_workload_ref,
+    select_root,
+)
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import ClusterError
@@ -151,7 +157,9 @@ def may_have_late_root(incident: Incident, transition: Transition) -> bool:
         return False
     planned = find_condition(after.conditions, ConditionType.PLANNED)
     if planned is not None and planned.reason == Reason.AWAITING_SHARED_FIX:
-        return False
+        # A workload may have to restart to load the fix. A caller of the fixed workload has nothing left to do.
+        subject = str(after.hypotheses[0].object) if after.hypotheses else ""
+        return is_workload_ref(subject) and subject != str(incident.spec.target_ref)
     return after.phase is not Phase.CLOSED or after.outcome is Outcome.RECOMMENDED
 
 

@@ -14,12 +14,18 @@ from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.coordinator.failures import Audience, summarise_failure
 from incident_commander.coordinator.suppression import can_wait_for
 from incident_commander.evidence.dependencies import Link, Relation
+from incident_commander.evidence.topology import LONG_RUNNING_KINDS
 from incident_commander.intake.cascade import Effect, Member, find_root_cause
+from incident_commander.intake.severity import get_highest_severity
 from incident_commander.planning.onset import is_revert
 
 MAX_ROOT_WAIT = timedelta(minutes=30)
 """After this time a waiting Incident is diagnosed again, and topology alone no longer ties it to an escalated root."""
 _UNSPECIFIC_CAUSES = frozenset({Cause.UNKNOWN, Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW})
+_MIN_LEAD_CONFIDENCE = 30
+"""Without a likely cause, a hypothesis above this confidence still links two Incidents that began together."""
+_MAX_LEAD_GAP = timedelta(minutes=3)
+_PHASES_WITH_FIX = frozenset({Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.EXECUTING, Phase.VERIFYING})
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +47,7 @@ def select_root(
     """Return the Incident to wait for, or None. ``fix`` is the plan that would otherwise run without approval."""
     by_key, failure = {other.key: other for other in others}, summarise_failure(incident, audience)
     effects = [
-        *(_match_diagnoses(incident, others, topology) if fix is None else ()),
+        *_match_diagnoses(incident, others, topology, fix),
         *_match_topology(incident, others, topology, now, fix),
     ]
     for effect in effects:
@@ -50,7 +56,7 @@ def select_root(
             root = by_key.get(root.status.cascade.incident, root)
         if can_wait_for(summarise_failure(root, audience), failure, now):
             return Effect(effect.member, build_member(root) or effect.root, effect.chain)
-    return None
+    return next(_match_urgent_callers(incident, others, topology), None)
 
 
 def build_member(incident: Incident) -> Member | None:
@@ -66,21 +72,69 @@ def build_member(incident: Incident) -> Member | None:
     return Member(incident.key, target, min(a.starts_at for a in firing), frozenset(alert.name for alert in firing))
 
 
-def _match_diagnoses(incident: Incident, others: Sequence[Incident], topology: NamespaceTopology) -> Iterator[Effect]:
+def is_workload_ref(ref: str) -> bool:
+    """Return True if ``Kind/namespace/name`` names a long-running workload."""
+    return any(ref.startswith(f"{kind.kind}/") for kind in LONG_RUNNING_KINDS)
+
+
+def _match_diagnoses(
+    incident: Incident, others: Sequence[Incident], topology: NamespaceTopology, fix: Plan | None
+) -> Iterator[Effect]:
     """Yield the Incidents of other targets that deal with the object that this Incident's diagnosis names.
 
     This links the callers of a database that has no alert of its own, and alerts that name no workload.
     """
     member, (cause, subject) = build_member(incident), _get_diagnosis(incident, topology)
-    if member is None or not subject:
+    if member is None:
         return
+    weaker = incident.status.hypotheses if cause is Cause.UNKNOWN else ()
+    leads = [str(h.object) for h in weaker if h.object and h.confidence > _MIN_LEAD_CONFIDENCE]
     for other in sorted(others, key=lambda other: (str(other.spec.target_ref) != subject, other.key)):
         root, (other_cause, other_subject) = build_member(other), _get_diagnosis(other, topology)
-        if root is None or root.target == member.target or subject not in (root.target, other_subject):
+        if root is None or root.target == member.target:
             continue
-        is_undiagnosed = not other.status.hypotheses
-        if (subject == root.target) if is_undiagnosed else (cause is other_cause or cause in _UNSPECIFIC_CAUSES):
-            yield Effect(member, root, (Link(member.target, subject, Relation.FAILS_WITH, f"diagnosis: {cause}"),))
+        suspects = [subject, *(leads if abs(root.started_at - member.started_at) <= _MAX_LEAD_GAP else ())]
+        related = (root.target, other_subject, _resolve_backend(root.target, topology))
+        if not (shared := next((ref for ref in suspects if ref in related), "")):
+            continue
+        # Readers of a shared ConfigMap must each restart their own pods, so only a workload's fix covers the others.
+        is_workload = is_workload_ref(shared)
+        if not other.status.hypotheses:
+            covers = shared == root.target and (fix is None or is_workload)
+        elif is_workload and shared == other_subject and other.status.phase in _PHASES_WITH_FIX:
+            covers = fix is None or shared != member.target or cause is other_cause
+        else:
+            covers = fix is None and (cause is other_cause or cause in _UNSPECIFIC_CAUSES)
+        if covers:
+            yield Effect(member, root, (Link(member.target, shared, Relation.FAILS_WITH, f"diagnosis: {cause}"),))
+
+
+def _match_urgent_callers(
+    incident: Incident, others: Sequence[Incident], topology: NamespaceTopology
+) -> Iterator[Effect]:
+    """Yield the more severe Incidents that are about to page for a failure that this one can only escalate.
+
+    They are callers that are still being diagnosed, or that wait for this Incident with the same diagnosis. They could
+    not wait behind its less severe page, so paging first would page twice.
+    """
+    status, severity = incident.status, incident.spec.severity
+    member, (cause, subject) = build_member(incident), _get_diagnosis(incident, topology)
+    if member is None or not status.hypotheses or status.phase not in (Phase.ESCALATED, Phase.PENDING):
+        return
+    callers = {link.effect for link in topology.links if link.cause == subject and link.relation is Relation.CALLS}
+    if dependent := status.hypotheses[0].facts.get("dependent"):
+        callers.add(dependent.replace("/", f"/{incident.metadata.namespace}/", 1))
+    for other in others:
+        caller, diagnosis = build_member(other), _get_diagnosis(other, topology)
+        if caller is None or get_highest_severity((severity, other.spec.severity)) is severity:
+            continue
+        if other.status.cascade is not None:
+            is_held = other.status.phase is Phase.PENDING and other.status.cascade.incident == incident.key
+            pages_next = is_held and diagnosis == (cause, subject)
+        else:
+            pages_next = other.status.phase in (Phase.PENDING, Phase.DIAGNOSING) and diagnosis[1] in callers
+        if pages_next:
+            yield Effect(member, caller, (Link(caller.target, subject, Relation.FAILS_WITH, "more severe alert"),))
 
 
 def _match_topology(
@@ -103,5 +157,9 @@ def _get_diagnosis(incident: Incident, topology: NamespaceTopology) -> tuple[Cau
     """Return the likely cause and its object. A Service with one backend is replaced by that workload."""
     top = next((h for h in incident.status.hypotheses[:1] if h.confidence >= MIN_CONFIDENCE), None)
     subject = str((top.object if top else None) or incident.spec.target_ref or "")
-    backends = [link.cause for link in topology.links if link.effect == subject and link.relation is Relation.SELECTS]
-    return top.cause if top else Cause.UNKNOWN, backends[0] if len(backends) == 1 else subject
+    return top.cause if top else Cause.UNKNOWN, _resolve_backend(subject, topology)
+
+
+def _resolve_backend(ref: str, topology: NamespaceTopology) -> str:
+    backends = [link.cause for link in topology.links if link.effect == ref and link.relation is Relation.SELECTS]
+    return backends[0] if len(backends) == 1 else ref

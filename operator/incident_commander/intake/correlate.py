@@ -348,11 +348,14 @@ def belongs_to_backend(
     """Return True if an alert about a Service or PodDisruptionBudget belongs to the workload behind it.
 
     A recorded alert stays in its Incident. A new one goes to the workload if that is ``failing`` or has an ongoing
-    Incident. Otherwise the fault may be in the Service itself.
+    Incident. Otherwise the fault may be in the Service itself. The Service's open Incident takes precedence over
+    ``failing``, because its fix may be replacing the pods.
     """
     for incidents, is_backend in ((own, False), (backend, True)):
         for known in incidents:
             entry = known.alerts.get(alert.fingerprint)
             if entry is not None and (known.open or (entry.starts_at == sent_start(alert) and entry.firing)):
                 return is_backend
-    return failing or any((known.open or known.escalated) and not known.is_forecast for known in backend)
+    if any((known.open or known.escalated) and not known.is_forecast for known in backend):
+        return True
+    return failing and not any(known.open and not known.is_forecast for known in own)

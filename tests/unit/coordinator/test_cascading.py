@@ -13,7 +13,10 @@ from incident_commander.api.incident import Alert, AlertStatus, Cascade, Inciden
 from incident_commander.api.kinds import DEPLOYMENT, INCIDENT
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.paging import Problem
+from incident_commander.api.plan import Plan
+from incident_commander.api.statement import Hypothesis
 from incident_commander.coordinator.cascades import MAX_ROOT_WAIT, Topologies, read_effect
+from incident_commander.coordinator.roots import NamespaceTopology, select_root
 from incident_commander.errors import Unavailable
 from incident_commander.intake.cascade import Effect
 from incident_commander.ports import Object
@@ -160,3 +163,45 @@ async def test_an_unfixed_root_holds_only_what_its_page_covers(phase: Phase, gap
 
     held = await read_effect(fake, Topologies(fake, VirtualClock(NOW)), caller, "incident-commander", audience)
     assert (held is not None) is (gap == "none" or phase is Phase.VERIFYING)
+
+
+def diagnosed(name, phase, cause, subject, severity="Warning", confidence=80, waits_for=None):
+    ref, facts = incident(subject).spec.target_ref, {"dependent": "Deployment/web"}
+    top = Hypothesis(cause=cause, confidence=confidence, summary="s", object=ref, facts=facts)
+    cascade = Cascade(incident=waits_for, since=NOW) if waits_for else None
+    status = IncidentStatus(phase=phase, hypotheses=[top], cascade=cascade)
+    return incident(name, severity=severity).model_copy(update={"status": status})
+
+
+def waits(own, other, fix=None):
+    return bool(select_root(own, [other], NamespaceTopology((), frozenset()), lambda _: frozenset(), NOW, fix))
+
+
+def test_only_the_more_severe_incident_pages_whichever_is_diagnosed_first():
+    full = ("CacheMemoryExhausted", "db")
+    db, web = diagnosed("db", Phase.ESCALATED, *full), diagnosed("web", Phase.ESCALATED, *full, "Critical")
+    held_db = diagnosed("db", Phase.PENDING, *full, waits_for=web.key)
+    held_web = diagnosed("web", Phase.PENDING, *full, "Critical", waits_for=db.key)
+    for caller in (incident("web", severity="Critical"), held_web, web):
+        assert waits(db, caller)
+        assert waits(held_db, caller)
+    assert not waits(held_web, held_db)
+    assert not waits(web, held_db)
+    assert not waits(db, incident("web", severity="Warning"))
+    assert not waits(db, incident("unrelated", severity="Critical"))
+    assert not waits(diagnosed("db", Phase.VOTING, *full), held_web)
+
+
+@pytest.mark.parametrize(("confidence", "expected"), [(40, True), (10, False)])
+def test_an_unexplained_alert_is_linked_by_a_weaker_hypothesis(confidence, expected):
+    queue = diagnosed("db", Phase.ESCALATED, "NetworkLatency", "web", confidence=confidence)
+    assert waits(queue, diagnosed("web", Phase.ESCALATED, "NetworkLatency", "web", "Critical")) is expected
+    earlier = diagnosed("web", Phase.ESCALATED, "NetworkLatency", "web", "Critical")
+    earlier.spec.alerts[0] = earlier.spec.alerts[0].model_copy(update={"starts_at": NOW - timedelta(minutes=9)})
+    assert not waits(queue, earlier)
+
+
+@pytest.mark.parametrize("phase", [Phase.AWAITING_APPROVAL, Phase.VERIFYING, Phase.ESCALATED])
+def test_a_caller_does_not_fix_a_workload_that_already_has_a_fix(phase):
+    caller, root = diagnosed("web", Phase.VOTING, "RolloutStuck", "db"), diagnosed("db", phase, "CrashLoop", "db")
+    assert waits(caller, root, Plan.model_construct(steps=[])) is (phase is not Phase.ESCALATED)

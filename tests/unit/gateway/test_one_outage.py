@@ -60,6 +60,7 @@ async def test_an_alert_stays_with_its_service_if_the_workload_was_healthy(bench
     set_ready(bench, 1)
     await post(bench.app(), alert(1, **TARGET_DOWN))
     set_ready(bench, 0)
+    assert fates(await post(bench.app(), alert(2, **TARGET_DOWN | {"alertname": "Slow"}))) == ["Joined"]
     assert fates(await post(bench.app(), alert(1, resolved=True, **TARGET_DOWN))) == ["Resolved"]
     assert [incident.spec.target_ref.kind for incident in bench.incidents()] == ["Service"]
 
