@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -12,7 +13,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import format_time
 from incident_commander.api.onset import MIN_HEALTHY_RUN, SHAREABLE_CAUSES, FailureMode, Onset
-from incident_commander.api.statement import MAX_FACTS, Hypothesis
+from incident_commander.api.statement import MAX_FACTS, CitationKind, Hypothesis
 from incident_commander.evidence import fields, pods, queries
 from incident_commander.evidence.revisions import is_in_newest_revision, merge_restart_revisions
 from incident_commander.ports import Object
@@ -67,6 +68,7 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
         any(f"/{workload.namespace}/" in ref for ref in depends_on)
         or hypothesis.facts.get("damagedFiles", "none") != "none"
         or (onset is Onset.AFTER_SHORT_RUN and _crashes_at_fixed_age(workload))
+        or (onset is Onset.AFTER_SHORT_RUN and not failing and _logs_changed_variable(workload, hypothesis))
         or "linkedPort" in hypothesis.facts
         or _names_local_dependency(case, workload, hypothesis)
         or (mode is FailureMode.UNREADY and len(failing) <= len(workload.ready))
@@ -87,6 +89,14 @@ def _names_local_dependency(case: Case, workload: Workload, hypothesis: Hypothes
         return any(fields.name(service) == facts.get("expected") for service in case.services(namespace))
     server = f"StatefulSet/{namespace}/{facts.get('dependency', '')}"
     return hypothesis.cause in _DATABASE_REJECTIONS and server in case.by_ref
+
+
+def _logs_changed_variable(workload: Workload, hypothesis: Hypothesis) -> bool:
+    """Return True if a cited error names a variable that the last release changed. Single words are too common."""
+    lines = " ".join(cited.value for cited in hypothesis.evidence if cited.kind is CitationKind.LOG)
+    names = {word for word in re.findall(r"\w+", lines) if "_" in word}
+    containers = fields.items(workload.object, "spec", "template", "spec", "containers")
+    return any(names.intersection(workload.changed_variables(fields.text(spec, "name"))) for spec in containers)
 
 
 def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datetime] | None:

@@ -8,6 +8,7 @@ import pytest
 from incident_agents.diagnosis.engine import build_case
 from incident_agents.diagnosis.onset import add_onset
 from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
 from incident_commander.api.onset import Onset
 from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence.evidence import QueryResult, build_target_ref
@@ -85,4 +86,21 @@ def test_a_cause_in_the_own_namespace_is_not_compared_with_other_namespaces(caus
     service = {"apiVersion": "v1", "kind": "Service", "metadata": metadata}
     case = build_case(evidence(None, web, replicas, unready, database, service), incident(), NOW)
     hypothesis = Hypothesis(cause=cause, object=build_target_ref(web), confidence=90, summary="s", facts={fact: name})
+    assert ("failingSince" in add_onset(case, hypothesis).facts) is is_compared
+
+
+@pytest.mark.parametrize(("line", "is_compared"), [("add the host to ALLOWED_HOSTS.", False), ("i/o timeout", True)])
+def test_an_error_that_names_a_changed_variable_belongs_to_the_release(line, is_compared):
+    released = template("web")
+    released["spec"]["containers"][0]["env"] = [{"name": "ALLOWED_HOSTS", "value": "www"}]
+    web = deployment(revision=2, template=released)
+    old = replica_set(web, "old", revision=1, replicas=0, ready=0, age=90_000, template=template("web"))
+    new = replica_set(web, "new", revision=2, age=19 * 60, template=released)
+    alert = {"fingerprint": "a", "status": "firing", "labels": {"alertname": "Errors"}, "startsAt": ago(0)}
+    alerted = Incident.model_validate({"metadata": {}, "spec": {"alerts": [alert]}})
+    case = build_case(evidence(None, web, old, new, pod(new, "aaaaa", age=19 * 60)), alerted, NOW)
+    cited = [{"kind": "Log", "ref": "web", "value": line}]
+    hypothesis = Hypothesis(
+        cause=Cause.APPLICATION_ERROR, object=build_target_ref(web), confidence=70, summary="s", evidence=cited
+    )
     assert ("failingSince" in add_onset(case, hypothesis).facts) is is_compared
