@@ -19,6 +19,7 @@ GOES_ON = {
         "CauseFound",
         "PlanReady",
         "RoundOpened",
+        "ProposerReplaced",
         "QuorumReached",
         "ApprovedByPerson",
         "ApprovedByPolicy",

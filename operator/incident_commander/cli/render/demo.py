@@ -164,7 +164,7 @@ def _render_certificate(recording: Recording, incident: Incident, plan: Plan, ce
     )
     verdict = f"valid: {len(certificate.envelopes)} Ed25519 signatures over this plan"
     reason = tamper_error.partition(":")[0] or "NOT REJECTED"
-    body = styled(f"tamper test: a copy with altered signatures is rejected ({reason})")
+    body = styled(f"tamper test: altered signatures are rejected ({reason})")
     valid = not problem and bool(tamper_error)
     return Section("Certificate", verdict if valid else f"INVALID {problem}", body, Mood.GOOD if valid else Mood.BAD)
 
