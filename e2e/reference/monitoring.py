@@ -50,7 +50,7 @@ async def start(
 ) -> Monitoring:
     """Start the Prometheus Operator as a local process, and wait until its Prometheus pod scrapes the cluster."""
     await asyncio.to_thread(builds.load_monitoring_images)
-    await _install_crds()
+    await _install_crds(stack)
     command = [
         str(layout.module_bin("prometheus-operator") / "operator"),
         f"--web.listen-address=127.0.0.1:{free_port()}",
@@ -89,7 +89,7 @@ async def start(
     return monitoring
 
 
-async def _install_crds() -> None:
+async def _install_crds(stack: AsyncExitStack) -> None:
     """Apply the CRDs that ship in the operator's Go module."""
     folder = layout.HERE / "modules" / "prometheus-operator"
     module = "github.com/prometheus-operator/prometheus-operator"
@@ -97,6 +97,7 @@ async def _install_crds() -> None:
     crds = Path(source["Dir"]) / "example" / "prometheus-operator-crd"
     files = [f"--filename={crds}/monitoring.coreos.com_{plural}.yaml" for plural in _CRDS]
     await run("kubectl", "apply", "--server-side", *files, seconds=120)
+    stack.push_async_callback(run, "kubectl", "delete", *files, seconds=120, check=False)
     await run("kubectl", "wait", "--for=condition=Established", *files)
 
 
