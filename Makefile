@@ -154,8 +154,8 @@ test-controllers: $(STAMP) ## compare the simulator's controllers with a real ku
 test-api: $(STAMP) ## check the REST API against its OpenAPI document with schemathesis
 	@$(BIN)/python -m tests.unit.gateway.rest.fuzz $(abspath $(BIN))/uv tool run schemathesis@4.32.5 run --max-examples 30
 
-bench-cases: $(STAMP) ## score the diagnosis on the labelled cases in DIR (ARGS="-o json")
-	@$(BIN)/python -m bench.cases $(or $(DIR),bench/data/public-reports-1.tar.xz) $(ARGS)
+bench-cases: $(STAMP) ## score the diagnosis on the reference recordings, or the cases in DIR (ARGS="-o json")
+	@$(BIN)/python -m bench.cases $(or $(DIR),bench/data/reference-stack.tar.xz) $(ARGS)
 
 bench-ablation: $(STAMP) ## count the cases that each diagnosis step decides (DIR=cases; default: all of bench/data)
 	@$(BIN)/python -m bench.ablation $(or $(DIR),$(wildcard bench/data/*.tar.xz))
