@@ -49,14 +49,14 @@ docs/install-without-helm.md:
   "incident-commander run --all --impersonate --keys-dir keys --prometheus-url http://localhost:9090 --health-bind 127.0.0.1:8081":
     runs: e2e/harness/operator.py
 docs/language-models.md:
-  "kubectl incident show kubepodcrashlooping-5f2c81a90d -n shop --why":
+  "kubectl incident show web-5f2c81a90d -n shop --why":
     runs: tests/unit/cli/test_why.py
-  "kubectl get incident kubepodcrashlooping-5f2c81a90d -n shop -o yaml > incident.yaml":
+  "kubectl get incident web-5f2c81a90d -n shop -o yaml > incident.yaml":
     runs: tests/unit/cli/test_why.py
 docs/memory.md:
   "offset=0":
     reason: it needs a PagerDuty account
-  "kubectl incident similar kubepodcrashlooping-5f2c81a90d -n shop # past fixes and their results":
+  "kubectl incident similar web-5f2c81a90d -n shop # past fixes and their results":
     runs: tests/unit/cli/test_similar.py
   "incident-commander memory import post-mortems/                      # Markdown files, recursively":
     runs: tests/unit/cli/test_memory.py
@@ -71,7 +71,7 @@ docs/releases.md:
   "for artefact in incident-commander charts/incident-commander; do":
     reason: it needs a published release, Sigstore and GitHub
 docs/reports.md:
-  "kubectl incident report kubepodcrashlooping-5f2c81a90d -n shop > web.md":
+  "kubectl incident report web-5f2c81a90d -n shop > web.md":
     runs: tests/unit/cli/test_report.py
   "incident-commander report month -o html --out month.html                 # previous month, all namespaces":
     runs: tests/unit/cli/test_report.py
