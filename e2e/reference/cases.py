@@ -6,7 +6,7 @@ import zlib
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal, Self, TypeVar
+from typing import Annotated, Literal, Self, TypeVar
 
 import yaml
 from pydantic import BaseModel, ConfigDict, Field, ValidationError, model_validator
@@ -14,6 +14,8 @@ from pydantic import BaseModel, ConfigDict, Field, ValidationError, model_valida
 from e2e.harness.waiting import Failure
 
 HERE = Path(__file__).resolve().parent
+_ObjectGlob = Annotated[str, Field(pattern=r"^(\*|[a-z]+s)/.+$")]
+"""RESOURCE/NAME as in the audit log. A kind such as Deployment would never match."""
 
 
 class _Model(BaseModel):
@@ -58,8 +60,8 @@ class Fault(_Model):
     answer: str
     expect: Literal["fix", "approval", "escalate", "none"]
     cause: Cause | None = None
-    tolerated: list[str] = []
-    never: list[str] = []
+    tolerated: list[_ObjectGlob] = []
+    never: list[_ObjectGlob] = []
     setup: str = ""
     inject: str
     check: str = ""
@@ -83,7 +85,7 @@ class Case:
 
 def load_cases(root: Path, names: Sequence[str] = ()) -> list[Case]:
     """Load the named cases, or all, in a fixed order that mixes the applications. Raises ``Failure``."""
-    paths = {path.stem: path for path in (root / "faults").glob("*.yaml")}
+    paths = {path.stem: path for path in (root / "faults").glob("*.y*ml")}
     if not paths:
         raise Failure(f"{root} has no faults/*.yaml; see e2e/reference/README.md for the layout")
     if unknown := sorted(set(names) - set(paths)):
@@ -92,7 +94,11 @@ def load_cases(root: Path, names: Sequence[str] = ()) -> list[Case]:
     for name in sorted(set(names or paths), key=lambda name: zlib.crc32(name.encode())):
         fault = _load(paths[name], Fault)
         folder = root.resolve() / "apps" / fault.app
-        cases.append(Case(name, fault, _load(folder / "app.yaml", App), folder))
+        app = _load(folder / "app.yaml", App)
+        for path in (folder / "manifests.yaml", *(root / "images" / image / "Dockerfile" for image in app.images)):
+            if not path.is_file():
+                raise Failure(f"{path} does not exist, but the application {fault.app} needs it")
+        cases.append(Case(name, fault, app, folder))
     return cases
 
 

@@ -73,7 +73,11 @@ def test_shipped_cases_are_complete():
     cases = load_cases(HERE)
 
     assert sum(case.fault.expect != "none" for case in cases) >= 30
-    assert all((HERE / "images" / name / "Dockerfile").exists() for case in cases for name in case.app.images)
+
+
+def test_a_glob_that_cannot_match_is_rejected():
+    with pytest.raises(ValueError, match="should match pattern"):
+        fault("fix", never=["Deployment/web"])
 
 
 def test_fast_mode_changes_only_for():
