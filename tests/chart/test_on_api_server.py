@@ -80,6 +80,7 @@ def foreign(kind: str, group: str) -> Manifest:
 class TestWhatIsRendered:
     def test_is_accepted_as_a_whole(self, cluster: Installed, example: Path | None) -> None:
         text = template(values=[example] if example else [])
+        cluster.kubectl("create", "namespace", "monitoring")  # kube-prometheus-stack's; it may already exist
         applied = cluster.kubectl(
             "apply",
             "--server-side",

@@ -10,10 +10,12 @@ from __future__ import annotations
 import http.client
 import threading
 import time
+from contextlib import ExitStack
 from datetime import UTC, datetime
 from types import TracebackType
 from typing import Any, Self
 
+from tests.controlplane.empty_logs import serve_empty_logs
 from tests.controlplane.server import ApiError, ControlPlane
 
 NODE = "hollow-node"
@@ -37,6 +39,7 @@ class HollowKubelet:
         self._thread = threading.Thread(target=self._run, name="hollow-kubelet", daemon=True)
         self._done: set[str] = set()
         self._beaten = 0.0
+        self._servers = ExitStack()
 
     def __enter__(self) -> Self:
         if self._binds:
@@ -49,6 +52,7 @@ class HollowKubelet:
     ) -> None:
         self._stop.set()
         self._thread.join()
+        self._servers.close()
 
     def _register(self) -> None:
         capacity = {"cpu": "64", "memory": "256Gi", "pods": "1000"}
@@ -59,7 +63,11 @@ class HollowKubelet:
         except ApiError as error:
             if error.reason != "AlreadyExists":
                 raise
-        self._beat({"capacity": capacity, "allocatable": capacity})
+        endpoint = {
+            "addresses": [{"type": "InternalIP", "address": "127.0.0.1"}],
+            "daemonEndpoints": {"kubeletEndpoint": {"Port": self._servers.enter_context(serve_empty_logs())}},
+        }
+        self._beat({"capacity": capacity, "allocatable": capacity, **endpoint})
         self._api.request("PATCH", f"/api/v1/nodes/{NODE}", {"spec": {"taints": []}}, _MERGE)
 
     def _beat(self, status: dict[str, Any]) -> None:

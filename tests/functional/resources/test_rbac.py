@@ -30,7 +30,7 @@ BREAKER = "incident-commander-circuit-breaker"
 PATCHED = (*WORKLOADS, *SCALING, "configmaps", "nodes", "persistentvolumeclaims", "pods", "pods/resize", "services")
 MADE = ("jobs.batch", "networkpolicies.networking.k8s.io")
 EXECUTOR_WRITES = (
-    {("patch", kind) for kind in (*PATCHED, "jobs.batch")}
+    {("patch", kind) for kind in (*PATCHED, "jobs.batch", "replicasets.apps")}
     | {(verb, kind) for kind in MADE for verb in ("create", "delete")}
     | {("delete", "pods"), ("create", "pods/eviction")}
 )
