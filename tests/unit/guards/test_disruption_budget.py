@@ -93,7 +93,10 @@ class TestRollouts:
 
 
 def test_what_is_not_known_is_a_refusal() -> None:
-    assert check_disruption_budgets(replace(scene(target=workload("StatefulSet")), related={})).reason == "DisruptionBudgetsUnknown"
+    assert (
+        check_disruption_budgets(replace(scene(target=workload("StatefulSet")), related={})).reason
+        == "DisruptionBudgetsUnknown"
+    )
     stale = budget(3)
     stale["metadata"]["generation"] = 2
     assert check_disruption_budgets(pod_scene(ready=True, pdbs=[stale])).reason == "DisruptionBudgetsUnknown"
