@@ -87,11 +87,13 @@ async def undo_last_attempt(
             finished_at=clock.now(),
         )
         undo_records.append(attempt.steps[index])
+    # The cleanup takes seconds, during which a user may already re-enable remediation with `allowed-since`.
+    undone_at = clock.now()
     if clearance is not None:  # Only now, so that new pods start with every value restored.
         removal = LeftoverRemoval(cluster, clock, clearance, incident, attempt)
         await removal.run()
         incident, attempt = removal.incident, removal.attempt
-    attempt = _finish_undo(attempt, clock)
+    attempt = _finish_undo(attempt, undone_at)
     await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
     return undo_records
 
@@ -181,7 +183,7 @@ async def note_undone(cluster: Cluster, clock: Clock, incident: Incident) -> Non
             finished_at=clock.now(),
         )
     await journal.store_outcome(
-        cluster, incident, record.with_attempt(incident.status.execution, _finish_undo(attempt, clock))
+        cluster, incident, record.with_attempt(incident.status.execution, _finish_undo(attempt, clock.now()))
     )
 
 
@@ -198,15 +200,15 @@ def _list_written_steps(attempt: Attempt) -> list[int]:
     return [n for n, step in enumerate(attempt.steps) if step.outcome not in not_applied and step.verb is not Verb.NONE]
 
 
-def _finish_undo(attempt: Attempt, clock: Clock) -> Attempt:
+def _finish_undo(attempt: Attempt, now: datetime) -> Attempt:
     """Return the attempt as UndoFailed if any step's undo failed, otherwise as Undone."""
     failed = [s for s in attempt.steps if s.outcome is StepOutcome.UNDO_FAILED]
     if failed:
         message = "; ".join(f"{s.target}: {s.message}" for s in failed)
-        return record.finish(attempt, StepOutcome.UNDO_FAILED, failed[0].reason, message, clock.now())
+        return record.finish(attempt, StepOutcome.UNDO_FAILED, failed[0].reason, message, now)
     undone = [s for s in attempt.steps if s.outcome is StepOutcome.UNDONE]
     message = "; ".join(f"{s.target}: {s.message}" for s in undone) or "there was nothing to undo"
-    return record.finish(attempt, StepOutcome.UNDONE, "Undone", message, clock.now())
+    return record.finish(attempt, StepOutcome.UNDONE, "Undone", message, now)
 
 
 def _check_undone(
