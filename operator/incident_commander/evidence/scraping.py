@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from datetime import datetime
+from datetime import datetime, timedelta
 from urllib.parse import parse_qs, urlsplit
 
 from incident_commander.api.incident import Alert
@@ -16,6 +16,8 @@ from incident_commander.ports import Metrics, Query
 
 _MAX_SELECTORS = 6
 """Maximum selectors checked per alert expression."""
+_MAX_LOOKBACK_MINUTES = 5
+"""The range of the stock rules, which can start firing on samples of a series that has already ended."""
 _LABELS = ("job", "instance", "metrics_path")
 """Labels that identify a scrape target. Each kubelet metrics path is a separate target."""
 Source = tuple[str, ...]
@@ -38,12 +40,22 @@ async def describe_lost_source(metrics: Metrics, alert: Alert, target: TargetRef
         if _RECORDED in before and _RECORDED not in await _query_sources(metrics, query, now):
             return f"{name} is no longer recorded"
         inputs |= before - {_RECORDED}
+    inputs = inputs or await _find_earlier_inputs(metrics, alert, target)
     jobs = {source[0] for source in inputs} or await _query_up_jobs(metrics, alert.starts_at)
     if lost := sorted(jobs - up):
         return f"no target of scrape job {', '.join(lost[:3])} is up any more"
     if down := sorted(inputs & await _query_sources(metrics, _build_down_query(jobs), now)) if inputs else []:
         return f"scrape target {down[0][1]} of job {down[0][0]} is down"
     return ""
+
+
+async def _find_earlier_inputs(metrics: Metrics, alert: Alert, target: TargetRef | None) -> set[Source]:
+    """Return the scrape targets of an input series that ended shortly before the alert fired."""
+    for _, query in _build_input_queries(alert, target):
+        for minutes in range(1, _MAX_LOOKBACK_MINUTES + 1):
+            if sources := await _query_sources(metrics, query, alert.starts_at - timedelta(minutes=minutes)):
+                return sources - {_RECORDED}
+    return set()
 
 
 async def _query_up_jobs(metrics: Metrics, at: datetime) -> set[str]:

@@ -86,6 +86,16 @@ class TestSources:
     async def lost(self, expression: str, prometheus: Prometheus, **labels: str) -> str:
         return await describe_lost_source(prometheus, alert(expression, **labels), WEB, NOW)
 
+    async def test_unrelated_jobs_are_ignored_if_the_alert_fired_on_an_earlier_sample(self) -> None:
+        class FixedBeforeFiring(Prometheus):
+            async def query(self, query: Query, at: datetime) -> list[Series]:
+                is_gone = query.name == "scraped_for" and at > BEGAN - timedelta(minutes=4)
+                return [] if is_gone else await super().query(query, at)
+
+        up = ([STATE, {"job": "other-team"}], [STATE])
+        prometheus = FixedBeforeFiring(sources_up=up, scraped_for=([STATE], []), targets_down=([], []))
+        assert await self.lost("max_over_time(kube_pod_container_status_waiting_reason[5m]) >= 1", prometheus) == ""
+
     async def test_silence_means_something_while_all_that_fed_the_alert_is_scraped(self) -> None:
         up = ([KUBELET, STATE], [KUBELET, STATE])
         prometheus = Prometheus(sources_up=up, scraped_for=([ON_A], []), targets_down=([], []))
