@@ -198,7 +198,7 @@ e2e-reference: $(STAMP) ## inject faults into real software on a stock monitorin
 	@$(BIN)/python -m e2e.reference $(ARGS)
 
 e2e-reference-fast: $(STAMP) ## run the three reference faults that CI runs
-	@$(BIN)/python -m e2e.reference --fast --baseline 90 celery-missing-image celery-redis-typo django-nginx-typo
+	@$(BIN)/python -m e2e.reference --fast --baseline 90 django-hung-replica django-nginx-typo django-service-port
 
 e2e-chart: $(STAMP) ## run the core scenarios against the image and Helm chart
 	@$(BIN)/python -m e2e --chart
