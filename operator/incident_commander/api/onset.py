@@ -28,7 +28,7 @@ SHAREABLE_CAUSES = frozenset(
         Cause.UNKNOWN,
     }
 )
-"""What the outage of a shared dependency can look like from inside one namespace."""
+"""Causes that the outage of a shared dependency can produce in a diagnosis of one namespace."""
 
 
 class Onset(enum.StrEnum):
