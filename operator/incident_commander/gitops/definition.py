@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import posixpath
 import re
 from dataclasses import replace
 from fnmatch import fnmatchcase
@@ -10,6 +9,7 @@ from fnmatch import fnmatchcase
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
+from incident_commander.gitops.charts import load_chart
 from incident_commander.gitops.documents import Node
 from incident_commander.gitops.kustomize import Build, Resource
 from incident_commander.gitops.layers import Layer, Role, list_chart_keys, normalise_key
@@ -24,8 +24,6 @@ from incident_commander.gitops.source import (
     list_workloads,
 )
 from incident_commander.ports import Object
-
-_SUBCHART_FILES = ("/Chart.yaml", "/values.yaml", ".tgz")
 
 
 async def load_definition(build: Build, source: Source, obj: Object) -> list[Layer]:
@@ -68,7 +66,8 @@ async def _load_application(build: Build, source: Source, obj: Object, declared:
                 settings += [Layer(Role.OPAQUE, node, via=via) for node in await build.tree.read_documents(file)]
         if not is_local or join_path(path, "Chart.yaml") in build.tree.files:
             files = list(iter_value_files(source, source.reconciler, entry))
-            unrendered.append(await _load_chart(build, path if is_local else None, files) + _read_inline(settings))
+            chart = await load_chart(build.tree, path if is_local else None, files, obj)
+            unrendered.append(chart + _read_inline(settings))
             continue
         resources = await build.load(path, recurse=bool(fields.flag(entry, "directory", "recurse")))
         resources = [r for r in resources if _is_included(entry, r.layers[0].node.file.removeprefix(f"{path}/"))]
@@ -102,28 +101,6 @@ def _is_included(entry: Object, path: str) -> bool:
     include, exclude = (fields.text(entry, "directory", key).strip("{}") for key in ("include", "exclude"))
     included, excluded = (any(fnmatchcase(path, g) for g in globs.split(",")) for globs in (include or "*", exclude))
     return included and not excluded
-
-
-async def _load_chart(build: Build, chart: str | None, files: list[str]) -> list[Layer]:
-    """Return the layers of a chart in the repository, if there is one, and of its values files."""
-    tree = build.tree
-    layers: list[Layer] = []
-    files = [path for path in files if path in tree.files]
-    if chart is not None:
-        defaults = join_path(chart, "values.yaml")
-        files = [path for path in files if path != defaults]
-        layers += [Layer(Role.OPAQUE, node) for node in await tree.read_documents(join_path(chart, "Chart.yaml"))]
-        subcharts = (p for p in tree.list_directory(join_path(chart, "charts")) if p.endswith(_SUBCHART_FILES))
-        templates = [*tree.list_directory(join_path(chart, "templates")), *subcharts]
-        layers += [Layer(Role.OPAQUE, Node(path, (), tree.files[path])) for path in templates]
-        if defaults in tree.files:
-            layers += [Layer(Role.VALUES, node) for node in await tree.read_documents(defaults)]
-        names = (posixpath.relpath(f"/{path}", f"/{chart}") for path in tree.list_directory(chart) if path != defaults)
-        has_variants = any(re.fullmatch(r"(?!charts/|ci/|templates/).*values.*\.ya?ml", name) for name in names)
-        layers = [replace(layer, via=(chart,), is_default=has_variants or bool(files)) for layer in layers]
-    for path in files:
-        layers += [Layer(Role.VALUES, node, is_default=path != files[-1]) for node in await tree.read_documents(path)]
-    return layers
 
 
 def _read_inline(settings: list[Layer]) -> list[Layer]:

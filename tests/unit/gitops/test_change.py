@@ -55,6 +55,11 @@ JSON_PATCH = """patches:
 """
 
 
+def depend_on(directory, dependencies):
+    subchart = {f"{directory}/Chart.yaml": "{}", f"{directory}/values.yaml": DEFAULTS}
+    return subchart | {"prod/Chart.yaml": f"dependencies: [{dependencies}]"}
+
+
 class Site:
     """A cluster and a repository. In the files, ``«good|bad»`` marks what the last commit broke."""
 
@@ -138,6 +143,7 @@ FLUX = (KUSTOMIZATION, {"path": "./prod", "sourceRef": {"kind": "GitRepository",
         (BASE | STAGING | {KUSTOMIZE: OVERLAY + JSON_PATCH}, {}),
         (BASE | {KUSTOMIZE: OVERLAY + "components: [../big]", "big/kustomization.yaml": JSON_PATCH}, {}),
         ({KUSTOMIZE: "resources: [a.yaml]\nnamePrefix: w", "prod/a.yaml": PATCH.replace("web}", "eb}")}, {}),
+        (CHART | {"prod/charts/web/Chart.yaml": "name: web", "prod/charts/web/values.yaml": VALUES}, {}),
         (CHART | {"prod/values.yaml": f"{VALUES}redis:\n  {DEFAULTS}"}, {}),
         (CHART | {"prod/values.yaml": f"{DEFAULTS}web:\n  {VALUES}"}, {}),
         (CHART | {"prod/values.yaml": DEFAULTS, "env.yaml": VALUES}, {"helm": {"valueFiles": ["../env.yaml"]}}),
@@ -160,6 +166,8 @@ async def test_a_new_value_changes_only_the_deciding_scalar(files, source):
         (BASE | STAGING | {KUSTOMIZE: OVERLAY}, {}, "SourceShared"),
         (CHART | {"prod/values.yaml": DEFAULTS, "prod/values-dev.yaml": "{}"}, {}, "SourceShared"),
         ({"prod/a.yaml": WEB} | {f"clusters/{c}/a.yaml": "spec: {path: ./prod}" for c in "ab"}, {}, "SourceShared"),
+        (depend_on("web", "{name: web, repository: 'file://../web'}"), {}, "SourceShared"),
+        (depend_on("prod/charts/app", "{name: app, alias: web}, {name: app, alias: api}"), {}, "SourceShared"),
         (CHART | REMOTE_APP | {"prod/values.yaml": DEFAULTS}, {}, "SourceShared"),
         (CHART | REMOTE_APP | {"size.yaml": DEFAULTS}, {"helm": {"valueFiles": ["/size.yaml"]}}, "SourceShared"),
         ({"prod/a.yaml": WEB}, {"targetRevision": "v1.2.3"}, "SourcePinned"),

@@ -30,6 +30,20 @@ metrics: {image: {tag: v7}}
 """,
 }
 PINNED = {"prod/Chart.yaml": "appVersion: «1|2»", "prod/values.yaml": "replicaCount: 3"}
+UMBRELLA = CHART | {
+    "prod/charts/web/Chart.yaml": "name: web",
+    "prod/charts/web/values.yaml": "image: {tag: «1|2»}\nenv: {MODE: fast}\nreplicaCount: 3",
+    "prod/charts/cache/Chart.yaml": "name: cache",
+    "prod/charts/cache/values.yaml": "image: {tag: v7}",
+}
+DEFAULTS = "image: {tag: latest}\nenv: {MODE: fast}"
+OVERRIDDEN = UMBRELLA | {"prod/values.yaml": "web: {image: {tag: «1|2»}}", "prod/charts/web/values.yaml": DEFAULTS}
+ALIASED = {
+    "prod/Chart.yaml": "dependencies: [{name: service, alias: web, repository: 'file://../service'}]",
+    "prod/values.yaml": "web: {image: {tag: «1|2»}}",
+    "service/Chart.yaml": "name: service",
+    "service/values.yaml": DEFAULTS,
+}
 CRASH, MISSING, OOM = Cause.CRASH_AFTER_ROLLOUT, Cause.IMAGE_NOT_FOUND, Cause.MEMORY_LIMIT_TOO_LOW
 ANY, STARTED = {CRASH, MISSING, OOM}, {CRASH, OOM}
 
@@ -63,6 +77,14 @@ ANY, STARTED = {CRASH, MISSING, OOM}, {CRASH, OOM}
         (HELM, "Always", "IfNotPresent", ()),
         (HELM, "v7", "v8", ()),
         (HELM, "a template", "a label", ()),
+        (UMBRELLA, "tag: 2", "tag: 3", ANY),
+        (UMBRELLA, "fast", "safe", STARTED),
+        (UMBRELLA, "Count: 3", "Count: 4", ()),
+        (UMBRELLA, "v7", "v8", ()),
+        (OVERRIDDEN, "fast", "safe", STARTED),
+        (OVERRIDDEN, "latest", "stable", ()),
+        (ALIASED, "fast", "safe", STARTED),
+        (ALIASED, "latest", "stable", ()),
         (PINNED, "Version: 2", "Version: 3", ANY),
         (PINNED, "Count: 3", "Count: 4", ()),
     ],
