@@ -7,7 +7,7 @@ import asyncio
 import json
 import os
 import time
-from collections.abc import Coroutine, Sequence
+from collections.abc import Sequence
 from contextlib import AsyncExitStack, suppress
 from pathlib import Path
 
@@ -39,14 +39,14 @@ PASSES = 5
 _EVERY_SECONDS = 2
 
 
-def asked(arguments: list[str]) -> Coroutine[None, None, int]:
-    """Parse the arguments and return the run, which yields 0 if every outage was fixed or correctly escalated."""
+async def asked(arguments: list[str]) -> int:
+    """Run the outages that the arguments select. Return 0 if every outage was fixed or correctly escalated."""
     parser = argparse.ArgumentParser(prog="python -m e2e outages", description=__doc__)
     parser.add_argument("folder", type=Path, metavar="DIR", help="holds a folder for each outage; see e2e/README.md")
     parser.add_argument("--only", action="append", default=[], metavar="NAME", help="run only this outage; repeatable")
     parser.add_argument("--bundles", type=Path, metavar="DIR", help="save bundles as DIR/NAME without remediating")
     options = parser.parse_args(arguments)
-    return _play(find(options.folder, options.only), options.bundles)
+    return await _play(find(options.folder, options.only), options.bundles)
 
 
 async def _play(outages: Sequence[Outage], bundles: Path | None) -> int:

@@ -12,7 +12,6 @@ from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from e2e.__main__ import run_cancellable
 from e2e.cluster.parts import layout
 from e2e.console.model import start_model
 from e2e.console.servers import start_provider, start_proxy
@@ -20,6 +19,7 @@ from e2e.harness import chart, scenario
 from e2e.harness.api import Json
 from e2e.harness.cluster import bring_up, take_down
 from e2e.harness.commands import run
+from e2e.harness.entrypoint import run_suite
 from e2e.harness.manifests import OUT, ROOT
 from e2e.harness.operator import PROGRAMS
 from e2e.harness.stage import Stage
@@ -162,9 +162,4 @@ async def save_logs() -> None:
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(asyncio.run(run_cancellable(main())))
-    except Failure as failure:
-        sys.exit(f"e2e: {failure}")
-    except asyncio.CancelledError:
-        sys.exit(130)
+    sys.exit(run_suite(main()))

@@ -17,7 +17,6 @@ import yaml
 from aiohttp.test_utils import RawTestServer
 
 from charts import helm
-from e2e.__main__ import run_cancellable
 from e2e.gitops.argocd import ArgoCD
 from e2e.gitops.proxy import ForgeProxy
 from e2e.gitops.scenarios import SCENARIOS
@@ -25,6 +24,7 @@ from e2e.gitops.team import TIMEOUT_SECONDS, Team
 from e2e.harness import report
 from e2e.harness.api import Json, path_of
 from e2e.harness.cluster import bring_up, take_down
+from e2e.harness.entrypoint import run_suite
 from e2e.harness.manifests import OUT
 from e2e.harness.operator import Processes
 from e2e.harness.processes import Program
@@ -120,13 +120,7 @@ def main() -> int:
     names = options.scenario or list(SCENARIOS)
     if unknown := [name for name in names if name not in SCENARIOS]:
         parser.error(f"no scenario {unknown[0]}; --help lists them")
-    try:
-        return asyncio.run(run_cancellable(run(names, options.parallel)))
-    except Failure as failure:
-        print(f"e2e: {failure}", file=sys.stderr)
-        return 1
-    except (KeyboardInterrupt, asyncio.CancelledError):
-        return 130
+    return run_suite(run(names, options.parallel))
 
 
 if __name__ == "__main__":

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import argparse
-import asyncio
 import os
 import sys
 from collections.abc import Sequence
 from contextlib import AsyncExitStack
 from pathlib import Path
 
-from e2e.__main__ import run_cancellable
-from e2e.cluster.parts.layout import ClusterError
+from e2e.harness.entrypoint import run_suite
 from e2e.harness.manifests import ROOT
 from e2e.harness.scanner import run_detector
 from e2e.harness.waiting import Failure
@@ -25,13 +23,7 @@ from e2e.reference.stack import start_stack
 
 def main(arguments: list[str]) -> int:
     options = _parse(arguments)
-    try:
-        return asyncio.run(run_cancellable(_run(options)))
-    except (Failure, ClusterError) as error:
-        print(f"{options.suite}: {error}", file=sys.stderr)
-        return 2
-    except (KeyboardInterrupt, asyncio.CancelledError):
-        return 130
+    return run_suite(_run(options), error_code=2)
 
 
 def _parse(arguments: list[str]) -> argparse.Namespace:

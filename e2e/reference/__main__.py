@@ -10,11 +10,9 @@ from collections.abc import Sequence
 from contextlib import AsyncExitStack
 from pathlib import Path
 
-from e2e.__main__ import run_cancellable
-from e2e.cluster.parts.layout import ClusterError
 from e2e.harness.api import Json
+from e2e.harness.entrypoint import run_suite
 from e2e.harness.manifests import ROOT
-from e2e.harness.waiting import Failure
 from e2e.reference.application import Application
 from e2e.reference.cases import HERE, Case, load_cases
 from e2e.reference.judge import CORRECT, Observation, judge
@@ -25,24 +23,21 @@ from e2e.reference.trial import Timing, Trial
 
 
 def main(arguments: list[str]) -> int:
-    options = _parse(arguments)
-    try:
-        cases = load_cases(options.cases, options.fault)
-        if options.list:
-            for case in sorted(cases, key=lambda case: case.name):
-                print(f"{case.name:36}{case.fault.expect:10}{case.fault.title}")
-            return 0
-        rules = load_rules(options.rules, cases, fast=options.fast)
-        print(f"alert rules: {options.rules or 'from the chart; set STOCK_RULES=DIR for stock rules'}", flush=True)
-        # The last stock alert needs a progress deadline of 10 minutes, a `for` of 15 and a group interval of 5.
-        control, limit = (4 * 60, 17 * 60) if options.fast else (18 * 60, 31 * 60)
-        timing = Timing(options.baseline, control, limit)
-        return asyncio.run(run_cancellable(_run(cases, rules, timing, options.spacing)))
-    except (Failure, ClusterError) as error:
-        print(f"e2e-reference: {error}", file=sys.stderr)
-        return 2
-    except (KeyboardInterrupt, asyncio.CancelledError):
-        return 130
+    return run_suite(_select_and_run(_parse(arguments)), error_code=2)
+
+
+async def _select_and_run(options: argparse.Namespace) -> int:
+    cases = load_cases(options.cases, options.fault)
+    if options.list:
+        for case in sorted(cases, key=lambda case: case.name):
+            print(f"{case.name:36}{case.fault.expect:10}{case.fault.title}")
+        return 0
+    rules = load_rules(options.rules, cases, fast=options.fast)
+    print(f"alert rules: {options.rules or 'from the chart; set STOCK_RULES=DIR for stock rules'}", flush=True)
+    # The last stock alert needs a progress deadline of 10 minutes, a `for` of 15 and a group interval of 5.
+    control, limit = (4 * 60, 17 * 60) if options.fast else (18 * 60, 31 * 60)
+    timing = Timing(options.baseline, control, limit)
+    return await _run(cases, rules, timing, options.spacing)
 
 
 def _parse(arguments: list[str]) -> argparse.Namespace:
