@@ -17,7 +17,7 @@ import yaml
 
 from charts.helm import CHART, NAMESPACE, helm, program, template
 from tests.controlplane import ApiError, Assets, ControlPlane
-from tests.functional.installed import MERGE_PATCH, wait
+from tests.functional.installed import MERGE_PATCH, established, wait
 
 pytestmark = pytest.mark.apiserver
 COMMAND = Path(sys.executable).parent / "incident-commander"
@@ -247,7 +247,7 @@ def left_of_the_release(kubectl: Kubectl) -> list[str]:
     return [name for name in found if not name.startswith(("pod/", "replicaset", "endpoints"))]
 
 
-def test_what_is_rendered_without_hooks_is_applied_by_kubectl_alone(kubectl: Kubectl) -> None:
+def test_what_is_rendered_without_hooks_is_applied_by_kubectl_alone(plane: ControlPlane, kubectl: Kubectl) -> None:
     text = template("--include-crds", "--no-hooks")
     rendered = [m for m in yaml.safe_load_all(text) if m]
     assert [m for m in rendered if "helm.sh/hook" in m["metadata"].get("annotations", {})] == []
@@ -255,7 +255,7 @@ def test_what_is_rendered_without_hooks_is_applied_by_kubectl_alone(kubectl: Kub
     crds = [m for m in rendered if m["kind"] == "CustomResourceDefinition"]
     assert len(crds) == len(list((CHART / "crds").glob("*.yaml")))
     kubectl("apply", "--server-side", "--force-conflicts", "-f", CRDS)
-    kubectl("wait", "--for=condition=Established", "--timeout=60s", "-f", CRDS)
+    wait("CRDs are not served", lambda: established(plane))
     kubectl(
         "apply",
         "-f",
