@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 
-from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.case import FRESH, Case
 from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.investigation.scrubber import Scrubber
 from incident_commander.api import kinds
@@ -50,6 +50,12 @@ class Line:
     at: datetime | None
     source: str
     text: str
+    is_time_inherited: bool = False
+    """Whether the line has no timestamp, so that ``at`` is that of an earlier line."""
+
+    def format_time(self) -> str:
+        """Format the time, or its lower bound; empty if it is unknown."""
+        return f"{'after ' if self.at and self.is_time_inherited else ''}{format_moment(self.at)}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +75,11 @@ class Scope:
     def case(self) -> Case:
         """The engine's view of the evidence, which includes parts of other namespaces."""
         return self.workup.case
+
+    @property
+    def alerted_at(self) -> datetime | None:
+        """The start of the first recent alert."""
+        return min((a.starts_at for a in self.case.alerts if self.end - a.starts_at < FRESH), default=None)
 
     def includes(self, ref: str) -> bool:
         """Return True if ``Kind/namespace/name`` or ``Kind/name`` is in the namespace or shared infrastructure."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterator
 
 from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
@@ -14,9 +15,11 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import AlertStatus, Incident, IncidentSpec, IncidentStatus
 from incident_commander.api.meta import Model, ObjectMeta
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence.changes import build_timeline
+from incident_commander.evidence.changes import Change, build_timeline
 from incident_commander.evidence.citing import cite_alert
+from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.graph import Relation, build_graph
+from incident_commander.evidence.kube import fields
 from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.history.words.seen_before import describe_trial
 
@@ -81,12 +84,20 @@ def find_symptoms(scope: Scope) -> list[SymptomRow]:
             symptoms.append(
                 (subject, f"{alert.name} since {format_moment(alert.starts_at)}: {cite_alert(alert).value}")
             )
-    return [SymptomRow(symptom=f"S{n}", object=ref, description=text) for n, (ref, text) in enumerate(symptoms, 1)]
+    numbered = enumerate(dict.fromkeys(symptoms), 1)
+    return [SymptomRow(symptom=f"S{n}", object=ref, description=text) for n, (ref, text) in numbered]
 
 
 async def list_symptoms(scope: Scope) -> Rows[SymptomRow]:
     """List what is failing now: alerts, unhealthy workloads and ongoing errors. Start here."""
-    return Rows(find_symptoms(scope), f"namespace {scope.namespace} at {format_moment(scope.end)}")
+    rows, evidence = find_symptoms(scope), scope.case.evidence
+    notes = [f"namespace {scope.namespace} at {format_moment(scope.end)}"]
+    signals = {"logs": evidence.logs, "metrics": evidence.metrics or evidence.series, "traces": evidence.spans}
+    if missing := [name for name, collected in signals.items() if not collected]:
+        notes.append(f"not collected: {', '.join(missing)}")
+    if not rows:
+        notes.append("stalled work in ready pods may show no symptom, so check summarise_logs and list_recent_changes")
+    return Rows(rows, "; ".join(notes))
 
 
 async def rank_suspects(scope: Scope) -> Rows[SuspectRow]:
@@ -117,19 +128,28 @@ async def rank_suspects(scope: Scope) -> Rows[SuspectRow]:
 async def list_recent_changes(
     scope: Scope, name: Name = "", since: Moment = None, until: Moment = None
 ) -> Rows[ChangeRow]:
-    """List rollouts, scalings and edits with their differences, newest first."""
+    """List rollouts, scalings, edits with their differences, new Jobs and new StatefulSet pods, newest first."""
     start, end = scope.clamp(since, until)
+    changes = [*build_timeline(scope.case.evidence, scope.end - start), *_iter_creations(scope.case.evidence)]
     rows = [
         ChangeRow(time=format_moment(change.at), object=change.ref, change=change.text)
-        for change in reversed(build_timeline(scope.case.evidence, scope.end - start))
+        for change in sorted(changes, key=lambda change: change.at, reverse=True)
         if not change.symptom
         and scope.includes(change.ref)
         and has_name(change.ref, name)
-        and min(change.at, scope.end) <= end
+        and start <= min(change.at, scope.end) <= end
     ]
     note = "" if scope.case.evidence.versions else "no change journal entries, so edits and deletions may be missing"
     gaps = select_gaps(scope, "change journal") + list_unread(scope, kinds.REPLICA_SET, kinds.EVENT)
     return Rows(rows, note, gaps, is_sample=True)
+
+
+def _iter_creations(evidence: Evidence) -> Iterator[Change]:
+    """Yield the work that starts without a rollout: Jobs, standalone pods and replaced StatefulSet members."""
+    for obj in (*evidence.list_objects(kinds.JOB), *evidence.list_objects(kinds.POD)):
+        owner = fields.text(obj, "metadata", "ownerReferences", 0, "kind")
+        if (at := fields.created(obj)) and (obj["kind"] == kinds.JOB.kind or owner in ("", kinds.STATEFUL_SET.kind)):
+            yield Change(at, reference(obj), "created")
 
 
 async def list_dependencies(scope: Scope, name: Name = "") -> Rows[DependencyRow]:

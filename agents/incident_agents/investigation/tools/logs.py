@@ -27,6 +27,7 @@ from incident_commander.ports.log_store import LogQuery
 _MAX_LOGS = 24
 _MAX_LINES = 5000
 _MAX_LOG_BYTES = 1024 * 1024
+_CONTINUING = timedelta(minutes=2)
 _ROUNDING = timedelta(milliseconds=1)
 """Elasticsearch stores times at this precision."""
 
@@ -57,7 +58,7 @@ async def summarise_logs(
 ) -> Rows[TemplateRow]:
     """Group log lines by template, with counts and first and last times. Use it before read_logs.
 
-    Errors and warnings come first, then the templates that appeared most recently.
+    Continuing errors and warnings come first, then older ones and the templates that appeared most recently.
     """
     lines, gaps = await _collect(scope, pod, container, since, until)
     return Rows(
@@ -68,14 +69,20 @@ async def summarise_logs(
 def _list_templates(lines: Sequence[Line]) -> list[TemplateRow]:
     """Rank each container's templates and interleave them, so that a noisy container does not hide the others."""
     ranked = []
+    newest = max((line.at for line in lines if line.at), default=None)
     for source, own in group_by(lines, lambda line: line.source).items():
-        templates = summarise(line.text for line in own).templates
-        for rank, template in enumerate(sorted(templates, key=lambda t: (t.level < Level.WARN, -t.first.position))):
-            first, last = (format_moment(own[(seen.line or 1) - 1].at) for seen in (template.first, template.last))
+        rows = []
+        for template in summarise(line.text for line in own).templates:
+            first, last = (own[(seen.line or 1) - 1] for seen in (template.first, template.last))
             text = template.last.text
             text += "" if template.cause in text else f" … {template.cause}"
-            row = TemplateRow(source=source, count=template.count, first=first, last=last, text=text)
-            ranked.append((rank + (0 if template.level >= Level.WARN else 3), row))
+            row = TemplateRow(
+                source=source, count=template.count, first=first.format_time(), last=last.format_time(), text=text
+            )
+            is_continuing = bool(newest and last.at and newest - last.at <= _CONTINUING)
+            penalty = 4 if template.level < Level.WARN else 0 if is_continuing else 2
+            rows.append(((penalty, template.level < Level.ERROR, -template.first.position), row))
+        ranked += [(rank + key[0], row) for rank, (key, row) in enumerate(sorted(rows, key=lambda entry: entry[0]))]
     return [row for _, row in sorted(ranked, key=lambda entry: entry[0])]
 
 
@@ -91,7 +98,7 @@ async def read_logs(
     """Read log lines in time order, including those from before a restart and, with a log store, of deleted pods."""
     lines, gaps = await _collect(scope, pod, container, since, until)
     matches = (line for line in lines if contains.lower() in line.text.lower())
-    rows = [LineRow(time=format_moment(line.at), source=line.source, text=line.text) for line in matches]
+    rows = [LineRow(time=line.format_time(), source=line.source, text=line.text) for line in matches]
     return Rows(rows, f"{len(lines)} lines searched", gaps, keep_last=not oldest, is_sample=bool(lines))
 
 
@@ -176,12 +183,10 @@ async def _read_tail(scope: Scope, ref: LogRef) -> tuple[Sequence[Line], bool]:
     if ref not in scope.log_cache:
         text = await read_timed_log(scope.sources.cluster, ref, tail_lines=_MAX_LINES, limit_bytes=_MAX_LOG_BYTES)
         texts, stamps = strip_stamps(text.rstrip("\n").split("\n"))
-        at, timed = None, []
-        for index, line in enumerate(texts):
-            at = (
-                datetime.fromtimestamp(stamps[index], UTC) if stamps else find_time(line.encode(errors="replace")) or at
-            )
-            timed.append((at, line))
+        timed = [
+            (datetime.fromtimestamp(stamps[index], UTC) if stamps else find_time(line.encode(errors="replace")), line)
+            for index, line in enumerate(texts)
+        ]
         source = f"{ref.pod}/{ref.container}{' (previous)' if ref.previous else ''}"
         is_complete = len(timed) < _MAX_LINES and len(text.encode(errors="replace")) < 0.95 * _MAX_LOG_BYTES
         scope.log_cache[ref] = await asyncio.to_thread(_redact, scope, source, timed), is_complete
@@ -191,4 +196,9 @@ async def _read_tail(scope: Scope, ref: LogRef) -> tuple[Sequence[Line], bool]:
 def _redact(scope: Scope, source: str, timed: Sequence[tuple[datetime | None, str]]) -> list[Line]:
     """Redact before any search, which would otherwise reveal a secret one character at a time."""
     texts = scope.scrubber.scrub_lines([text for _, text in timed])
-    return [Line(at, source, text) for (at, _), text in zip(timed, texts, strict=True) if text.strip()]
+    lines, latest = [], None
+    for (at, _), text in zip(timed, texts, strict=True):
+        latest = at or latest
+        if text.strip():
+            lines.append(Line(latest, source, text, is_time_inherited=at is None))
+    return lines

@@ -6,10 +6,12 @@ import math
 import re
 from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
+from statistics import median, quantiles
 from typing import Annotated
 
 from pydantic import Field
 
+from incident_agents.diagnosis.localise.shifts import MIN_BEFORE
 from incident_agents.diagnosis.metrics.subjects import NAMESPACE_LABELS
 from incident_agents.investigation.scope import UNIT_SECONDS, Scope, format_moment
 from incident_agents.investigation.tools.tool import Moment, Rows, Search, select_gaps
@@ -25,6 +27,8 @@ from incident_commander.ports import Series
 _MAX_SERIES = 1000
 _SHOWN_POINTS = 10
 _MAX_RANGE_SECONDS = 3600
+_MIN_CHANGE = 0.25
+"""A level has changed if it moved by this fraction, and out of the middle 90 % of its earlier samples."""
 _NOISE = frozenset({METRIC_NAME, "namespace", "endpoint", "id", "uid", "image", "metrics_path"})
 _LITERALS = re.compile(r""""(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|#[^\r\n]*""")
 _ESCAPES_SCOPE = re.compile(r"@|(?<![a-z_:])offset(?![a-z_:])|\blabel_\w+\s*\(", re.IGNORECASE)
@@ -65,7 +69,7 @@ async def list_metrics(scope: Scope, contains: Search = "") -> Rows[SeriesRow]:
     titles = scope.scrubber.scrub([title for title, _ in candidates])
     matches = [entry for entry, title in zip(candidates, titles, strict=True) if contains.lower() in title.lower()]
     note = f"metrics: {', '.join(sorted(names))}" if names and not (contains and matches) else ""
-    return _summarise(matches, note, [] if names else select_gaps(scope, "metrics", "query "))
+    return _summarise(scope, matches, note, [] if names else select_gaps(scope, "metrics", "query "))
 
 
 async def query_metrics(
@@ -86,7 +90,7 @@ async def query_metrics(
     query = queries.expression("investigation", inject_label_matchers(promql, {"namespace": scope.namespace}))
     step = max(15, math.ceil((end - start).total_seconds() / 240))
     results = await scope.sources.metrics.query_range(query, start, end, step)
-    return _summarise([(_format_series(s.labels.get(METRIC_NAME, ""), s), s.points) for s in results], "", [])
+    return _summarise(scope, [(_format_series(s.labels.get(METRIC_NAME, ""), s), s.points) for s in results], "", [])
 
 
 def is_in_namespace(series: Series, namespace: str) -> bool:
@@ -113,7 +117,7 @@ def _format_series(name: str, series: Series) -> str:
     return f"{name}{{{', '.join(labels)}}}"
 
 
-def _summarise(series: Sequence[tuple[str, Points]], note: str, gaps: list[str]) -> Rows[SeriesRow]:
+def _summarise(scope: Scope, series: Sequence[tuple[str, Points]], note: str, gaps: list[str]) -> Rows[SeriesRow]:
     ranked = []
     for title, raw in series[:_MAX_SERIES]:
         if not (points := [point for point in raw if math.isfinite(point[1])]):
@@ -121,21 +125,37 @@ def _summarise(series: Sequence[tuple[str, Points]], note: str, gaps: list[str])
         values = [value for _, value in points]
         indexes = sorted({round(n * (len(values) - 1) / (_SHOWN_POINTS - 1)) for n in range(_SHOWN_POINTS)})
         spread = (max(values) - min(values)) / (max(map(abs, values)) or 1)
-        change = detect_change(points) if spread else None
+        weight, change = _describe_change(points, scope.alerted_at) if spread else (0, "")
         row = SeriesRow(
             series=title,
             first=_format_epoch(points[0][0]),
             last=_format_epoch(points[-1][0]),
             values=" ".join(_format_value(values[index]) for index in (indexes if spread else [0])),
             peak=_format_value(max(values)),
-            change=f"from {_format_value(change.before)} to {_format_value(change.after)} at {_format_epoch(change.at)}"
-            if change
-            else "",
+            change=change,
         )
-        ranked.append((spread * (3 if change else 1), row))
+        ranked.append((spread * weight, row))
     if len(series) > _MAX_SERIES:
         gaps = [*gaps, f"only {_MAX_SERIES} of {len(series)} series were analysed"]
     return Rows([row for _, row in sorted(ranked, key=lambda entry: -entry[0])], note, gaps)
+
+
+def _describe_change(points: Points, alerted_at: datetime | None) -> tuple[int, str]:
+    """Return a ranking weight and a description. A change point needs more samples than a young alert has."""
+    change = detect_change(points)
+    text = (
+        f"from {_format_value(change.before)} to {_format_value(change.after)} at {_format_epoch(change.at)}"
+        if change
+        else ""
+    )
+    cut = sum(at < alerted_at.timestamp() for at, _ in points) if alerted_at else 0
+    if MIN_BEFORE <= cut < len(points):
+        values = [value for _, value in points]
+        before, after = median(values[:cut]), median(values[cut:])
+        low, *_, high = quantiles(values[:cut], n=20, method="inclusive")
+        if not low <= after <= high and abs(after - before) > _MIN_CHANGE * abs(before):
+            return 9, text or f"median {_format_value(before)} before the alert, {_format_value(after)} since"
+    return 3 if change else 1, text
 
 
 def _format_value(value: float) -> str:

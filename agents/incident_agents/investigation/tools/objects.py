@@ -111,6 +111,8 @@ def _describe_pod(pod: Object) -> str:
         if termination := container.termination():
             last = termination[1]
             details.append(f"exit {last.get('exitCode')} {last.get('reason', '')} at {last.get('finishedAt', '')}")
+        elif container.restarts:
+            details.append("exit reason not in the status (see kube_pod_container_status_last_terminated_reason)")
         if any(details):
             parts.append(f"{container.name}: {', '.join(filter(None, details))}")
     return "; ".join(parts)
@@ -196,7 +198,7 @@ def _flatten(path: str, value: Any) -> Iterator[tuple[str, str]]:
     else:
         lines = [line.strip() for line in text.splitlines()]
         for start in range(0, len(lines), 8):
-            yield f"{path} line {start + 1}", " ".join(lines[start : start + 8])
+            yield f"{path} line {start + 1}", "\n".join(lines[start : start + 8])
 
 
 def _format_inline(value: Any) -> str:

@@ -1,0 +1,84 @@
+"""What the tools put first, and what they admit that they do not know."""
+
+from dataclasses import replace
+from datetime import timedelta
+
+import pytest
+
+from incident_agents.investigation.scope import build_scope
+from incident_agents.investigation.tools import TOOLS
+from incident_commander.api import kinds
+from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.ports import Series
+from incident_commander.ports.log_store import StoredLine
+from incident_commander.ports.traces import Span
+from tests.unit.investigation.harness import NOW, FixedStore, Outage, open_scope
+
+ALERT = Alert(
+    status=AlertStatus.FIRING,
+    fingerprint="1",
+    labels={"alertname": "Slow", "namespace": "shop"},
+    starts_at=NOW - timedelta(seconds=90),
+)
+
+
+async def open_with(**evidence):
+    scope = await open_scope()
+    return await build_scope(scope.sources, replace(scope.case.evidence, **evidence), "shop")
+
+
+async def list_rows(tool, scope, **arguments):
+    return (await TOOLS[tool].call(scope, "R1", arguments)).rows
+
+
+@pytest.mark.parametrize("level", [0, 90])
+async def test_a_change_two_samples_ago_precedes_a_noisy_idle_series(level):
+    values = {"idle": [0, 0, 7, 0] * 5, "calls": [2.5, 3, 3.5] * 6 + [level] * 2}
+    series = {
+        name: [Series({"namespace": "shop"}, [(NOW.timestamp() - 60 * (19 - n), v) for n, v in enumerate(samples)])]
+        for name, samples in values.items()
+    }
+    rows = await list_rows("list_metrics", await open_with(series=series, alerts=[ALERT]))
+    assert [row.change for row in rows] == [f"median 3 before the alert, {level} since", ""]
+
+
+async def test_a_service_is_shown_with_its_callers_and_both_durations():
+    spans = [
+        Span("t", "1", "", "web", "Convert", "client", NOW.timestamp() - 9, 0.6),
+        Span("t", "2", "1", "rates", "Convert", "server", NOW.timestamp() - 9, 0.002),
+        Span("u", "1", "", "web", "Query", "client", NOW.timestamp() - 9, 0.1),
+    ]
+    rows = await list_rows("summarise_traces", await open_with(spans=spans), service="rates")
+    assert [(row.source, row.peer, row.median_ms, row.peer_median_ms) for row in rows] == [
+        ("web", "rates", 600, 2),
+        ("rates", "", 2, None),
+    ]
+
+
+@pytest.mark.parametrize(("since", "objects"), [("10m", ["Job/shop/prune"]), ("1m", [])])
+async def test_a_new_job_is_a_change(since, objects):
+    cluster, created = Outage(), f"{NOW - timedelta(minutes=5):%FT%TZ}"
+    cluster.put(
+        kinds.JOB, kinds.JOB.body(metadata={"name": "prune", "namespace": "shop", "creationTimestamp": created})
+    )
+    rows = await list_rows("list_recent_changes", await open_scope(cluster), since=since)
+    assert [row.object for row in rows] == objects
+
+
+async def test_a_continuing_error_precedes_one_that_ended():
+    lines = [(20, "proxy", "ERROR no backend"), (1, "git", "ERROR database is locked"), (0, "git", "WARN slow query")]
+    store = FixedStore([StoredLine(NOW - timedelta(minutes=age), "old", name, text) for age, name, text in lines])
+    rows = await list_rows("summarise_logs", await open_scope(log_store=store), pod="old")
+    assert [row.text for row in rows] == ["ERROR database is locked", "WARN slow query", "ERROR no backend"]
+
+
+async def test_a_line_without_a_timestamp_has_only_a_lower_bound():
+    stamped, unstamped = await list_rows("read_logs", await open_scope(), contains="ERROR")
+    assert unstamped.time == f"after {stamped.time}"
+
+
+async def test_symptoms_are_listed_once_and_name_the_missing_signals():
+    scope = await open_with(alerts=[ALERT, ALERT.model_copy(update={"fingerprint": "2"})])
+    result = await TOOLS["list_symptoms"].call(scope, "R1", {})
+    assert sum(row.description.startswith("Slow") for row in result.rows) == 1
+    assert result.note.endswith("not collected: logs, metrics, traces")
