@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
@@ -12,10 +11,11 @@ from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import format_time
-from incident_commander.api.onset import MIN_HEALTHY_RUN, SHAREABLE_CAUSES, FailureMode, Onset, sum_backoff_seconds
+from incident_commander.api.onset import MIN_HEALTHY_RUN, SHAREABLE_CAUSES, FailureMode, Onset
 from incident_commander.api.statement import MAX_FACTS, CitationKind, Hypothesis
 from incident_commander.evidence import queries
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.healthy_runs import HealthyRun, crashes_at_fixed_age, estimate_healthy_run
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, merge_restart_revisions
 from incident_commander.ports import Object
 
@@ -23,7 +23,6 @@ LONG_HEALTHY_RUN = timedelta(seconds=queries.SERVED_SECONDS)
 MAX_ALERT_DELAY = timedelta(minutes=15)
 """How long a failure is assumed to precede its alert, because of the rule's ``for``."""
 _MAX_SAMPLE_GAP_SECONDS = 120
-_MAX_RUN_DEVIATION_SECONDS = 15
 _MAX_DETECTION_LAG = timedelta(minutes=3)
 """Time for a rollout, a rate window and a scrape, before the ``for`` of an alert about a bad change begins."""
 
@@ -34,16 +33,6 @@ _RESOURCE_CAUSES = frozenset(
 _DATABASE_REJECTIONS = frozenset(
     {Cause.DATABASE_CREDENTIALS_INVALID, Cause.DATABASE_CONNECTIONS_EXHAUSTED, Cause.DATABASE_READ_ONLY}
 )
-
-
-@dataclass(frozen=True, slots=True)
-class _HealthyRun:
-    start: datetime
-    end: datetime
-
-    def measure_after(self, changed_at: datetime) -> timedelta:
-        """Return how long the healthy period lasted after the change. Negative if it ended before the change."""
-        return self.end - max(self.start, changed_at)
 
 
 def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = ()) -> Hypothesis:
@@ -66,7 +55,7 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
     local = (
         any(f"/{workload.namespace}/" in ref for ref in depends_on)
         or hypothesis.facts.get("damagedFiles", "none") != "none"
-        or (onset is Onset.AFTER_SHORT_RUN and _crashes_at_fixed_age(workload))
+        or (onset is Onset.AFTER_SHORT_RUN and crashes_at_fixed_age(workload.pods))
         or (onset is Onset.AFTER_SHORT_RUN and not failing and _logs_changed_variable(workload, hypothesis))
         or "linkedPort" in hypothesis.facts
         or _names_local_dependency(case, workload, hypothesis)
@@ -118,7 +107,7 @@ def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datet
             return None
         return _classify(alerted_at - MAX_ALERT_DELAY - changed_at, alerted_at)
     measured = [run for run in _read_healthy_runs(workload) if run.end - run.start >= MIN_HEALTHY_RUN]
-    estimated = [run for pod in failing if (run := _estimate_healthy_run(pod)) is not None]
+    estimated = [run for pod in failing if (run := estimate_healthy_run(pod)) is not None]
     for runs in filter(None, (measured, estimated)):
         longest = max(run.measure_after(changed_at) for run in runs)
         if dated := _classify(longest, max(run.end for run in runs)):
@@ -136,31 +125,6 @@ def _classify(healthy_for: timedelta, started_at: datetime) -> tuple[Onset, date
     if healthy_for < MIN_HEALTHY_RUN:
         return None
     return Onset.AFTER_LONG_RUN if healthy_for >= LONG_HEALTHY_RUN else Onset.AFTER_SHORT_RUN, started_at
-
-
-def _crashes_at_fixed_age(workload: Workload) -> bool:
-    """Return True if every run since the pods started lasted about as long as the latest, and at least a minute.
-
-    The failure then follows the age of the process. A dependency's outage would end the first run at an arbitrary age,
-    and later runs sooner.
-    """
-    deviations = []
-    for pod in workload.pods:
-        start = fields.moment(fields.condition(pod, "Initialized"), "lastTransitionTime") or fields.created(pod)
-        for container in pods.containers(pod):
-            _, state = container.termination() or ("", {})
-            started, finished = fields.moment(state, "startedAt"), fields.moment(state, "finishedAt")
-            earlier_runs = container.restarts - container.running
-            if container.init or start is None or started is None or finished is None or earlier_runs < 1:
-                continue
-            if finished - started < MIN_HEALTHY_RUN:
-                return False
-            idle = (started - start - earlier_runs * (finished - started)).total_seconds()
-            # The kubelet may perform the first restart without a delay.
-            deviations.append(
-                min(abs(idle - sum_backoff_seconds(count)) for count in (earlier_runs - 1, earlier_runs)) / earlier_runs
-            )
-    return bool(deviations) and max(deviations) <= _MAX_RUN_DEVIATION_SECONDS
 
 
 def _exits_at_startup(pod: Object) -> bool:
@@ -182,7 +146,7 @@ def _get_mode(failing: Sequence[Object], started_at: datetime) -> FailureMode:
     return FailureMode.UNREADY if failing else FailureMode.ALERT_ONLY
 
 
-def _read_healthy_runs(workload: Workload) -> Iterator[_HealthyRun]:
+def _read_healthy_runs(workload: Workload) -> Iterator[HealthyRun]:
     """Yield the finished periods in which Prometheus saw every pod ready, oldest first."""
     suffix = "" if str(workload.evidence.target) == workload.ref else f":{workload.name}"
     unready = workload.evidence.metrics.get(f"pods_not_ready{suffix}")
@@ -190,31 +154,7 @@ def _read_healthy_runs(workload: Workload) -> Iterator[_HealthyRun]:
         healthy: list[float] = []
         for at, count in series.points:
             if healthy and (count or at - healthy[-1] > _MAX_SAMPLE_GAP_SECONDS):
-                yield _HealthyRun(datetime.fromtimestamp(healthy[0], UTC), datetime.fromtimestamp(healthy[-1], UTC))
+                yield HealthyRun(datetime.fromtimestamp(healthy[0], UTC), datetime.fromtimestamp(healthy[-1], UTC))
                 healthy = []
             if not count:
                 healthy.append(at)
-
-
-def _estimate_healthy_run(pod: Object) -> _HealthyRun | None:
-    """Estimate how long a failing pod worked, from its status alone.
-
-    The Ready condition of a pod that never became ready dates from its start. A crash-looping pod may be ready
-    between crashes, so its restart count bounds the onset as well.
-    """
-    start = fields.moment(fields.condition(pod, "Initialized"), "lastTransitionTime") or fields.created(pod)
-    end = fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime")
-    if start is None or end is None:
-        return None
-    healthy_seconds = (end - start).total_seconds()
-    for container in pods.containers(pod):
-        _, state = container.termination() or ("", {})
-        started, finished = fields.moment(state, "startedAt"), fields.moment(state, "finishedAt")
-        if container.init or started is None or finished is None or end < started:
-            continue
-        restarts = max(0, container.restarts - container.running)
-        looping_seconds = sum_backoff_seconds(restarts) + restarts * (finished - started).total_seconds()
-        healthy_seconds = min(healthy_seconds, (finished - start).total_seconds() - looping_seconds)
-    if healthy_seconds < MIN_HEALTHY_RUN.total_seconds():
-        return None
-    return _HealthyRun(start, start + timedelta(seconds=healthy_seconds))

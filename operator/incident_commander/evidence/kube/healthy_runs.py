@@ -1,0 +1,76 @@
+"""Estimate from pod status how long a failing pod was healthy."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+
+from incident_commander.api.onset import MIN_HEALTHY_RUN, sum_backoff_seconds
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.ports import Object
+
+_MAX_RUN_DEVIATION_SECONDS = 15
+
+
+@dataclass(frozen=True, slots=True)
+class HealthyRun:
+    """A period in which a pod or workload was ready."""
+
+    start: datetime
+    end: datetime
+
+    def measure_after(self, changed_at: datetime) -> timedelta:
+        """Return how long the healthy period lasted after the change. Negative if it ended before the change."""
+        return self.end - max(self.start, changed_at)
+
+
+def estimate_healthy_run(pod: Object, *, immediate_restart: bool = False) -> HealthyRun | None:
+    """Estimate how long a failing pod worked, from its status alone.
+
+    The Ready condition of a pod that never became ready dates from its start. A crash-looping pod may be ready
+    between crashes, so its restart count bounds the onset as well. ``immediate_restart`` assumes no backoff before the
+    first restart, which gives a later onset.
+    """
+    start = fields.moment(fields.condition(pod, "Initialized"), "lastTransitionTime") or fields.created(pod)
+    end = fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime")
+    if start is None or end is None:
+        return None
+    healthy_seconds = (end - start).total_seconds()
+    for container in pods.containers(pod):
+        _, state = container.termination() or ("", {})
+        started, finished = fields.moment(state, "startedAt"), fields.moment(state, "finishedAt")
+        if container.init or started is None or finished is None or end < started:
+            continue
+        restarts = max(0, container.restarts - container.running)
+        backoff_seconds = sum_backoff_seconds(max(0, restarts - immediate_restart))
+        looping_seconds = backoff_seconds + restarts * (finished - started).total_seconds()
+        healthy_seconds = min(healthy_seconds, (finished - start).total_seconds() - looping_seconds)
+    if healthy_seconds < MIN_HEALTHY_RUN.total_seconds():
+        return None
+    return HealthyRun(start, start + timedelta(seconds=healthy_seconds))
+
+
+def crashes_at_fixed_age(members: Sequence[Object]) -> bool:
+    """Return True if every run since the pods started lasted about as long as the latest, and at least a minute.
+
+    The failure then follows the age of the process. A dependency's outage would end the first run at an arbitrary age,
+    and later runs sooner.
+    """
+    deviations = []
+    for pod in members:
+        start = fields.moment(fields.condition(pod, "Initialized"), "lastTransitionTime") or fields.created(pod)
+        for container in pods.containers(pod):
+            _, state = container.termination() or ("", {})
+            started, finished = fields.moment(state, "startedAt"), fields.moment(state, "finishedAt")
+            earlier_runs = container.restarts - container.running
+            if container.init or start is None or started is None or finished is None or earlier_runs < 1:
+                continue
+            if finished - started < MIN_HEALTHY_RUN:
+                return False
+            idle = (started - start - earlier_runs * (finished - started)).total_seconds()
+            # The kubelet may perform the first restart without a delay.
+            deviations.append(
+                min(abs(idle - sum_backoff_seconds(count)) for count in (earlier_runs - 1, earlier_runs)) / earlier_runs
+            )
+    return bool(deviations) and max(deviations) <= _MAX_RUN_DEVIATION_SECONDS
