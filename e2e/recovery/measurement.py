@@ -17,7 +17,7 @@ _START_ERRORS = ("ErrImagePull", "ImagePullBackOff", "CreateContainerConfigError
 
 
 class Arm(StrEnum):
-    """What repairs the fault in a trial."""
+    """The recovery method of a trial."""
 
     HELM = "helm"
     OPERATOR = "operator"

@@ -197,7 +197,7 @@ class UserEdits(enum.StrEnum):
 
 
 class Detection(enum.StrEnum):
-    """What opens an Incident. Alerts waits for an alert rule. Watch also lets the detector report an unambiguous
+    """The source of Incidents. Alerts waits for an alert rule. Watch also lets the detector report an unambiguous
     failure from the cluster's state, which requires the chart value detector.enabled.
     """
 
