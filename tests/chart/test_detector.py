@@ -3,6 +3,7 @@
 import pytest
 
 from charts.helm import HelmError
+from incident_commander.settings import Settings
 from tests.chart.test_console import render
 
 
@@ -19,3 +20,18 @@ def test_the_detector_reads_no_secrets_and_reaches_the_gateway_and_alertmanager(
 def test_silences_are_ignored_only_on_request():
     with pytest.raises(HelmError, match="ignoreSilences"):
         render("detector.enabled=true")
+
+
+def test_the_detector_signs_for_a_managed_alertmanager_without_access_to_prometheus():
+    workspace = "https://aps.example/workspaces/ws-1"
+    manifests = render(
+        f"detector.enabled=true,notifications.alertmanagerUrl={workspace}/alertmanager",
+        f"prometheus.url={workspace},prometheus.sigv4.region=eu-west-1",
+    )
+    (container,) = manifests["Deployment/detector"]["spec"]["template"]["spec"]["containers"]
+    settings = Settings.from_environment({env["name"]: env["value"] for env in container["env"] if "value" in env})
+    assert (settings.prometheus_url, settings.prometheus_sigv4_region) == (None, "eu-west-1")
+    egress = manifests["NetworkPolicy/detector"]["spec"]["egress"]
+    assert [rule["ports"][0]["port"] for rule in egress] == [8080, 443, 80]
+    (excluded,) = manifests["NetworkPolicy/prometheus"]["spec"]["podSelector"]["matchExpressions"]
+    assert "detector" in excluded["values"]

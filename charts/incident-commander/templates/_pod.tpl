@@ -193,7 +193,7 @@ securityContext:
 {{- define "incident-commander.prometheusParts" -}}
 {{- $found := dict "env" list "volumes" list "mounts" list -}}
 {{- with .root.Values.prometheus -}}
-{{- if and .url (not (has $.component (list "executor" "gateway"))) -}}
+{{- if and .url (not (has $.component (list "detector" "executor" "gateway"))) -}}
 {{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_PROMETHEUS_URL" "value" .url)) -}}
 {{- $headers := list -}}
 {{- range $name, $value := .headers -}}

@@ -116,6 +116,9 @@ spec:
       to:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- if ($.Values.prometheus.sigv4).region }}
+    {{- include "incident-commander.podIdentityEgress" . | nindent 4 }}
+    {{- end }}
     {{- end }}
 {{- end }}
 {{- end }}
@@ -160,7 +163,7 @@ spec:
     matchLabels:
       {{- include "incident-commander.selector" $ | nindent 6 }}
     matchExpressions:
-      - {key: app.kubernetes.io/component, operator: NotIn, values: [executor, gateway, setup]}
+      - {key: app.kubernetes.io/component, operator: NotIn, values: [detector, executor, gateway, setup]}
   policyTypes: [Egress]
   egress:
     - ports:

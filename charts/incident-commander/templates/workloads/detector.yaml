@@ -8,6 +8,9 @@
 {{- if not .Values.detector.ignoreSilences }}
 {{- $alertmanager := required "detector.enabled requires notifications.alertmanagerUrl to honour silences; without Alertmanager, set detector.ignoreSilences" .Values.notifications.alertmanagerUrl }}
 {{- $env = append $env (dict "name" "INCIDENT_COMMANDER_ALERTMANAGER_URL" "value" $alertmanager) }}
+{{- with (.Values.prometheus.sigv4).region }}
+{{- $env = append $env (dict "name" "INCIDENT_COMMANDER_PROMETHEUS_SIGV4_REGION" "value" .) }}
+{{- end }}
 {{- end }}
 {{- $volumes := list }}
 {{- $mounts := list }}
