@@ -1,4 +1,5 @@
 # The coordinator gets one role. The other pods that query Prometheus share a second, which can do nothing else.
+# The detector gets a third, which only reads silences.
 
 locals {
   workspace_arns = [
@@ -6,6 +7,10 @@ locals {
     "arn:${local.partition}:aps:${local.region}:${local.account}:workspace/${workspace.workspace_id}"
   ]
   query_statements = [for arn in local.workspace_arns : { Action = ["aps:GetLabels", "aps:QueryMetrics"], Resource = arn }]
+  silence_statements = [
+    for arn in local.workspace_arns : { Action = ["aps:ListAlertManagerSilences"], Resource = arn }
+    if try(var.prometheus.alertmanager, false)
+  ]
   encrypted_services = [
     for service, part in { dynamodb = var.dynamodb, kinesis = var.kinesis, s3 = var.s3, sns = var.sns } :
     "${service}.${local.region}.amazonaws.com" if part != null
@@ -13,6 +18,7 @@ locals {
 
   coordinator_statements = concat(
     local.query_statements,
+    local.silence_statements,
     [for arn in local.workspace_arns : { Action = ["aps:ListAlertManagerAlerts"], Resource = arn } if try(var.prometheus.alertmanager, false)],
     # `audit verify` runs in the coordinator's pod, and needs Query, Scan and ListBucket.
     [for table in aws_dynamodb_table.audit : {
@@ -46,7 +52,7 @@ locals {
   )
 
   policies = {
-    for role, statements in { coordinator = local.coordinator_statements, metrics = local.query_statements } :
+    for role, statements in { coordinator = local.coordinator_statements, detector = local.silence_statements, metrics = local.query_statements } :
     role => jsonencode({
       Version   = "2012-10-17"
       Statement = [for statement in statements : merge(statement, { Effect = "Allow" })]
@@ -56,6 +62,7 @@ locals {
   agents = ["communication", "detection", "diagnosis", "prediction", "resolution", "verification"]
   service_accounts = {
     coordinator = [var.all_in_one ? "all-in-one" : "coordinator"]
+    detector    = ["detector"]
     metrics     = concat(formatlist("agent-%s", local.agents), ["console", "scanner"])
   }
   roles       = toset([for role in keys(local.policies) : role if var.pod_identity != null || var.irsa != null])

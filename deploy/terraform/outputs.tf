@@ -38,7 +38,7 @@ output "helm_values" {
     },
     { for url in local.workspace_urls : "prometheus" => { url = url, sigv4 = { region = local.region } } },
     {
-      for component, role in { coordinator = "coordinator", agents = "metrics", console = "metrics", scanner = "metrics" } :
+      for component, role in { coordinator = "coordinator", detector = "detector", agents = "metrics", console = "metrics", scanner = "metrics" } :
       component => { serviceAccountAnnotations = { "eks.amazonaws.com/role-arn" = aws_iam_role.pod[role].arn } }
       if var.irsa != null && contains(local.roles, role)
     },
@@ -62,7 +62,7 @@ output "policies" {
 }
 
 output "role_arns" {
-  description = "ARNs of the coordinator and metrics roles."
+  description = "ARNs of the coordinator, detector and metrics roles."
   value       = { for name, role in aws_iam_role.pod : name => role.arn }
 }
 

@@ -66,7 +66,8 @@ def connect(account: Account, service: str, region: str = REGION) -> Any:
 
 def render_chart(outputs: Outputs, folder: Path, kind: str) -> dict[str, Any]:
     (folder / "values.yaml").write_text(outputs["helm_values"])
-    text = template("--set", "scanner.enabled=true,console.enabled=true", values=[folder / "values.yaml"])
+    enabled = "scanner.enabled=true,console.enabled=true,detector.enabled=true"
+    text = template("--set", enabled, values=[folder / "values.yaml"])
     return {item["metadata"]["name"]: item for item in yaml.safe_load_all(text) if item and item["kind"] == kind}
 
 
@@ -141,7 +142,7 @@ async def test_adapters_work_and_need_exactly_the_granted_permissions(
     # AWS calls KMS on the role's behalf, and Prometheus requests do not use an SDK client.
     assert {action for action, _ in granted - set(used.values())} == {
         *("kms:Decrypt", "kms:GenerateDataKey"),
-        *("aps:GetLabels", "aps:ListAlertManagerAlerts", "aps:QueryMetrics"),
+        *("aps:GetLabels", "aps:ListAlertManagerAlerts", "aps:ListAlertManagerSilences", "aps:QueryMetrics"),
     }
     assert all(resource.startswith("arn:") for _, resource in granted)
 
@@ -151,7 +152,9 @@ def test_only_prometheus_clients_get_a_role(account: Account, outputs: Outputs, 
     roles = outputs["role_arns"]
     expected = {pod["serviceAccountName"]: roles["metrics"] for pod in pods if "SIGV4_REGION" in str(pod)}
     actual = {name: association["roleArn"] for name, association in account.associations.items()}
-    assert actual == expected | {"coordinator": roles["coordinator"]}
+    assert actual == expected | {"coordinator": roles["coordinator"], "detector": roles["detector"]}
+    [statement] = json.loads(outputs["policies"]["detector"])["Statement"]
+    assert statement["Action"] == ["aps:ListAlertManagerSilences"]
     [statement] = json.loads(outputs["policies"]["metrics"])["Statement"]
     assert statement["Action"] == ["aps:GetLabels", "aps:QueryMetrics"]
 
@@ -179,9 +182,9 @@ def test_every_service_has_alarms_that_the_dashboard_shows(account: Account) -> 
 
 def test_irsa_roles_trust_the_annotated_service_accounts(account: Account, module: Module, tmp_path: Path) -> None:
     irsa = {"oidc_provider_arn": f"arn:aws:iam::{ACCOUNT}:oidc-provider/oidc.example/id/1"}
-    outputs = module.apply("irsa", name="irsa", irsa=irsa, sns={"fifo": True}, prometheus={"workspace_id": "ws-1"})
+    outputs = module.apply("irsa", name="irsa", irsa=irsa, sns={"fifo": True}, prometheus=EVERYTHING["prometheus"])
     accounts = render_chart(outputs, tmp_path, "ServiceAccount")
-    for role in ("coordinator", "metrics"):
+    for role in ("coordinator", "detector", "metrics"):
         stored = connect(account, "iam").get_role(RoleName=f"irsa-{role}")["Role"]
         [statement] = stored["AssumeRolePolicyDocument"]["Statement"]
         assert set(statement["Condition"]["StringEquals"]["oidc.example/id/1:sub"]) == {
