@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+from e2e.harness import chart
+from e2e.harness.api import path_of
 from e2e.harness.manifests import OUT
-from e2e.harness.scanner import run_detector
+from e2e.harness.scanner import render_detector_rbac, run_detector
 from e2e.harness.stage import Stage
 
 LETTER = "3"
@@ -12,12 +17,8 @@ LETTER = "3"
 async def play(stage: Stage) -> None:
     await stage.deploy("web")
     before = await stage.snapshot("web")
-    log = OUT / "logs" / f"detector-{stage.namespace}.log"
     # The suite's rules fire within seconds. They are silenced, and this detector does not read silences.
-    async with (
-        stage.monitoring.silence(namespace=stage.namespace),
-        run_detector(stage.api, stage.operator.gateway, "", log),
-    ):
+    async with stage.monitoring.silence(namespace=stage.namespace), _enable_detector(stage):
         await stage.roll_out("web", command=["/srv/start"])
         incident = await stage.ended(await stage.incident(), "Resolved", "Remediated")
     alerts = [alert["labels"]["alertname"] for alert in incident["spec"]["alerts"]]
@@ -26,3 +27,18 @@ async def play(stage: Stage) -> None:
     stage.attempted(incident, "RollbackRollout")
     await stage.as_before("web", before, "the rollout")
     await stage.available("web")
+
+
+@asynccontextmanager
+async def _enable_detector(stage: Stage) -> AsyncIterator[None]:
+    """Run the detector like the operator: as the chart's pod or as a local process."""
+    if stage.operator.in_pods:
+        for leftover in render_detector_rbac():  # Helm does not adopt the objects of a local run.
+            await stage.api.delete(path_of(leftover))
+        await chart.install(stage.say, settings=["detector.enabled=true", "detector.ignoreSilences=true"])
+        yield  # After a failure the pod remains, for its log.
+        await chart.install(stage.say)
+    else:
+        log = OUT / "logs" / f"detector-{stage.namespace}.log"
+        async with run_detector(stage.api, stage.operator.gateway, "", log):
+            yield
