@@ -72,6 +72,10 @@ class Tenants:
         self.down = set(teams)
         await self.system.engine.run(seconds=seconds)
 
+    async def deliver_first_team(self, payload) -> None:
+        if payload["alerts"][0]["labels"]["namespace"] == TEAMS[0]:
+            await self.system.receive(payload)
+
     def count_escalations(self) -> int:
         return sum(entry.phase is Phase.ESCALATED for one in self.system.incidents() for entry in one.status.timeline)
 
@@ -138,15 +142,30 @@ async def test_simultaneous_bad_releases_are_rolled_back_without_waiting() -> No
 @pytest.mark.parametrize(("peer_lead_seconds", "restarts"), [(0, False), (200, True)])
 async def test_peers_count_before_their_alerts_arrive(peer_lead_seconds: int, restarts: bool) -> None:
     tenants = Tenants([""] * 3)
-
-    async def deliver_one_team(payload):
-        if payload["alerts"][0]["labels"]["namespace"] == TEAMS[0]:
-            await tenants.system.receive(payload)
-
-    tenants.system.engine.receiver = deliver_one_team
+    tenants.system.engine.receiver = tenants.deliver_first_team
     await tenants.run_outage([], 700)
     await tenants.run_outage(TEAMS[1:], peer_lead_seconds)
     await tenants.run_outage(TEAMS, 300)
     (incident,) = tenants.system.incidents()
     assert bool(incident.status.execution.attempts) == restarts
     assert ("Suspected shared cause" in incident.status.message) != restarts
+
+
+def use_recreate(deployment):
+    return deployment | {"spec": deployment["spec"] | {"strategy": {"type": "Recreate"}}}
+
+
+@pytest.mark.parametrize("own_error", [TIMEOUT, ""])
+@pytest.mark.parametrize("is_shared", [True, False], ids=["outage", "bad releases"])
+async def test_crashing_workloads_without_alerts_are_peers_if_they_were_healthy(
+    own_error: str, is_shared: bool
+) -> None:
+    tenants = Tenants([own_error, TIMEOUT, TIMEOUT])
+    tenants.system.engine.receiver = tenants.deliver_first_team
+    await tenants.release("2", 120)
+    for service in () if is_shared else tenants.services[1:]:
+        tenants.world.api.change(kinds.DEPLOYMENT, service.namespace, "api", use_recreate, manager="helm")
+        service.roll_out(tag="bad", change="release")
+    await tenants.run_outage(TEAMS if is_shared else TEAMS[:1], 300)
+    (incident,) = tenants.system.incidents()
+    assert ("Suspected shared cause" in incident.status.message) is is_shared, incident.status.message

@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 import pytest
+from structlog.testing import capture_logs
 
 from incident_commander import errors
 from incident_commander.api import kinds
@@ -166,3 +167,55 @@ def test_the_campaign_reports_a_detector_that_fires_on_churn(monkeypatch):
         "incident_commander.scanner.detection.symptoms._crashes_at_startup", lambda container, *_: container.restarts
     )
     assert "false-detection" in {violation.invariant for violation in run_trial(trial, Inputs()).violations}
+
+
+STOP = Edit({"spec": {"replicas": 0}})
+OOM = Behave(of_limit={"memory_bytes": 1.2})
+
+
+def list_firing(incidents):
+    return sorted(alert.name for incident in incidents for alert in incident.spec.alerts if alert.status == "firing")
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "alerts", "count"),
+    [
+        (CRASHING, [Release(env={"TRY": "2"})], ["DetectedCrashLoop"] * 2, 2),
+        (CRASHING, [Release(UNPUBLISHED_TAG)], ["DetectedCrashLoop", "DetectedImagePullFailure"], 2),
+        ([Release(UNPUBLISHED_TAG)], [OOM], ["DetectedImagePullFailure", "DetectedOOMKills"], 1),
+        ([Behave(fail_probes())], [OOM], ["DetectedNoEndpoints", "DetectedOOMKills"], 1),
+        (CRASHING, [], ["DetectedCrashLoop"], 1),
+    ],
+)
+async def test_each_symptom_of_each_revision_is_reported_once(first, second, alerts, count):
+    shop = Shop(mode=Mode.OBSERVE)
+    await shop.inject(first, 200)
+    shop.system.engine.stop(DETECTOR)
+    shop.system.engine.start(DETECTOR)
+    incidents = await shop.inject(second, 120)
+    assert (list_firing(incidents), len(incidents)) == (alerts, count)
+    assert list_firing(await shop.inject([STOP], 60)) == []
+
+
+@pytest.mark.parametrize("app", ["web", "wbe"])
+async def test_a_service_alert_resolves_when_its_backend_is_scaled_to_zero(app):
+    shop = Shop(mode=Mode.OBSERVE)
+    assert list_firing(await shop.inject([Edit({"spec": {"selector": {"app": "wbe"}}}, "Service")], 60))
+    await shop.inject([STOP], 40)
+    assert not list_firing(await shop.inject([Edit({"spec": {"selector": {"app": app}}}, "Service")], 20))
+
+
+@pytest.mark.parametrize("steps", [[Behave(fail_probes())], [Behave(crash())], CRASHING])
+@pytest.mark.parametrize(("idle_seconds", "is_reported"), [(40, False), (1200, True)])
+async def test_a_failure_soon_after_a_dependency_is_scaled_to_zero_opens_nothing(steps, idle_seconds, is_reported):
+    shop = Shop(mode=Mode.OBSERVE)
+    await shop.inject([replace(STOP, on="db")], idle_seconds)
+    assert bool(await shop.inject(steps, 240 if is_reported else 1500)) is is_reported
+
+
+async def test_a_suppressing_silence_is_logged_once():
+    shop = Shop()
+    shop.world.alertmanager.silences = [{"namespace": "other"}, {"namespace": "shop"}]
+    with capture_logs() as logs:
+        await shop.inject(CRASHING, 200)
+    assert [(log["silence_id"], log["labels"]["deployment"]) for log in logs if "silence_id" in log] == [("1", "web")]

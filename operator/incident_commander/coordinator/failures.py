@@ -17,7 +17,7 @@ from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis, Severity
 from incident_commander.coordinator.peer_calls import PeerCalls
-from incident_commander.coordinator.unready_workloads import read_unready_workloads
+from incident_commander.coordinator.unready_workloads import read_failed_workloads
 from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.kube import fields
 from incident_commander.planning.onset import is_edit_revert
@@ -146,11 +146,11 @@ class FailureIndex:
         failures, undiagnosed, diagnosed = await self._cache.get(None, self._list_failures)
         others = [other for other in failures if other.workload != own.workload and other.incident != own.incident]
         deadline = incident.status.deadline
-        if own.mode == FailureMode.UNREADY and is_waiting(incident) and deadline and self._clock.now() >= deadline:
+        if own.mode != FailureMode.ALERT_ONLY and is_waiting(incident) and deadline and self._clock.now() >= deadline:
             # Alert rules differ in their delays, so peers may have no diagnosed Incident yet.
             others += [
-                Failure("", workload, began, own.mode, frozenset(), Severity.INFO, frozenset())
-                async for workload, began in read_unready_workloads(
+                Failure("", workload, began, mode, frozenset(), Severity.INFO, frozenset())
+                async for workload, mode, began in read_failed_workloads(
                     self._cluster, incident.metadata.namespace, {own.workload, *diagnosed}
                 )
             ]

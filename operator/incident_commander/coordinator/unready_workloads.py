@@ -7,22 +7,24 @@ from datetime import datetime
 
 from incident_commander.actions.rollouts import desired_pods, ready_pods
 from incident_commander.api import kinds
-from incident_commander.api.onset import MIN_HEALTHY_RUN
+from incident_commander.api.onset import MIN_HEALTHY_RUN, FailureMode
 from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.healthy_runs import crashes_at_fixed_age, estimate_healthy_run
 from incident_commander.ports import Cluster, Object
 from incident_commander.ports.cluster import iter_pages
 
 _MAX_POD_LISTS = 50
 
 
-async def read_unready_workloads(
+async def read_failed_workloads(
     cluster: Cluster, own_namespace: str | None, excluded: Collection[str]
-) -> AsyncIterator[tuple[str, datetime]]:
-    """Yield each workload that lost all its ready pods, with the time. Raises ``ClusterError``.
+) -> AsyncIterator[tuple[str, FailureMode, datetime]]:
+    """Yield each workload that lost all its ready pods, once per failure mode and possible onset.
 
     ``own_namespace`` is skipped, because workloads there may merely be callers of the Incident's target.
+    Raises ``ClusterError``.
     """
     candidates = [
         workload
@@ -36,7 +38,9 @@ async def read_unready_workloads(
         if selector := format_selector(workload):
             members = await cluster.list(kinds.POD, fields.namespace(workload), labels=selector)
             if (lost_at := _find_readiness_loss(members)) is not None:
-                yield reference(workload), lost_at
+                yield reference(workload), FailureMode.UNREADY, lost_at
+            for began in _estimate_crash_onsets(members):
+                yield reference(workload), FailureMode.EXITING, began
 
 
 def _find_readiness_loss(members: Sequence[Object]) -> datetime | None:
@@ -49,3 +53,22 @@ def _find_readiness_loss(members: Sequence[Object]) -> datetime | None:
         if changed - created >= MIN_HEALTHY_RUN and not pods.count_restarts_since(pod, changed - MIN_HEALTHY_RUN):
             times.append(changed)
     return min(times, default=None)
+
+
+def _estimate_crash_onsets(members: Sequence[Object]) -> list[datetime]:
+    """Return the early and late estimate of when healthy pods began to crash.
+
+    Return nothing if the cause is the workload's own: pods that never worked, OOM kills, or exits at a fixed age.
+    """
+    crashing = [
+        pod
+        for pod in members
+        if not (pods.is_finished(pod) or pods.was_oom_killed(pod))
+        if (run := estimate_healthy_run(pod)) and pods.count_restarts_since(pod, run.end - MIN_HEALTHY_RUN)
+    ]
+    if not crashing or crashes_at_fixed_age(crashing):
+        return []
+    return [
+        max(run.end for pod in crashing if (run := estimate_healthy_run(pod, immediate_restart=immediate)))
+        for immediate in (False, True)
+    ]

@@ -33,7 +33,12 @@ _OPTIONS.log_errors = False
 
 
 def is_silenced(alert: Alert, silences: Sequence[Object], *, strict: bool = False) -> bool:
-    """Return True if an active silence covers a detected alert, or a rule's alert for the same failure.
+    """Return True if an active silence covers a detected alert."""
+    return find_silence(alert, silences, strict=strict) is not None
+
+
+def find_silence(alert: Alert, silences: Sequence[Object], *, strict: bool = False) -> str | None:
+    """Return the ID of an active silence that covers a detected alert, or a rule's alert for the same failure.
 
     ``strict`` excludes doubtful silences, which must never pause a page.
     """
@@ -44,8 +49,9 @@ def is_silenced(alert: Alert, silences: Sequence[Object], *, strict: bool = Fals
         "alertname": (alert.name, *_RULES.split()),
         "severity": ("warning", "critical"),
     }
-    active = (fields.items(s, "matchers") for s in silences if fields.text(s, "status", "state") == "active")
-    return any((_matches_all if strict else _applies)(matchers, values) for matchers in active)
+    active = (s for s in silences if fields.text(s, "status", "state") == "active")
+    covers = _matches_all if strict else _applies
+    return min((fields.text(s, "id") for s in active if covers(fields.items(s, "matchers"), values)), default=None)
 
 
 def _matches_all(matchers: Sequence[Object], values: Mapping[str, Collection[str]]) -> bool:

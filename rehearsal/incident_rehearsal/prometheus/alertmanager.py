@@ -73,8 +73,12 @@ class Alertmanager:
     async def list_silences(self) -> list[dict[str, Any]]:
         """Return the silences, like ``GET /api/v2/silences``."""
         return [
-            {"status": {"state": "active"}, "matchers": [{"name": name, "value": labels[name]} for name in labels]}
-            for labels in self.silences
+            {
+                "id": str(index),
+                "status": {"state": "active"},
+                "matchers": [{"name": name, "value": labels[name]} for name in labels],
+            }
+            for index, labels in enumerate(self.silences)
         ]
 
     def _is_silenced(self, labels: Mapping[str, str]) -> bool:

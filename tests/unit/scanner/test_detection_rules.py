@@ -10,7 +10,7 @@ from incident_commander.doctor.facts import Facts
 from incident_commander.scanner.detection.endpoints import Serving, find_endpoint_loss
 from incident_commander.scanner.detection.rollbacks import is_canary_running, is_helm_upgrading
 from incident_commander.scanner.detection.store import HELM_RELEASE, ObjectStore
-from incident_commander.scanner.detection.symptoms import find_symptom
+from incident_commander.scanner.detection.symptoms import list_symptoms
 from incident_commander.scanner.detection.workloads import list_workloads
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
@@ -60,7 +60,7 @@ def waiting(reason, message=""):
     ],
 )
 def test_release_symptoms(store, expected):
-    symptom = evaluate(find_symptom, store)
+    (symptom,) = evaluate(list_symptoms, store) or [None]
     assert (symptom and (symptom.name, symptom.hold.seconds)) == expected
 
 
@@ -136,7 +136,7 @@ def running(ready, since=0):
 def test_a_crash_may_await_a_recent_pod_of_any_owner(owner, ready, created, is_reported):
     store = release(containerStatuses=[EXITS])
     put(store, kinds.POD, "db", (owner, "db"), {"creationTimestamp": at(created)}, status=running(ready, created))
-    assert bool(evaluate(find_symptom, store)) is is_reported
+    assert bool(evaluate(list_symptoms, store)) is is_reported
 
 
 @pytest.mark.parametrize(
@@ -148,7 +148,7 @@ def test_one_oom_kill_is_not_repeated(before, run, is_reported):
         "state": {"terminated": kill} if before else {},
         "lastState": {"terminated": kill | {"reason": before or "OOMKilled"}},
     }
-    assert bool(evaluate(find_symptom, release(revision="1", containerStatuses=[EXITS | states]))) is is_reported
+    assert bool(evaluate(list_symptoms, release(revision="1", containerStatuses=[EXITS | states]))) is is_reported
 
 
 @pytest.mark.parametrize("started", [True, False])
@@ -162,3 +162,11 @@ def test_a_pending_startup_probe_is_no_endpoint_loss(started):
     assert (
         bool(find_endpoint_loss({"spec": {"selector": labels}}, Serving(labels, "web"), objects, workloads)) is started
     )
+
+
+@pytest.mark.parametrize(("selected", "is_reported"), [("db", False), ("other", True)])
+def test_an_idle_workload_is_a_possible_dependency_only_behind_a_service(selected, is_reported):
+    store = release(containerStatuses=[EXITS])
+    put(store, kinds.STATEFUL_SET, "db", spec={"replicas": 0, "template": {"metadata": {"labels": {"app": "db"}}}})
+    put(store, kinds.SERVICE, "db", spec={"selector": {"app": selected}})
+    assert bool(evaluate(list_symptoms, store)) is is_reported

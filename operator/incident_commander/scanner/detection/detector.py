@@ -6,7 +6,9 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from typing import NamedTuple
 
+import structlog
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
@@ -19,35 +21,45 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import TEAM_KEYS, Objects
 from incident_commander.intake.bounds import TEXT_LIMIT
 from incident_commander.intake.fingerprint import compute_fingerprint
-from incident_commander.intake.silences import is_silenced
+from incident_commander.intake.silences import find_silence
 from incident_commander.planning.policy import parse_stored_policy, select_policy
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.alert_states import Silences
 from incident_commander.ports.cluster import iter_pages
-from incident_commander.scanner.detection.endpoints import Serving, find_endpoint_loss, list_serving
+from incident_commander.scanner.detection.endpoints import Serving, expects_endpoints, find_endpoint_loss, list_serving
 from incident_commander.scanner.detection.rollbacks import is_canary_running, is_helm_upgrading
 from incident_commander.scanner.detection.store import NAMESPACED_KINDS, ObjectStore, trim_object
-from incident_commander.scanner.detection.symptoms import Symptom, find_symptom
+from incident_commander.scanner.detection.symptoms import Symptom, list_symptoms
 from incident_commander.scanner.detection.workloads import Workload, list_workloads
 
 _RECHECK = timedelta(seconds=10)
-_Key = tuple[str, str]
+_REVISION_LABEL = "revision"
+_log = structlog.get_logger("incident_commander.detector")
+_Target = tuple[str, str]
 """The alert label that names a target, and its value."""
+
+
+class _Key(NamedTuple):
+    target: _Target
+    alert_name: str
+    revision: str
 
 
 @dataclass(slots=True)
 class _Namespace:
     serving: dict[str, Serving] = field(default_factory=dict)
-    due: dict[tuple[_Key, str], datetime] = field(default_factory=dict)
-    """When to report each pending symptom, by target and alert name."""
+    due: dict[_Key, datetime] = field(default_factory=dict)
+    """When to report each pending symptom."""
     firing: dict[_Key, Alert] = field(default_factory=dict)
     unacknowledged: set[_Key] = field(default_factory=set)
     """Firing alerts that the gateway may or may not have stored. They are resent, and resolved like the others."""
+    logged_silences: set[tuple[_Key, str]] = field(default_factory=set)
+    """Suppressed symptoms with the silence's ID, retained until the target is healthy."""
 
 
 @dataclass
 class Detector:
-    """Sends one alert per failing target, and resolves it when the target is healthy or deleted."""
+    """Sends one alert per target, symptom and revision, and resolves it when the target is healthy or deleted."""
 
     store: ObjectStore
     cluster: Cluster
@@ -69,12 +81,21 @@ class Detector:
 
     def _adopt(self, namespace: str, alert: Alert) -> None:
         """Track a stored alert if the detector could have sent it. Users' labels may point at another namespace."""
-        common = {"alertname", "severity", "namespace", *SOURCE_LABELS, *TEAM_KEYS, *self.cluster_labels}
+        common = {
+            "alertname",
+            "severity",
+            "namespace",
+            _REVISION_LABEL,
+            *SOURCE_LABELS,
+            *TEAM_KEYS,
+            *self.cluster_labels,
+        }
         keys = [(label, value) for label, value in alert.labels.items() if label not in common]
         has_target = len(keys) == 1 and any(keys[0][0] == kind.kind.lower() for kind in NAMESPACED_KINDS)
         is_own = has_target and is_detected(alert) and alert.labels.get("namespace") == namespace
         if is_own and alert.status is AlertStatus.FIRING:
-            self._namespaces.setdefault(namespace, _Namespace()).firing[keys[0]] = alert
+            key = _Key(keys[0], alert.name, alert.labels.get(_REVISION_LABEL, ""))
+            self._namespaces.setdefault(namespace, _Namespace()).firing[key] = alert
 
     async def reconcile(self, namespace: str) -> float | None:
         """Evaluate a namespace. Return the seconds until that is due again without a change, or None.
@@ -86,24 +107,26 @@ class Detector:
         workloads = list_workloads(objects, now)
         symptoms, unhealthy = self._assess(state, objects, workloads)
         state.due = {
-            (key, symptom.name): min(now + symptom.hold, state.due.get((key, symptom.name), now + symptom.hold))
+            key: min(now + symptom.hold, state.due.get(key, now + symptom.hold))
             for key, symptom in symptoms.items()
             if key not in state.firing or key in state.unacknowledged
         }
-        for key in sorted(state.firing.keys() - unhealthy - symptoms.keys()):
+        unhealthy |= {key.target for key in symptoms}
+        state.logged_silences = {(key, id_) for key, id_ in state.logged_silences if key.target in unhealthy}
+        for key in sorted(key for key in state.firing if key.target not in unhealthy):
             await self._send(state.firing[key].model_copy(update={"status": AlertStatus.RESOLVED, "ends_at": now}))
             del state.firing[key]
             state.unacknowledged.discard(key)
-        if due := {key: symptoms[key] for (key, _), at in state.due.items() if at <= now}:
+        if due := {key: symptoms[key] for key, at in state.due.items() if at <= now}:
             await self._report(namespace, state, due)
         if not objects:
             del self._namespaces[namespace]
         waits = [at - now for at in state.due.values() if at > now]
-        return min([_RECHECK, *waits]).total_seconds() if unhealthy or symptoms else None
+        return min([_RECHECK, *waits]).total_seconds() if unhealthy else None
 
     def _assess(
         self, state: _Namespace, objects: Objects, workloads: Sequence[Workload]
-    ) -> tuple[dict[_Key, Symptom], set[_Key]]:
+    ) -> tuple[dict[_Key, Symptom], set[_Target]]:
         """Return the symptoms that may be reported and the unhealthy targets, and record which Services serve."""
         services = {fields.text(obj, "metadata", "uid"): obj for obj in objects.get(kinds.SERVICE.resource, ())}
         serving = list_serving(objects, workloads)
@@ -111,23 +134,33 @@ class Detector:
         state.serving = serving | lost
         failing = [workload for workload in workloads if not workload.is_healthy]
         candidates = [find_endpoint_loss(services[uid], before, objects, workloads) for uid, before in lost.items()]
-        candidates += [find_symptom(workload, workloads) for workload in failing]
+        candidates += [symptom for workload in failing for symptom in list_symptoms(workload, workloads)]
         canaries = {_identify(workload.object) for workload in failing if is_canary_running(workload, workloads)}
         policies = [parse_stored_policy(obj) for obj in self.store.read("").get(kinds.REMEDIATION_POLICY.resource, ())]
         symptoms = {
-            _identify(symptom.target): symptom
-            for symptom in filter(None, candidates)
+            _Key(_identify(symptom.target), symptom.name, symptom.revision): symptom
+            for symptom in filter(None, reversed(candidates))  # The most urgent duplicate wins.
             if _is_opted_in(symptom.target, policies) and _identify(symptom.target) not in canaries
             if not is_helm_upgrading(symptom.target, objects, self.helm_timeout, self.clock.now())
         }
-        empty = [obj for uid, obj in services.items() if uid not in serving and fields.mapping(obj, "spec", "selector")]
+        empty = [
+            obj
+            for uid, obj in services.items()
+            if uid not in serving and expects_endpoints(obj, lost.get(uid), workloads)
+        ]
         return symptoms, {*map(_identify, [*empty, *(workload.object for workload in failing)])}
 
     async def _report(self, namespace: str, state: _Namespace, due: Mapping[_Key, Symptom]) -> None:
         """Send the symptoms that are not silenced and that a live read confirms, because a watch can be stale."""
         silences = await self.silences() if self.silences else ()
         alerts = {key: self._build_alert(symptom) for key, symptom in due.items()}
-        if not (alerts := {key: alert for key, alert in alerts.items() if not is_silenced(alert, silences)}):
+        for key, alert in list(alerts.items()):
+            if (silence_id := find_silence(alert, silences)) is not None:
+                del alerts[key]
+                if (key, silence_id) not in state.logged_silences:
+                    state.logged_silences.add((key, silence_id))
+                    _log.info("Alert suppressed by a silence", silence_id=silence_id, labels=alert.labels)
+        if not alerts:
             return
         live = dict(self.store.read(namespace))
         for kind in (kind for kind in NAMESPACED_KINDS if live.get(kind.resource) or kind == kinds.POD):
@@ -135,7 +168,7 @@ class Detector:
             live[kind.resource] = [trim_object(kind, obj) async for page in pages for obj in page]
         confirmed, _ = self._assess(state, live, list_workloads(live, self.clock.now()))
         for key, alert in alerts.items():
-            if key in confirmed and confirmed[key].name == alert.name:
+            if key in confirmed:
                 state.unacknowledged.add(key)
                 await self._send(state.firing.setdefault(key, alert))
                 state.unacknowledged.discard(key)
@@ -151,6 +184,7 @@ class Detector:
             "severity": Severity.WARNING.value,
             "namespace": fields.namespace(target),
             label: name,
+            **({_REVISION_LABEL: symptom.revision} if symptom.revision else {}),
         }
         members = sorted(symptom.pods, key=pods.is_ready)
         names = {
@@ -171,7 +205,7 @@ class Detector:
         await self.submit({"version": "4", "groupKey": "detector", "alerts": [alert.to_json()]})
 
 
-def _identify(target: Object) -> _Key:
+def _identify(target: Object) -> _Target:
     return target["kind"].lower(), fields.name(target)
 
 

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 
+from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds
 from incident_commander.api.detection import DetectedFailure
 from incident_commander.evidence.config_state import readiness_changed_at
@@ -43,6 +44,14 @@ def list_serving(objects: Objects, workloads: Sequence[Workload]) -> dict[str, S
     return serving
 
 
+def expects_endpoints(service: Object, before: Serving | None, workloads: Sequence[Workload]) -> bool:
+    """Return False if the Service has no selector, or its current and former backends are scaled to zero or deleted."""
+    former = before.workload if before else None
+    backends = [w.object for w in workloads if w.is_behind(service) or fields.name(w.object) == former]
+    is_unknown = before is None and not backends
+    return bool(_get_selector(service)) and (is_unknown or any(map(desired_pods, backends)))
+
+
 def find_endpoint_loss(
     service: Object, before: Serving, objects: Objects, workloads: Sequence[Workload]
 ) -> Symptom | None:
@@ -53,8 +62,7 @@ def find_endpoint_loss(
         return None
     selected = [pod for pod in objects.get(kinds.POD.resource, ()) if selects(selector, _get_labels(pod))]
     if not (selected := [pod for pod in selected if not pods.is_finished(pod)]):
-        templates = (fields.mapping(workload.object, "spec", "template") for workload in workloads)
-        if not backend.serving or not backend.is_healthy or any(selects(selector, _get_labels(t)) for t in templates):
+        if not backend.serving or not backend.is_healthy or any(workload.is_behind(service) for workload in workloads):
             return None
         # A database failover moves a role label from one pod to another.
         hold = TRANSIENT_HOLD if selector == before.selector else RETRY_HOLD
@@ -65,7 +73,8 @@ def find_endpoint_loss(
     if backend.serving or may_await_dependency(backend, workloads, lost_at, backend.now):
         return None
     message = f"no pod is ready, so Service {fields.name(service)} has no endpoints"
-    return Symptom(DetectedFailure.NO_ENDPOINTS, backend.object, message, TRANSIENT_HOLD, backend.pods)
+    revision = backend.find_revision(selected)
+    return Symptom(DetectedFailure.NO_ENDPOINTS, backend.object, message, TRANSIENT_HOLD, backend.pods, revision)
 
 
 def _has_stopped_serving(pod: Object) -> bool:

@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from functools import partial
 
 from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds
@@ -16,6 +17,7 @@ from incident_commander.api.detection import DetectedFailure
 from incident_commander.api.onset import MIN_HEALTHY_RUN, sum_backoff_seconds
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.healthy_runs import estimate_healthy_run
 from incident_commander.evidence.kube.owners import find_controller
 from incident_commander.evidence.kube.pod_history import may_have_served
 from incident_commander.planning.stuck_pods import is_generation_observed
@@ -47,53 +49,79 @@ class Symptom:
     message: str
     hold: timedelta = timedelta()
     pods: Sequence[Object] = ()
+    revision: str = ""
+    """The name of the failing ReplicaSet or ControllerRevision."""
 
 
-def find_symptom(workload: Workload, workloads: Sequence[Workload]) -> Symptom | None:
-    """Return a workload's repeated OOM kills or the failure of its new revision. ``workloads`` share its namespace."""
+def list_symptoms(workload: Workload, workloads: Sequence[Workload]) -> list[Symptom]:
+    """Return a workload's repeated OOM kills and the failures of its new revision, the most urgent first.
+
+    ``workloads`` share its namespace.
+    """
     if not desired_pods(workload.object):
-        return None
-    for container in (container for pod in workload.pods for container in pods.containers(pod)):
-        if _keeps_running_out_of_memory(container, workload.now):
-            message = f"container {container.name} keeps running out of memory"
-            return Symptom(DetectedFailure.OOM_KILLS, workload.object, message, pods=workload.pods)
-    failures = _find_release_failures(workload, workloads) if _has_unproven_release(workload) else ()
-    symptoms = (Symptom(name, workload.object, message, hold, workload.pods) for name, message, hold in failures)
-    return min(symptoms, key=lambda symptom: symptom.hold, default=None)
+        return []
+    build = partial(Symptom, target=workload.object, pods=workload.pods)
+    symptoms = [
+        build(
+            DetectedFailure.OOM_KILLS,
+            message=f"container {container.name} keeps running out of memory",
+            revision=workload.find_revision([pod]),
+        )
+        for pod in workload.pods
+        for container in pods.containers(pod)
+        if _keeps_running_out_of_memory(container, workload.now)
+    ]
+    if _has_unproven_release(workload):
+        symptoms += [
+            build(name, message=message, hold=hold, revision=workload.revisions[0].name)
+            for name, message, hold in _find_release_failures(workload, workloads)
+        ]
+    return sorted(symptoms, key=lambda symptom: symptom.hold)
 
 
 def may_await_dependency(
     workload: Workload, workloads: Sequence[Workload], failing_since: datetime, tried_at: datetime
 ) -> bool:
-    """Return True if another workload of the namespace was starting at ``tried_at``, or had just failed before."""
-    own = {fields.name(pod) for pod in workload.owned[kinds.POD.resource]}
-    if any(
-        _is_preparing(pod, workload.now, tried_at) for pod in workload.namespace_pods if fields.name(pod) not in own
-    ):
+    """Return True if another pod of the namespace was starting at ``tried_at``, or another workload went down first.
+
+    A recent Job, such as a migration, is treated as starting until it finishes.
+    """
+    now = workload.now
+    down = [other for other in workloads if other is not workload and not _was_serving(other, tried_at)]
+    if any(other.is_removing_pods for other in down) or _follows_scale_to_zero(workload, down, failing_since):
         return True
-    for other in workloads:
-        ready_at = [readiness_changed_at(pod) or workload.now for pod in other.pods if pods.is_ready(pod)]
-        if other is workload or any(at + _ENDPOINT_DELAY <= tried_at for at in ready_at):
-            continue
-        if ready_at or other.is_removing_pods:
-            return True
-        for pod in other.pods:
-            since = readiness_changed_at(pod) or fields.created(pod) or workload.now
-            is_starting = not may_have_served(pod) and not _has_container_error(pod)
-            if workload.now - since < _MAX_DEPENDENCY_WAIT and (is_starting or since < failing_since):
-                return True
-    return False
+    own = {fields.name(pod) for pod in workload.owned[kinds.POD.resource]}
+    down_pods = {fields.name(pod) for other in down for pod in other.pods}
+
+    def is_awaited(pod: Object) -> bool:
+        created, owner = fields.created(pod) or now, find_controller(pod)
+        changed = readiness_changed_at(pod) or created
+        is_new, is_down = now - created < _MAX_DEPENDENCY_WAIT, fields.name(pod) in down_pods
+        if owner is not None and owner.kind == "Job" and not pods.is_finished(pod):
+            return is_new
+        if pods.is_finished(pod) or pods.is_ready(pod):
+            return is_down or (is_new and changed > tried_at)
+        is_starting = not (may_have_served(pod) or _has_container_error(pod))
+        return now - changed < _MAX_DEPENDENCY_WAIT and (is_starting or (is_down and changed < failing_since))
+
+    return any(is_awaited(pod) for pod in workload.namespace_pods if fields.name(pod) not in own)
 
 
-def _is_preparing(pod: Object, now: datetime, tried_at: datetime) -> bool:
-    """Return True for a recent pod that was starting or running a Job, such as a migration, at ``tried_at``."""
-    if now - (fields.created(pod) or now) >= _MAX_DEPENDENCY_WAIT:
+def _was_serving(workload: Workload, at: datetime) -> bool:
+    ready = filter(pods.is_ready, workload.pods)
+    return any((readiness_changed_at(pod) or workload.now) + _ENDPOINT_DELAY <= at for pod in ready)
+
+
+def _follows_scale_to_zero(workload: Workload, others: Sequence[Workload], failing_since: datetime) -> bool:
+    """Return True if a Service's backend is scaled to zero, unless the workload has long been healthy without it."""
+    stopped_at = max(filter(None, (other.stopped_at for other in others)), default=None)
+    if stopped_at is None:
         return False
-    owner = find_controller(pod)
-    is_job = owner is not None and owner.kind == "Job"
-    if pods.is_finished(pod) or (pods.is_ready(pod) and not is_job):
-        return (readiness_changed_at(pod) or now) > tried_at
-    return is_job or not (may_have_served(pod) or _has_container_error(pod))
+    # The failure can be older than the pods' Ready conditions: pods are replaced, or ready between crashes.
+    onsets = [run.end for pod in workload.pods if not pods.is_ready(pod) and (run := estimate_healthy_run(pod))]
+    if (available := fields.condition(workload.object, "Available")).get("status") == "False":
+        onsets.append(fields.moment(available, "lastTransitionTime") or failing_since)
+    return min([failing_since, *onsets]) - stopped_at < _MAX_DEPENDENCY_WAIT
 
 
 def _keeps_running_out_of_memory(container: pods.Container, now: datetime) -> bool:
@@ -165,6 +193,8 @@ def _crashes_at_startup(
     """Return True if a container has kept exiting since its pod was created, with no dependency to wait for."""
     if container.init and container.spec.get("restartPolicy") != "Always":
         return False  # An init container may wait by exiting until its check passes.
+    if _keeps_running_out_of_memory(container, workload.now):
+        return False  # Reported as OOM kills.
     last, created = _get_repeated_exit(container, workload.now), fields.created(pod)
     finished = fields.moment(last, "finishedAt")
     if finished is None or created is None:

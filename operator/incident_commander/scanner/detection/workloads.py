@@ -11,9 +11,9 @@ from functools import cached_property
 from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.owners import Objects, find_controller
+from incident_commander.evidence.kube.owners import Objects, find_controller, selects
 from incident_commander.evidence.kube.pod_history import has_crashed_recently
-from incident_commander.evidence.kube.revisions import Revision, is_in_newest_revision, list_revisions
+from incident_commander.evidence.kube.revisions import Revision, is_in_newest_revision, list_revisions, pods_of_revision
 from incident_commander.ports import Object
 from incident_commander.scanner.detection.store import WORKLOAD_KINDS
 
@@ -27,6 +27,7 @@ class Workload:
     now: datetime
     namespace_pods: Sequence[Object]
     """All pods of the namespace, whatever owns them."""
+    namespace_services: Sequence[Object] = ()
 
     @cached_property
     def pods(self) -> Sequence[Object]:
@@ -53,6 +54,14 @@ class Workload:
         """When the newest revision replaced an earlier one; None for a first installation."""
         return self.revisions[0].since if self.revisions and self.revisions[0].number > 1 else None
 
+    @cached_property
+    def stopped_at(self) -> datetime | None:
+        """When a Service's backend was scaled to zero, at the latest; None for any other workload."""
+        if desired_pods(self.object) or not any(map(self.is_behind, self.namespace_services)):
+            return None
+        writes = (fields.moment(entry, "time") for entry in fields.items(self.object, "metadata", "managedFields"))
+        return max(filter(None, writes), default=self.now)
+
     @property
     def is_removing_pods(self) -> bool:
         """Whether a pod is being deleted and is not stuck."""
@@ -65,6 +74,17 @@ class Workload:
         is_refused = fields.condition(self.object, "ReplicaFailure").get("status") == "True"
         return not is_refused and desired_pods(self.object) <= len(self.serving) == len(self.pods)
 
+    def is_behind(self, service: Object) -> bool:
+        """Return True if the Service selects the pod template."""
+        selector = fields.strings(service, "spec", "selector")
+        return bool(selector) and selects(
+            selector, fields.strings(self.object, "spec", "template", "metadata", "labels")
+        )
+
+    def find_revision(self, members: Sequence[Object]) -> str:
+        """Return the name of the newest revision that one of the pods belongs to, or the empty string."""
+        return next((revision.name for revision in self.revisions if pods_of_revision(revision, members)), "")
+
 
 def list_workloads(objects: Objects, now: datetime) -> list[Workload]:
     """Group a namespace's objects by workload, in linear time. Workloads that are being deleted are left out."""
@@ -75,10 +95,11 @@ def list_workloads(objects: Objects, now: datetime) -> list[Workload]:
             if (owner := find_controller(obj)) is not None and not pods.is_finished(obj):
                 children[kind, owner.kind, owner.name].append(obj)
     workloads, namespace_pods = [], objects.get(kinds.POD.resource, ())
+    services = objects.get(kinds.SERVICE.resource, ())
     for obj in (obj for kind in WORKLOAD_KINDS for obj in objects.get(kind.resource, ())):
         owned = {kind.resource: children[kind, obj["kind"], fields.name(obj)] for kind in revision_kinds}
         owners = (obj, *owned[kinds.REPLICA_SET.resource])
         members = [pod for parent in owners for pod in children[kinds.POD, parent["kind"], fields.name(parent)]]
         if not pods.is_terminating(obj):
-            workloads.append(Workload(obj, owned | {kinds.POD.resource: members}, now, namespace_pods))
+            workloads.append(Workload(obj, owned | {kinds.POD.resource: members}, now, namespace_pods, services))
     return workloads
