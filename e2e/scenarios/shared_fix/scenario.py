@@ -18,6 +18,8 @@ async def play(stage: Stage) -> None:
     for status in statuses:
         is_shared = any(condition["reason"] == "FixedByOtherIncident" for condition in status["conditions"])
         stage.check(status["outcome"] == "Remediated" or is_shared, "the outcome credits the fix", status["message"])
+    # Depending on timing, the Incident that waited for the fix ends as a dependant of the other.
+    stage.seen[:] = [name for name, status in zip(names, statuses, strict=True) if "cascade" not in status]
     attempts = [attempt for status in statuses for attempt in status.get("execution", {}).get("attempts", [])]
     applied = [step["action"] for attempt in attempts for step in attempt["steps"] if step["outcome"] == "Applied"]
     stage.check(applied.count("RevertChange") == 1, "the ConfigMap is reverted once", str(applied))
