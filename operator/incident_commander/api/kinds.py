@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import lru_cache, partial
 from typing import Any
 
-from incident_commander.api.names import GROUP, VERSION
+from incident_commander.api.names import DNS_LABEL, GROUP, VERSION
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,7 +143,7 @@ _BUILT_IN = frozenset(
     }
 )
 """Built-in API groups. Listed explicitly because some CRD groups also end in ``k8s.io``."""
-_RESOURCE = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
+_RESOURCE = re.compile(DNS_LABEL)
 
 
 @lru_cache(1024)

@@ -8,6 +8,11 @@ GROUP = "incidentcommander.io"
 VERSION = "v1alpha1"
 API_VERSION: Final = "incidentcommander.io/v1alpha1"
 
+DNS_LABEL = r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?"
+"""The pattern of an RFC 1123 label, such as a namespace name."""
+DNS_SUBDOMAIN = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*"
+"""The pattern of most object names. Kubernetes limits their total length, but not that of each label."""
+
 OPERATOR_NAMESPACE = "incident-commander"
 """Default namespace of the operator; Incidents about cluster-level objects live there."""
 

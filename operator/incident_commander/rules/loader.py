@@ -14,11 +14,11 @@ from pydantic import ValidationError
 
 from incident_commander.api.diagnosis_rule import DiagnosisRule, RuleSource
 from incident_commander.api.kinds import DIAGNOSIS_RULE
+from incident_commander.api.names import DNS_LABEL, DNS_SUBDOMAIN
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence.kube import fields
 
 MAX_FILE_BYTES = 1024 * 1024
-_DNS_LABEL = "[a-z0-9](?:[-a-z0-9]*[a-z0-9])?"
 
 
 class InvalidRule(IncidentCommanderError):
@@ -91,7 +91,7 @@ def _check_manifest(body: Mapping[str, Any]) -> None:
     for key, expected in (("apiVersion", DIAGNOSIS_RULE.api_version), ("kind", DIAGNOSIS_RULE.kind)):
         if body.get(key) != expected:
             raise InvalidRule(f"{key}: must be {expected}")
-    for key, pattern in (("name", rf"{_DNS_LABEL}(?:\.{_DNS_LABEL})*"), ("namespace", rf"(?!.{{64}}){_DNS_LABEL}")):
+    for key, pattern in (("name", DNS_SUBDOMAIN), ("namespace", DNS_LABEL)):
         if (value := fields.text(body, "metadata", key)) and not re.fullmatch(pattern, value):
             raise InvalidRule(f"metadata.{key}: not a valid Kubernetes {key}; use lowercase letters, digits and '-'")
 

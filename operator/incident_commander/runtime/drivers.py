@@ -9,11 +9,12 @@ from typing import Any, Generic, TypeVar
 
 import yaml
 
+from incident_commander.api.names import DNS_LABEL
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Options
 
 Port = TypeVar("Port")
-_NAME = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
+_NAME = re.compile(DNS_LABEL)
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,14 +11,14 @@ import yaml
 
 from incident_commander.api.agent import AgentSpec
 from incident_commander.api.kinds import AGENT
+from incident_commander.api.names import DNS_LABEL
 from incident_commander.api.role import Role
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.keyring import CLOCK_MARGIN
 from incident_commander.cli.work.session import create_console
 from incident_commander.consensus.keys import SigningKey
 
-_NAME = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?")
-_NAME_MAX = 63
+_NAME = re.compile(DNS_LABEL)
 
 
 def keygen(role: Role, name: str, *, days: int, directory: Path, now: datetime) -> None:
@@ -26,7 +26,7 @@ def keygen(role: Role, name: str, *, days: int, directory: Path, now: datetime) 
 
     Raises ``CommandError`` if the name is invalid, or the file exists or cannot be written.
     """
-    if len(name) > _NAME_MAX or not _NAME.fullmatch(name):
+    if not _NAME.fullmatch(name):
         raise CommandError(
             f"generate a key for agent {name!r}",
             "the name is not a DNS-1123 label: at most 63 lower-case letters, digits and '-', "

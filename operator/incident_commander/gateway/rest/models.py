@@ -8,6 +8,7 @@ from pydantic import ConfigDict, Field
 
 from incident_commander.api.incident import Outcome, Phase, TimelineEntry
 from incident_commander.api.meta import ShortText, Text, Timestamp
+from incident_commander.api.names import DNS_LABEL
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.statement import Severity
 from incident_commander.decisions.rules import MAX_SNOOZE, Action
@@ -17,7 +18,7 @@ from incident_commander.views.detail import IncidentDetail
 from incident_commander.views.installation import InstallationStatus
 from incident_commander.views.summary import IncidentSummary
 
-NAMESPACE_PATTERN = r"^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
+NAMESPACE_PATTERN = f"^{DNS_LABEL}$"
 NAME_PATTERN = r"^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
 Namespace = Annotated[str, Field(pattern=NAMESPACE_PATTERN)]
 AuthMode = Literal["kubeconfig", "token", "impersonation", "demo"]
