@@ -23,3 +23,14 @@ def test_lines_are_bounded_in_length_and_number() -> None:
     found = clean_lines("\n".join(["x" * 10_000, "", *map(str, range(500))]), 200)
     assert (len(found), found[-1]) == (200, "499")
     assert len(clean_line("y" * 10**6)) == MAX_LINE
+
+
+def test_long_error_keeps_its_end_unless_that_was_already_cut() -> None:
+    line = clean_line("failed " + "row 7, " * 600 + "ledger is sealed")
+    assert (len(line), line[:6], line[-16:]) == (MAX_LINE, "failed", "ledger is sealed")
+    assert clean_line("error, " * 6000).endswith("…")
+
+
+def test_cut_does_not_separate_a_secret_from_its_name() -> None:
+    for length in range(160, 200):
+        assert "Zq8x" not in clean_line("error, " * 300 + "password: Zq8xT4mW9 " + "." * length)

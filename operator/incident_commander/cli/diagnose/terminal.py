@@ -158,6 +158,7 @@ def _render_evidence(report: Report) -> Iterator[Text]:
 
 
 def _render_citation(source: str, value: str) -> Text:
+    value = truncate_middle(value, _MAX_VALUE_LENGTH)
     return Text.assemble(styled(f"{source}: ", "dim"), styled(value, limit=_MAX_VALUE_LENGTH))
 
 

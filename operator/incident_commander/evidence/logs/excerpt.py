@@ -72,7 +72,7 @@ def _truncate_line(line: bytes) -> bytes:
     """Shorten a long line, preserving the message fields of a JSON record."""
     stamp, text = split_stamp(line.decode("utf-8", "replace"))
     record = len(line) <= MAX_RECORD_LENGTH and text.lstrip()[:1] == "{"
-    return (stamp + clean_line(text)).encode() if record else line[:_MAX_LINE_BYTES]
+    return (stamp + clean_line(text)).encode() if record else line[:_MAX_LINE_BYTES] + "…".encode()
 
 
 class _Budget:
