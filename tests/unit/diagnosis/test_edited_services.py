@@ -85,7 +85,7 @@ def test_a_caller_is_not_blamed_for_a_port_that_was_taken_from_under_it(was, oth
     assert (top.cause is Cause.SERVICE_WRONG_PORT and top.confidence >= PLANNED_FROM) is sure, top
 
 
-def score_retargeted_port(alerted: str, edited_minutes_ago: int) -> int:
+def score_retargeted_port(alerted: str, edited_minutes_ago: int, *, has_target: bool = True) -> int:
     """Return the confidence in a wrong port when all pods are ready and the Service's metrics port still works."""
     app = shop()
     orders, metrics = app.services["orders"], {"port": 9100, "targetPort": 8080}
@@ -107,13 +107,18 @@ def score_retargeted_port(alerted: str, edited_minutes_ago: int) -> int:
         starts_at=NOW - timedelta(minutes=5),
     )
     evidence = replace(app.evidence(), target=build_target_ref(app.services[alerted]), alerts=(alert,))
+    if not has_target:
+        labels = {**alert.labels, "namespace": orders["metadata"]["namespace"], "deployment": alerted}
+        unrelated = alert.model_copy(update={"fingerprint": "b", "starts_at": NOW - timedelta(days=1)})
+        evidence = replace(evidence, target=None, alerts=(unrelated, alert.model_copy(update={"labels": labels})))
     hypotheses = diagnose(evidence, None, NOW).hypotheses
     return max((h.confidence for h in hypotheses if h.cause is Cause.SERVICE_WRONG_PORT), default=0)
 
 
 @pytest.mark.parametrize(("edited_minutes_ago", "is_cause"), [(21, True), (2, False), (120, False)])
-def test_ready_caller_counts_only_if_its_alert_closely_follows_the_edit(edited_minutes_ago, is_cause):
-    assert (score_retargeted_port("web", edited_minutes_ago) >= PLANNED_FROM) is is_cause
+@pytest.mark.parametrize("has_target", [True, False])
+def test_ready_caller_counts_only_if_its_alert_closely_follows_the_edit(edited_minutes_ago, is_cause, has_target):
+    assert (score_retargeted_port("web", edited_minutes_ago, has_target=has_target) >= PLANNED_FROM) is is_cause
 
 
 def test_edited_port_of_the_alerted_service_is_a_suspicion_for_log_readers_to_confirm():

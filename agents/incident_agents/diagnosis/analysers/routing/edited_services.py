@@ -7,6 +7,7 @@ from datetime import timedelta
 from typing import Any
 
 from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.callees import is_unchanged
 from incident_agents.diagnosis.symptoms.presumed_callers import presumed_callers
 from incident_agents.diagnosis.topology.callers import requested_port
@@ -52,11 +53,13 @@ def find_retargeted_callers(
 
 
 def _has_alerted_since_edit(case: Case, caller: Workload, service: Object) -> bool:
-    """Return True if the caller is the unchanged target, and its first alert began soon after the Service's edit."""
+    """Return True if the caller is unchanged, and its first alert began soon after the Service's edit."""
     edit = last_alteration(service)
-    if edit is None or not case.alerts or caller.ref not in case.target_refs or not is_unchanged(caller):
+    own_alerts = [alert for alert, workload in find_workload_alerts(case) if workload.ref == caller.ref]
+    alerts = case.alerts if caller.ref in case.target_refs and (case.incident or not own_alerts) else own_alerts
+    if edit is None or not alerts or not is_unchanged(caller):
         return False
-    return edit.at <= min(alert.starts_at for alert in case.alerts) <= edit.at + _MAX_ALERT_DELAY
+    return edit.at <= min(alert.starts_at for alert in alerts) <= edit.at + _MAX_ALERT_DELAY
 
 
 def infer_callers_from_edit(case: Case, service: Object) -> list[Workload]:
