@@ -13,10 +13,38 @@ from incident_commander.ports.recording import UNNAMED
 
 def complete(known: Object, other: Object) -> None:
     """Fill the missing fields of ``known`` from another output for the same object."""
+    _complete_container_state(known, other)
     for part in ("metadata", "spec", "status"):
         if extra := fields.mapping(other, part):
             existing = fields.mapping(known, part)
             known[part] = existing | {key: value for key, value in extra.items() if not existing.get(key)}
+
+
+def _complete_container_state(pod: Object, row: Object) -> None:
+    """Take a container's current state from its table row if an abridged description shows only the last state."""
+    described, listed = (fields.items(obj, "status", "containerStatuses") for obj in (pod, row))
+    if len(described) == 1 and listed and described[0].get("state") == {} and listed[0].get("state"):
+        described[0].update({key: value for key, value in listed[0].items() if not described[0].get(key)})
+
+
+def merge_unnamed_pod(fragment: Object, listed: Sequence[Object], events: Sequence[Object]) -> bool:
+    """Merge a description of a terminated container into a restarting pod, if only one workload has such pods."""
+    restarting = [pod for pod in listed if any(c.restarts and not c.ready for c in pods.containers(pod))]
+    workloads = {(fields.namespace(pod), fields.name(pod).rsplit("-", 1)[0]) for pod in restarting}
+    if len(workloads) != 1 or not any(container.termination() for container in pods.containers(fragment)):
+        return False
+    pod = min(restarting, key=lambda p: (-max(c.restarts for c in pods.containers(p)), fields.name(p)))
+    if any(container.name != UNNAMED for container in pods.containers(pod)):  # it has its own description
+        return False
+    complete(fragment, pod)
+    pod.update(spec=fragment["spec"], status=fragment["status"])
+    for event in events:
+        if (involved := fields.mapping(event, "involvedObject")).get("name") == UNNAMED and involved.get(
+            "kind"
+        ) == "Pod":
+            event["involvedObject"] |= {"name": fields.name(pod), "namespace": fields.namespace(pod)}
+            event["metadata"]["namespace"] = fields.namespace(pod)
+    return True
 
 
 def complete_selected(known: Object, selected: Object) -> None:

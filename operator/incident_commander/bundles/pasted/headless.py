@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-_WIDE = r"(?: {2,}(?P<IP>\S+) {2,}(?P<NODE>\S+) {2,}(?P<NOMINATED_NODE>\S+) {2,}(?P<READINESS_GATES>\S+))?"
+_WIDE = r"(?: {2,}(?P<IP>\S+) {2,}(?P<NODE>\S+)(?: {2,}(?P<NOMINATED_NODE>\S+))?(?: {2,}(?P<READINESS_GATES>\S+))?)?"
 _NAMESPACE = r"(?:(?P<NAMESPACE>[a-z0-9][a-z0-9-]*) {2,})?"
 _ROWS = tuple(
     re.compile(_NAMESPACE + " {2,}".join(cells))

@@ -27,6 +27,7 @@ from incident_commander.bundles.pasted.completing import (
     mark_completed_job_pods,
     mark_gated_pods,
     mark_unscheduled_pods,
+    merge_unnamed_pod,
 )
 from incident_commander.bundles.pasted.cron_runs import adopt_runs, past_runs
 from incident_commander.bundles.pasted.held import MemoryFolder
@@ -73,6 +74,10 @@ _JOURNAL = re.compile(
     r"[A-Z][a-z]{2} [ \d]\d [\d:]{8} \S+ (?:kernel|systemd|kubelet|containerd|dockerd|crio|k3s|rke2|etcd)\b"
 )
 """Node journal lines, which are stored as notes."""
+_KUBELET = re.compile(
+    r"[IWEF]\d{4} [\d:.]+ +\d+ (?:kubelet\w*|kuberuntime_\w+|pod_workers|(?:eviction|image_gc)_manager)\.go:"
+)
+"""A klog header that names one of the kubelet's source files."""
 _REQUESTS = "SIGNERNAME"
 """A column that identifies ``kubectl get csr`` output."""
 _MAX_EXCERPT_LENGTH = 80
@@ -122,7 +127,7 @@ def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle
     at = _estimate_capture_time(sections, namespace, now)
     parsed = _parse_objects(sections, namespace, at)
     texts = [piece for piece in sections if piece.form is Form.TEXT]
-    nodes = [piece for piece in texts if _NODE_COMMAND.search(piece.typed) or any(map(_JOURNAL.match, piece.lines[:3]))]
+    nodes = [piece for piece in texts if _is_node_log(piece)]
     log_pieces = [piece for piece in texts if _is_log_piece(piece) and piece not in nodes]
     if not log_pieces and not parsed.objects:  # logs may lack timestamps and levels
         errors = [p for p in texts if not nodes and _has_unknown_source(p) and any(map(match_failure, p.lines))]
@@ -236,6 +241,13 @@ def _add_rest(piece: Piece, read: _ParsedObjects) -> None:
         read.add(kind, [], whole=not piece.command.narrowed)
     else:
         read.gaps[f"neither kubectl output nor a log: {_first_line(piece)}"] = None
+
+
+def _is_node_log(piece: Piece) -> bool:
+    """Return True if the command or the content shows that the text is a node's journal or kubelet log."""
+    head = piece.lines[:3]
+    is_kubelet = _has_unknown_source(piece) and any(map(_KUBELET.match, head))
+    return is_kubelet or _NODE_COMMAND.search(piece.typed) is not None or any(map(_JOURNAL.match, head))
 
 
 def _is_log_piece(piece: Piece) -> bool:
@@ -386,6 +398,10 @@ def _parse_objects(sections: Sequence[Piece], namespace: str, at: datetime) -> _
             _add_selected(piece, command, parsed, scope)
         else:
             _add_manifests(piece, parsed, scope)
+    if fragment := parsed.objects.get((kinds.POD, namespace, UNNAMED)):
+        listed = [pod for pod in parsed.list_objects(kinds.POD) if pod is not fragment]
+        if merge_unnamed_pod(fragment, listed, parsed.list_objects(kinds.EVENT)):
+            del parsed.objects[kinds.POD, namespace, UNNAMED]
     pods = parsed.list_objects(kinds.POD)
     adopt(pods, parsed.objects)
     mark_completed_job_pods(pods)

@@ -10,11 +10,14 @@ from dataclasses import dataclass, field
 from incident_commander.bundles.pasted.commands import Command, parse_command
 from incident_commander.bundles.pasted.fragments import find_fragment
 from incident_commander.bundles.pasted.headless import infer_heading
+from incident_commander.bundles.pasted.logs import has_log_records
 from incident_commander.bundles.pasted.plain import normalise_punctuation
 from incident_commander.bundles.pasted.selected import is_selected
 
 _FENCE = re.compile(r"^\s*(?:```|~~~)[\w-]*$")
+_OMISSION = re.compile(r"\s*[\[(<]?(?:\.{3,}|\u2026|snip)[\])>]?")
 _HEADER = re.compile(r"^(?:NAMESPACE\s+)?(?:NAME|LAST SEEN|REVISION)(?:\s+[A-Z][A-Z0-9()./-]*)+$")
+_READY_CELL = re.compile(r"\s\d+/\d+\s+[A-Z]")
 _DESCRIBED = re.compile(r"^Name: +\S+$")
 _RELEASED = re.compile(r"^NAME: \S+$")
 """The first line of ``helm status``."""
@@ -84,6 +87,8 @@ def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
             above = command or above
             current = Piece(Form.TEXT, above, typed=line if command is not None else "")
             continue
+        if _OMISSION.fullmatch(line) and (current.form is Form.DESCRIPTION or _get_pending_describe(current)):
+            continue
         above = None if _ends_log(line, lines, index, current) else above
         in_log = above is not None and above.verb == "logs"
         form = None if in_log else _detect_boundary(line, lines, index, current)
@@ -100,9 +105,7 @@ def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
         elif form is not None:
             if any(current.lines):
                 yield current
-            current = Piece(form, above if form is not Form.TEXT else None)
-            if form is Form.TABLE and (cut_off := infer_heading(line)):
-                current.lines.append(cut_off)
+            current = _start_piece(form, above, line)
         if line:
             line = " " * current.lost_indent + (line.replace("\t", "  ") if current.form is Form.TABLE else line)
         if current.form is Form.DESCRIPTION and line and _is_wrapped(line, current):
@@ -145,6 +148,13 @@ def _strip_chat_prefix(line: str, lines: Sequence[str], index: int) -> str:
     return rest if begins else line
 
 
+def _start_piece(form: Form, command: Command | None, first_line: str) -> Piece:
+    """Start a piece. A table that lost its heading gets one, and is treated as filtered if the command is unknown."""
+    if form is Form.TABLE and (heading := infer_heading(first_line)):
+        return Piece(form, Command(narrowed=True) if command == Command() else command, lines=[heading])
+    return Piece(form, command if form is not Form.TEXT else None)
+
+
 def _detect_boundary(line: str, lines: Sequence[str], index: int, current: Piece) -> Form | None:
     """Return the format of the piece that starts at this line, or None if the current piece continues."""
     inside = current.form in (Form.YAML, Form.JSON) and any(current.lines)
@@ -158,10 +168,18 @@ def _detect_boundary(line: str, lines: Sequence[str], index: int, current: Piece
         return Form.DESCRIPTION
     if current.form is not Form.TABLE and infer_heading(line):
         return Form.TABLE
+    if current.form is Form.TABLE:
+        return Form.TEXT if not line or _is_log_after_table(line, current) else None
     if not line:
-        return Form.TEXT if current.form is Form.TABLE else None
+        return None
     finished = inside or (current.form is Form.DESCRIPTION and _after_events(current) and not line[0].isspace())
     return Form.TEXT if finished else None
+
+
+def _is_log_after_table(line: str, table: Piece) -> bool:
+    """Return True for a log record below a pod table. In other tables, a row or its message can resemble one."""
+    is_pod_table = bool(table.lines) and "RESTARTS" in table.lines[0]
+    return is_pod_table and not _READY_CELL.search(line) and has_log_records([line])
 
 
 def _detect_format(line: str, lines: Sequence[str], index: int) -> Form | None:

@@ -6,13 +6,19 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-_KEYED = re.compile(r"(?P<key>[^:]+):(?:\s+(?P<value>.*))?")
+_KEYED = re.compile(r"(?P<key>[^:]+):(?:\s+(?P<value>.*))?", re.DOTALL)
 _GAP = re.compile(r"\s{2,}")
 _DASHES = re.compile(r"\s*-{2,}(?:\s+-{2,})*\s*")
 _LAST = "Events"
 """The final section, in which unindented lines continue the previous message."""
 _STATES = ("Running", "Terminated", "Waiting")
 _STATE_DETAILS = ("Reason", "Message", "Exit Code", "Signal", "Started", "Finished")
+_AFTER_MESSAGE = frozenset(
+    ("Exit Code", "Started", "Finished", "State", "Last State", "Ready", "Restart Count", "Limits", "Requests")
+) | {"Liveness", "Readiness", "Environment", "Mounts", "Containers", "Conditions", "Volumes", "Events"}
+"""Fields that can follow a termination message in an abridged description."""
+_MAX_MESSAGE_LINES = 100
+"""The kubelet copies up to 80 log lines into a termination message."""
 _EMPTY_VALUES = frozenset(("<none>", "<unset>", "<unknown>", "<nil>", ""))
 
 
@@ -61,7 +67,7 @@ def build_tree(lines: Sequence[str]) -> Node:
     """Build a tree from the lines' indentation."""
     root = Node("", "", "")
     stack: list[tuple[int, Node]] = [(-1, root)]
-    for line in lines:
+    for line in _join_termination_messages(lines):
         if not line.strip():
             continue
         indent = len(line) - len(line.lstrip())
@@ -83,6 +89,18 @@ def build_tree(lines: Sequence[str]) -> Node:
     return root
 
 
+def _join_termination_messages(lines: Sequence[str]) -> Iterator[str]:
+    """Yield the lines, with each termination message as one. kubectl prints it verbatim, before the exit code."""
+    keys, start = [line.partition(":")[0].strip() for line in lines], 0
+    while start < len(lines):
+        end = start + 1
+        if keys[start] == "Message" and any(line.endswith(" Terminated") for line in lines[max(0, start - 2) : start]):
+            window = range(end, min(len(lines), end + _MAX_MESSAGE_LINES))
+            end = next((n for n in window if keys[n] in _AFTER_MESSAGE), window.stop)
+        yield "\n".join(lines[start:end])
+        start = end
+
+
 def flatten(nodes: Sequence[Node]) -> Iterator[Node]:
     """Yield the nodes and their descendants in line order."""
     for node in nodes:
@@ -94,19 +112,22 @@ def parse_table(lines: Sequence[str]) -> Sequence[Mapping[str, str]]:
     """Parse a table into rows keyed by heading.
 
     Cells are cut at the heading positions and may be empty. Misaligned rows are split at double spaces. An indented or
-    single-cell line continues the previous row's last cell.
+    single-cell line continues the previous row's last cell, as does a line without a type among described events.
     """
     if not lines:
         return []
     heading, *rest = lines
     starts = [match.start() for match in re.finditer(r"(?<!\S)\S+(?: \S+)*", heading)]
     names = _GAP.split(heading.strip())
+    is_events = names[:3] == ["Type", "Reason", "Age"]
     rows: list[dict[str, str]] = []
     for line in rest:
         if _DASHES.fullmatch(line) or not line.strip():
             continue
         indent = len(line) - len(line.lstrip())
-        if rows and abs(indent - starts[0]) > 1:
+        if rows and is_events and _GAP.search(line.strip()) and not line.lstrip().startswith(("Normal", "Warning")):
+            rows[-1][names[-1]] = f"{rows[-1].get(names[-1], '')}\n{line.strip()}"
+        elif rows and abs(indent - starts[0]) > 1:
             rows[-1][names[-1]] = f"{rows[-1].get(names[-1], '')} {line.strip()}".strip()
         elif rows and _GAP.search(line.strip()) is None:
             rows[-1][names[-1]] = rows[-1].get(names[-1], "") + line.strip()
