@@ -464,7 +464,8 @@ def _find_hosts(parsed: IndexedLog, index: int) -> Sequence[Address]:
 def _iter_crash_times(pod: Object) -> Iterator[datetime | None]:
     for container in pods.containers(pod):
         terminated = fields.mapping(container.status, "lastState", "terminated")
-        if terminated and container.restarts and fields.integer(terminated, "exitCode") != 0:
+        is_abridged = container.status.get("state") == {}  # a pasted description that shows only the last state
+        if terminated and (container.restarts or is_abridged) and fields.integer(terminated, "exitCode") != 0:
             yield fields.moment(terminated, "finishedAt")
 
 

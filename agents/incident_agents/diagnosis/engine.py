@@ -21,6 +21,7 @@ from incident_agents.diagnosis.symptoms.answering import find_serving_workloads
 from incident_agents.diagnosis.symptoms.callees import find_suspect_dependencies
 from incident_agents.diagnosis.symptoms.explained_alerts import all_explained
 from incident_agents.diagnosis.symptoms.failure_rate import find_failure_origin, find_failure_path
+from incident_agents.diagnosis.symptoms.freshness import is_kubelet_startup_warning
 from incident_agents.diagnosis.symptoms.health import assess_health
 from incident_agents.diagnosis.symptoms.log_highlights import cite_top_errors
 from incident_agents.diagnosis.symptoms.matching import match_symptoms
@@ -177,13 +178,16 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_we
     evidence += [citation for symptom in symptoms[:3] for citation in symptom.citations] + _collect_clues(case)
     source = best_lead.error.subject if best_lead is not None else None
     suspect = next((symptom.suspect for symptom in symptoms if symptom.suspect), source)
+    facts = {"remedy": best_lead.remedy} if best_lead is not None else {}
+    if not facts and suspect is not None and suspect.kind == "Node":
+        facts["remedy"] = f"Check the kubelet, container runtime and CNI plugin: kubectl describe node {suspect.name}"
     unknown = Finding(
         cause=Cause.UNKNOWN,
         object=target or (origin[0].target if origin is not None and best_lead is None else suspect),
         confidence=CONFIDENCE[verdict],
         summary=f"{subject}{message}{origin_note}{tail}",
         evidence=(*(origin[1].citations if origin else ()), *evidence),
-        facts={"remedy": best_lead.remedy} if best_lead is not None else {},
+        facts=facts,
     )
     unknown = filter_advice(add_possible_causes(case, unknown)) if unknown.facts else unknown
     return build_hypothesis(unknown if verdict is Verdict.HEALTHY else add_location(case, unknown))
@@ -195,10 +199,7 @@ def _is_negative_condition(condition: Object) -> bool:
 
 
 def _collect_clues(case: Case) -> list[Citation]:
-    """Cite the target's abnormal conditions and the newest Warning events as starting points.
-
-    Node events come last because every node start produces some.
-    """
+    """Cite the target's abnormal conditions and the newest Warning events as starting points, node events last."""
     citations: list[Citation] = []
     if case.target is not None:
         conditions = fields.items(case.target, "status", "conditions")
@@ -209,7 +210,7 @@ def _collect_clues(case: Case) -> list[Citation]:
         ]
         citations += [citing.cite_object(case.target, f"status.conditions[{n}].status") for n in abnormal[:3]]
     recent = [e for e in case.evidence.list_objects(kinds.EVENT) if e.get("type") == "Warning" and case.is_fresh(e)]
-    newest = sorted(recent, key=event_time, reverse=True)
+    newest = sorted((e for e in recent if not is_kubelet_startup_warning(case, e)), key=event_time, reverse=True)
     for event in sorted(newest, key=lambda e: fields.text(e, "involvedObject", "kind") == "Node"):
         involved = fields.mapping(event, "involvedObject")
         ref = "/".join(p for p in (fields.text(involved, k) for k in ("kind", "namespace", "name")) if p)

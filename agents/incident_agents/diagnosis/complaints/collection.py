@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.custom_resources.status_problems import find_status_problems
-from incident_agents.diagnosis.symptoms.freshness import is_event_resolved
+from incident_agents.diagnosis.symptoms.freshness import is_event_resolved, is_kubelet_startup_warning
 from incident_agents.diagnosis.symptoms.log_highlights import is_shell_trace, is_uninformative, is_wrapper_error
 from incident_agents.diagnosis.symptoms.platform_failures import CONTAINER_ENDED
 from incident_commander.api import kinds
@@ -148,10 +148,6 @@ _SKIPPED_RESOURCES = frozenset({kinds.POD.resource, kinds.EVENT.resource, kinds.
 """Kinds whose conditions duplicate other sources or are handled separately."""
 
 
-_KUBELET_STARTUP_REASON = "InvalidDiskCapacity"
-"""Emitted at kubelet start, before runtime stats exist: https://github.com/kubernetes/kubernetes/issues/106420."""
-
-
 def _collect_from_events(case: Case) -> Iterator[Complaint]:
     """Yield recent, unresolved Warning events, attributed to the involved object's top-level controller.
 
@@ -162,7 +158,7 @@ def _collect_from_events(case: Case) -> Iterator[Complaint]:
         is_operator_event = fields.text(involved, "apiVersion").startswith(f"{GROUP}/")
         if (
             event.get("type") != "Warning"
-            or event.get("reason") == _KUBELET_STARTUP_REASON
+            or is_kubelet_startup_warning(case, event)
             or is_operator_event
             or not case.is_fresh(event)
         ):

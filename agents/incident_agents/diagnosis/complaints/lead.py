@@ -13,7 +13,7 @@ from incident_agents.diagnosis.complaints.signs import extract_features, find_af
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
-from incident_agents.diagnosis.symptoms.log_errors import Course, assess_lines
+from incident_agents.diagnosis.symptoms.log_errors import Course, assess_lines, is_cleared
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs.gist import extract_message
 
@@ -31,6 +31,7 @@ _SESSION_ERROR = re.compile(
 )
 """Client errors that a healthy database logs routinely, as it does duplicate keys."""
 _MAX_QUOTE_LENGTH = 130
+_COLUMN_GAP, _MAX_CELLS = re.compile(r" {2,}"), 10
 _MIN_SCORE_ALERTED, _MIN_SCORE_PASTED, _MIN_SCORE_DEFAULT = -0.5, -0.3, 1.0
 """Score thresholds with an unexplained alert, for pasted input, and otherwise."""
 
@@ -125,6 +126,8 @@ def suggest_remedy(case: Case, complaint: Complaint) -> str:
     is_healthy = workload is not None and workload.ready and workload.ref not in find_affected_refs(case)
     if is_healthy and not case.alerts and assess_lines(case, [complaint.citation]) is Course.HANDLED:
         return f"The pod is ready and has logged a success since, so the error may be resolved. {quoted}"
+    if is_cleared(case, complaint.citation):
+        return "A later log line reports that the error has ended. Check that it does not recur."
     if advice := advise_on_message(complaint.message):
         return advice["remedy"]
     if _DUPLICATE_KEY.search(complaint.message):
@@ -136,4 +139,7 @@ def suggest_remedy(case: Case, complaint: Complaint) -> str:
 
 def quote_message(message: str) -> str:
     """Return the next step for a message whose wording alone does not justify a specific remedy."""
+    cells = _COLUMN_GAP.split(message)
+    if len(message) > _MAX_QUOTE_LENGTH and len(cells) > _MAX_CELLS:  # a table or progress meter precedes the error
+        message = f"{cells[0]} … {' '.join(cells[-2:])}"
     return f'Investigate this message: "{extract_message(message, _MAX_QUOTE_LENGTH)}".'

@@ -32,6 +32,8 @@ _SUCCESS_REASONS = {
 """For each failure Event, the later Events which show that the operation succeeded."""
 _MAX_BRIEF_COUNT, _MIN_SILENCE = 3, timedelta(minutes=15)
 """Probes and conflicting writes are retried within seconds, so a few failures followed by silence have ended."""
+_KUBELET_STARTUP_REASONS, _KUBELET_STARTUP_TIME = ("InvalidDiskCapacity", "CgroupV1"), timedelta(seconds=10)
+"""Healthy kubelets emit these when they start. See https://github.com/kubernetes/kubernetes/issues/106420."""
 _NOT_FOUND = re.compile(r'Error from server \(NotFound\): (?P<resource>[a-z]+)[\w.]* "(?P<name>[^"]+)" not found')
 
 
@@ -112,6 +114,18 @@ def is_event_resolved(case: Case, event: Object) -> bool:
     )
     count = fields.integer(event, "count") or fields.integer(event, "series", "count") or 1
     return is_retried and count <= _MAX_BRIEF_COUNT and max(latest, case.now) - at > _MIN_SILENCE
+
+
+def is_kubelet_startup_warning(case: Case, event: Object) -> bool:
+    """Return True for a routine warning of a starting kubelet, or one that its ready node has not repeated since."""
+    involved, reason = fields.mapping(event, "involvedObject"), fields.text(event, "reason")
+    if reason in _KUBELET_STARTUP_REASONS:
+        return True
+    node = case.find(kinds.NODE, None, fields.text(involved, "name")) if involved.get("kind") == "Node" else None
+    if node is None or reason in ("Rebooted", "SystemOOM") or fields.condition(node, "Ready").get("status") != "True":
+        return False
+    delays = (_get_time(case, event) - _get_time(case, start) for start in case.events(node, "Starting"))
+    return any(timedelta() <= delay <= _KUBELET_STARTUP_TIME for delay in delays)
 
 
 def _get_time(case: Case, event: Object) -> datetime:

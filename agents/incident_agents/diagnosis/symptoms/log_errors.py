@@ -14,8 +14,9 @@ from incident_agents.diagnosis.symptoms.known_errors import match_known_error, p
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS
 from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_commander.api import kinds
-from incident_commander.api.statement import Citation
+from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence.logs import Level
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.levels import get_level
 from incident_commander.evidence.logs.times import has_time_zone
 from incident_commander.evidence.logs.transcript import STALE, IndexedLog, LineGroup
@@ -23,6 +24,12 @@ from incident_commander.evidence.logs.transcript import STALE, IndexedLog, LineG
 _SUCCESS = re.compile(
     r"no longer exceeded|(?<!not )\b(?:succe(?:ss|eded)|(?:re)?connected to|recovered|are synced|ready to accept)"
 )
+_ALL_CLEAR = re.compile(
+    r"\b(?:no longer (?:exceeded|full|blocked|failing)|cleared|disarmed|restored|re-?established|back to normal)\b"
+)
+_NOT_YET = re.compile(r"\b(?:not|cannot|never|until|unless|once|when|if|be|being|but|still|partially)\b")
+_TERM = re.compile(r"\b(?:\d+(?:\.\d+){3}|[a-z][\w./-]{2,80}\w|[a-z]+\d)\b")
+_MIN_SHARED_TERMS, _MAX_COMPARED_LINES = 2, 20
 _PROBE = re.compile(r"kube-probe|/(?:health|ready|live|ping|metrics)")
 _ERROR_FIELD = re.compile(r'\berr(?:or)?(?:=|": ?)"[^"]')
 _METHOD = re.compile(r"\b(?:GET|POST|PUT|PATCH|DELETE)(?= /)")
@@ -55,9 +62,44 @@ def assess_lines(case: Case, citations: Sequence[Citation]) -> Course:
     return max(_assess_citation(case, citation.ref, citation.value) for citation in citations)
 
 
+def is_cleared(case: Case, citation: Citation) -> bool:
+    """Return True if the log explicitly reports the end of the cited error, after its last occurrence."""
+    located = _locate_quote(case, citation.ref, citation.value) if citation.kind is CitationKind.LOG else None
+    if located is None:
+        return False
+    log, groups = located
+    errors = sorted(n for group in groups if not _is_all_clear(group) for n in group.indexes)[-_MAX_COMPARED_LINES:]
+    if not errors:
+        return False
+    later = [n for g in log.remarks if g.last > errors[-1] and _is_all_clear(g) for n in g.indexes if n > errors[0]]
+    lines = log.log.lines
+    return all(
+        any(m > n and _has_same_subject(lines[n], lines[m]) for m in later[-_MAX_COMPARED_LINES:]) for n in errors
+    )
+
+
+def _is_all_clear(group: LineGroup) -> bool:
+    is_affirmed = _ALL_CLEAR.search(group.low) is not None and not _NOT_YET.search(group.low)
+    return is_affirmed and get_level(group.line.encode(errors="replace")) < Level.ERROR
+
+
+def _has_same_subject(error: str, all_clear: str) -> bool:
+    """Return True if the messages share their terms, and the all-clear names no other host, node or path."""
+    before, after = (set(_TERM.findall(extract_message(line).lower())) for line in (error, all_clear))
+    return len(before & after) >= _MIN_SHARED_TERMS and all(term.isalpha() for term in after - before)
+
+
 @cached_per_case
 def _assess_citation(case: Case, ref: str, quote: str) -> Course:
-    """Find the line behind a quotation, which may be redacted and truncated, and assess it."""
+    located = _locate_quote(case, ref, quote)
+    if located is None or located[0].log.sampled or located[0].log.previous:
+        return Course.RECENT
+    return Course.PERSISTENT if _is_in_force(case, *located) else _assess_error(case, *located)
+
+
+@cached_per_case
+def _locate_quote(case: Case, ref: str, quote: str) -> tuple[IndexedLog, list[LineGroup]] | None:
+    """Find the log and the lines behind a quotation, which may be redacted and truncated."""
     terms, source = set(re.findall(r"[a-z]{3,}", quote.lower())), ref.removesuffix(":previous")
     for log in case.evidence.logs:
         if source == f"Pod/{log.namespace}/{log.pod}/{log.container}" and log.previous == (source != ref):
@@ -69,10 +111,8 @@ def _assess_citation(case: Case, ref: str, quote: str) -> Course:
                 for score, group in scored
                 if score >= 0.8 * best and parse_http_status(quote) in ("", parse_http_status(group.line))
             ]:
-                if log.sampled or log.previous:
-                    return Course.RECENT
-                return Course.PERSISTENT if _is_in_force(case, parsed, groups) else _assess_error(case, parsed, groups)
-    return Course.RECENT
+                return parsed, groups
+    return None
 
 
 def _is_in_force(case: Case, log: IndexedLog, groups: Sequence[LineGroup]) -> bool:

@@ -13,7 +13,7 @@ from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.symptoms.baseline import check_baseline
 from incident_agents.diagnosis.symptoms.freshness import check_still_true, cites_resolved_event
 from incident_agents.diagnosis.symptoms.impact import find_inspected_workloads
-from incident_agents.diagnosis.symptoms.log_errors import Course, assess_lines
+from incident_agents.diagnosis.symptoms.log_errors import Course, assess_lines, is_cleared
 from incident_agents.diagnosis.symptoms.present import Symptom, find_symptoms, group_by_node
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
 from incident_agents.diagnosis.topology.routes import read_route_entries
@@ -58,6 +58,8 @@ def check_symptom(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Ou
     explained, subject = _find_explained(case, finding), str(finding.object)
     if _is_bystander(case, finding, rivals):
         return False, "the input is about another workload, which does not depend on this one"
+    if lines and not explained and all(is_cleared(case, citation) for citation in observed):
+        return False, "a later log line reports that the error has ended"
     is_vague = not observed or (finding.cause in _GENERIC_CAUSES and not finding.settled)
     for event in group_by_node(case) if is_vague and not subject.startswith(("DaemonSet/", "Node/")) else ():
         if subject in event.refs:

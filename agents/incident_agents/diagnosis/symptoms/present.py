@@ -29,13 +29,15 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.ports import Object
 
 _MIN_ERROR_RATIO, _MIN_ERRORS_PER_HOUR = 0.25, 12
 """A lower ratio or rate of errors may be normal."""
 _MIN_NODE_WORKLOADS, _MAX_NODE_SPREAD = 3, timedelta(minutes=5)
 _MIN_BASELINE, _MIN_RISE_FACTOR, _MAX_QUIET_ERRORS = timedelta(minutes=10), 1.2, 0.01
+_MIN_STUCK_AGE = timedelta(minutes=5)
 _MIN_SLOW_LINES = 3
 _SLOW_CALL = re.compile(
     r"(?i)\b(?:query|request|call|response|procedure|GET|POST)\b.{0,120}(?:ed in|took|duration|latency)[ :=]+"
@@ -94,6 +96,28 @@ def group_by_node(case: Case) -> Iterator[Symptom]:
             suspect = TargetRef(api_version="v1", kind="Node", name=node)
             in_scope = any(case.is_in_scope(ref, case.by_ref[ref].namespace) for ref in together)
             yield Symptom(description, together | {str(suspect)}, in_scope, suspect=suspect)
+    if case.evidence.pasted and not unready:
+        yield from _group_stuck_pods(case, serving - {""})
+
+
+def _group_stuck_pods(case: Case, serving_nodes: set[str]) -> Iterator[Symptom]:
+    """Yield the node that all stuck pods share, unless it seems to be the only node. Tables show no onset times."""
+    stuck = [(w.ref, fields.text(p, "spec", "nodeName")) for w in case.workloads for p in w.pods if _is_stuck(case, p)]
+    refs, nodes = frozenset(ref for ref, node in stuck if node), {node for _, node in stuck if node}
+    known_nodes = serving_nodes.union(map(fields.name, case.evidence.list_objects(kinds.NODE)))
+    if len(refs) >= _MIN_NODE_WORKLOADS and len(nodes) == 1 and known_nodes != nodes:
+        suspect = TargetRef(api_version="v1", kind="Node", name=min(nodes))
+        description = f"pods of {len(refs)} workloads are stuck, all on node {suspect.name}"
+        in_scope = any(case.is_in_scope(ref, case.by_ref[ref].namespace) for ref in refs)
+        yield Symptom(description, refs | {str(suspect)}, in_scope, suspect=suspect)
+
+
+def _is_stuck(case: Case, pod: Object) -> bool:
+    """Return True for a pod that is not new and is waiting for its kubelet to start, stop or report it."""
+    is_waiting = fields.text(pod, "status", "phase") in ("Pending", "Unknown")
+    is_waiting = is_waiting and not any(c.waiting == "CrashLoopBackOff" for c in pods.containers(pod))
+    is_terminating = bool(fields.text(pod, "metadata", "deletionTimestamp")) and not pods.is_ready(pod)
+    return (is_waiting or is_terminating) and case.now - (fields.created(pod) or case.now) > _MIN_STUCK_AGE
 
 
 def _find_alert_symptoms(case: Case) -> Iterator[Symptom]:
