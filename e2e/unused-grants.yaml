@@ -164,3 +164,11 @@
   verbs: [get, list, patch]
   resources: [rollouts.argoproj.io, rollouts/status.argoproj.io]
   why: the cluster does not run Argo Rollouts; the simulator covers it
+- identities: [detector]
+  verbs: [watch]
+  resources: [rollouts.argoproj.io]
+  why: the cluster does not run Argo Rollouts, so the list that precedes the watch fails
+- identities: [detector]
+  verbs: [create]
+  resources: [incidents.incidentcommander.io]
+  why: the gateway checks it with a SubjectAccessReview, which the audit log attributes to the gateway

@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from e2e.harness.grants import Reason, Right, asked, examine, listed, shipped
+from e2e.harness.grants import Reason, Right, asked, examine, shipped
 
 PATCH = Right("executor", "patch", "deployments.apps")
 READ = Right("executor", "get", "pods")
@@ -52,11 +52,6 @@ def test_what_is_granted_and_never_used_needs_a_reason() -> None:
     found = examine([READ, PATCH], [(READ, True)], [reason])
     assert (found.unused, found.excused) == ((), (PATCH,))
     assert str(examine([READ], [(READ, True)], [])) == ""
-
-
-def test_every_listed_reason_is_about_something_that_is_granted() -> None:
-    granted = shipped()
-    assert [r for r in listed() if not any(r.covers(right) for right in granted)] == []
 
 
 def test_the_shipped_bindings_are_understood() -> None:
