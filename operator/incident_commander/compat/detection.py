@@ -1,20 +1,13 @@
-"""Deprecated functions that found failing workloads."""
+"""The deprecated search for unready workloads."""
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Collection, Sequence
+from collections.abc import AsyncIterator, Collection
 from datetime import datetime
 
 from incident_commander.api.onset import FailureMode
 from incident_commander.coordinator.unready_workloads import read_failed_workloads
 from incident_commander.ports import Cluster
-from incident_commander.scanner.detection.symptoms import Symptom, list_symptoms
-from incident_commander.scanner.detection.workloads import Workload
-
-
-def find_symptom(workload: Workload, workloads: Sequence[Workload]) -> Symptom | None:
-    """Return a workload's most urgent symptom."""
-    return next(iter(list_symptoms(workload, workloads)), None)
 
 
 async def read_unready_workloads(
