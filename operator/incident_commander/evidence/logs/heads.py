@@ -80,7 +80,9 @@ _TRACE = (
     "traceback",
 )
 _ACCESS = ("method", "path", "uri", "status", "status_code", "response_code", "response_flags", "upstream_cluster")
-_HTTP_STATUS = re.compile(rb'(HTTP/[\d.]+"?\s+)([1-5])\d\d\b')
+_HTTP_STATUS = re.compile(rb'HTTP/[\d.]+"?\s+([1-5])\d\d\b')
+HAPROXY_STATUS = re.compile(rb"/\+?\d+ ([1-5])\d\d(?= \+?\d+ \S+ \S+ [A-Za-z-]{4} \d+/)")
+"""HAProxy's HTTP log has the status between its timers and the size, cookies and termination state."""
 _MAX_JSON_BYTES = 32 * 1024
 _TRACE_LINES = 30
 
@@ -129,10 +131,10 @@ def _parse_plain(rest: bytes, *, stamped: bool) -> Head:
     if b"] <" in rest and (prefix := _ERLANG_PREFIX.match(rest)) is not None:
         message = rest[prefix.end() :].strip()
         return Head(Kind.INDENTED if message else Kind.BLANK, message=message)
-    if b"HTTP/" in rest and (status := _HTTP_STATUS.search(rest)) is not None:
-        shown = rest[: status.end(1)] + status[2] + b"xx" + rest[status.end() :]
+    if b"HTTP/" in rest and (status := _HTTP_STATUS.search(rest) or HAPROXY_STATUS.search(rest)) is not None:
+        shown = rest[: status.end(1)] + b"xx" + rest[status.end() :]
         # Access logs have no level, so derive it from the HTTP status.
-        level = levels.get_level(rest) or (Level.ERROR if status[2] == b"5" else Level.UNKNOWN)
+        level = levels.get_level(rest) or (Level.ERROR if status[1] == b"5" else Level.UNKNOWN)
         return Head(Kind.START, level, shown)
     return Head(Kind.START, levels.get_level(rest), rest, panics=rest.startswith(_PANICS))
 

@@ -50,6 +50,7 @@ _LOWER = re.compile(  # may follow the command name (https://www.gnu.org/prep/st
     re.IGNORECASE,
 )
 _LETTER = re.compile(rb"([EWIFD])(?:\d{4}(?:\d\d)? |, \[)|\s([EWIFD])\s")
+_BRACKETED_LETTER = re.compile(rb"(?:\S+ ){0,3}\[([EWIFD])\] ")  # may follow a timestamp and the source location
 _THROWN = re.compile(
     rb"(?:[\w$]+[./:])*[\w$]*(?:Exception|Error|Throwable|Failure)\b(?=:|$| \(|\s*\[)"
     rb"|(?:panic|fatal error): |thread '[^']*'(?: \(\d+\))? panicked at |PHP Fatal error|Unhandled exception|Uncaught |"
@@ -92,7 +93,7 @@ def get_level(head: bytes) -> Level:
         return parse_level_name(match[1])
     if is_exception_line(text):
         return Level.ERROR
-    if match := _LOWER.match(text):
+    if match := _LOWER.match(text) or _BRACKETED_LETTER.match(text):
         return parse_level_name(match[1])
     return Level.UNKNOWN
 

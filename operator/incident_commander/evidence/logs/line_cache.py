@@ -10,7 +10,7 @@ from collections.abc import Iterable
 
 from incident_commander.evidence.logs.counting import TemplateCounter
 from incident_commander.evidence.logs.failures import Failure, match_failure
-from incident_commander.evidence.logs.heads import Head, Kind, is_binary, parse_head
+from incident_commander.evidence.logs.heads import HAPROXY_STATUS, Head, Kind, is_binary, parse_head
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.summary import Limits
 from incident_commander.evidence.logs.templates import Miner
@@ -94,7 +94,7 @@ class LineCache:
         """Parse an uncached log line into its level, message, template counter and reported failure."""
         line = line.rstrip(b"\r\n")
         head = parse_head(line)
-        varies = _STATUS if _STATUS.search(line) else None
+        varies = next((pattern for pattern in (HAPROXY_STATUS, _STATUS) if pattern.search(line)), None)
         failure = None
         if head.message and head.level not in _NON_ERROR_LEVELS:
             for text in (head.message.decode("utf-8", "replace"), *head.trace):

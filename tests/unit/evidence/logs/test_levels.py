@@ -5,6 +5,8 @@ import pytest
 from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.levels import get_level as level_of
+from incident_commander.evidence.logs.line_cache import LineCache
+from incident_commander.evidence.logs.summary import Limits
 
 
 @pytest.mark.parametrize(
@@ -26,3 +28,17 @@ def test_what_php_fpm_passes_on_as_a_notice_may_be_an_error(line: str, level: Le
 )
 def test_a_line_in_json_has_the_level_of_its_field(time, record, level):
     assert get_level(time + record) is level
+
+
+@pytest.mark.parametrize(("letter", "level"), [("E", Level.ERROR), ("W", Level.WARN), ("I", Level.INFO)])
+def test_bracketed_letter_is_a_level_only_before_the_message(letter, level):
+    assert get_level(f"2026/03/03 11:58:01 repo/topic.go:12:Save() [{letter}] table is locked") is level
+    assert get_level(f"the user has selected option [{letter}] twice") is Level.UNKNOWN
+
+
+def test_haproxy_status_sets_the_level_and_template():
+    line = b'10.0.0.1:42 [03/Mar/2026:11:58:01.120] web app/a 0/0/1/4/5 %d 217 - - ---- 2/1/0/0/0 0/0 "GET / HTTP/1.1"'
+    cache = LineCache(Limits())
+    ok, failed, created = (cache.recall(line % status) for status in (200, 503, 201))
+    assert (ok.head.level, failed.head.level) == (Level.UNKNOWN, Level.ERROR)
+    assert created.counter is ok.counter is not failed.counter
