@@ -13,7 +13,7 @@ from incident_agents.diagnosis.complaints.lead import find_lead, is_unrelated_no
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.localise.findings import add_location, reconcile
 from incident_agents.diagnosis.mentions import link_findings
-from incident_agents.diagnosis.onset import add_onset
+from incident_agents.diagnosis.onset import add_onset, describe_preceding_changes
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, MAX_UNRELATED_CONFIDENCE, limit_unconfirmed, rank
 from incident_agents.diagnosis.reasons.ambiguous_errors import add_possible_causes
 from incident_agents.diagnosis.reasons.chain import add_cause_chains
@@ -173,6 +173,7 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_we
     origin_note = (
         f"; failures begin at {origin[0].ref}, where {origin[1].ratio:.0%} of log records are errors" if origin else ""
     )
+    changes = describe_preceding_changes(case) if verdict is Verdict.UNKNOWN else ""
     symptoms = [symptom for symptom in find_symptoms(case) if symptom.is_conclusive]
     evidence = [best_lead.error.citation] if best_lead is not None else []
     evidence += [citation for symptom in symptoms[:3] for citation in symptom.citations] + _collect_clues(case)
@@ -185,7 +186,7 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_we
         cause=Cause.UNKNOWN,
         object=target or (origin[0].target if origin is not None and best_lead is None else suspect),
         confidence=CONFIDENCE[verdict],
-        summary=f"{subject}{message}{origin_note}{tail}",
+        summary=f"{subject}{message}{origin_note}{changes}{tail}",
         evidence=(*(origin[1].citations if origin else ()), *evidence),
         facts=facts,
     )

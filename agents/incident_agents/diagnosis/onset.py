@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from datetime import UTC, datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
@@ -14,6 +15,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.onset import MIN_HEALTHY_RUN, SHAREABLE_CAUSES, FailureMode, Onset
 from incident_commander.api.statement import MAX_FACTS, CitationKind, Hypothesis
 from incident_commander.evidence import queries
+from incident_commander.evidence.changes import build_timeline
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.healthy_runs import HealthyRun, crashes_at_fixed_age, estimate_healthy_run
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, merge_restart_revisions
@@ -65,6 +67,26 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
         facts |= {"failingSince": format_time(began), "failureMode": mode.value}
     existing = dict(list(hypothesis.facts.items())[: MAX_FACTS - len(facts)])
     return hypothesis.model_copy(update={"facts": existing | facts})
+
+
+def describe_preceding_changes(case: Case) -> str:
+    """Return a summary clause for the rollouts and edits in the alerting workload's namespace just before its alert."""
+    first = min(find_workload_alerts(case), key=lambda pair: pair[0].starts_at, default=None)
+    if first is None:
+        return ""
+    alert, workload = first
+    changed_at = {
+        change.ref: change.at
+        for change in build_timeline(case.evidence)
+        if (change.rollout or change.edit)
+        and f"/{workload.namespace}/" in change.ref
+        and timedelta() <= alert.starts_at - change.at <= MAX_ALERT_DELAY + _MAX_DETECTION_LAG
+    }
+    if not changed_at:
+        return ""
+    ref, at = max(changed_at.items(), key=lambda item: item[1])
+    more = f" and {len(changed_at) - 1} more" if len(changed_at) > 1 else ""
+    return f"; changed shortly before the alert: {ref} at {at:%H:%M}Z{more}"
 
 
 def _names_local_dependency(case: Case, workload: Workload, hypothesis: Hypothesis) -> bool:

@@ -66,6 +66,8 @@ class Change:
     evidence: Citation | None = None
     rollout: bool = False
     """True if the entry records a new revision that replaced an earlier one."""
+    edit: bool = False
+    """True if the entry records an edit or deletion of an existing object."""
 
 
 def build_timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
@@ -90,7 +92,7 @@ def _collect_entries(evidence: Evidence) -> Iterator[Change]:
     journal_edits = list_edits(evidence.versions)
     for edit in journal_edits:
         if text := _describe_journal_edit(edit):
-            yield Change(edit.version.at, edit.ref, text)
+            yield Change(edit.version.at, edit.ref, text, edit=edit.change_type != "Created")
     known = {(edit.ref, edit.version.at) for edit in journal_edits}
     for kind in _EDITABLE_KINDS:
         for obj in evidence.list_objects(kind):
@@ -160,7 +162,7 @@ def _list_edits(obj: Object) -> Iterator[Change]:
     if created is not None:
         yield Change(created, reference(obj), f"created{_format_content_hash(obj) if created == last else ''}")
     for at, by in writes:
-        yield Change(at, reference(obj), f"edited by {by}{_format_content_hash(obj) if at == last else ''}")
+        yield Change(at, reference(obj), f"edited by {by}{_format_content_hash(obj) if at == last else ''}", edit=True)
 
 
 def _format_content_hash(obj: Object) -> str:

@@ -143,3 +143,17 @@ def test_an_edit_right_before_an_alert_is_suspected_though_pods_are_ready(edited
     fires = alert("CheckoutFails", minutes=5, namespace=NS)
     found = diagnose(replace(seen, alerts=(fires,)), None, NOW).hypotheses[0]
     assert ("alert CheckoutFails began" in found.summary) is suspected
+
+
+@pytest.mark.parametrize(
+    ("edited", "namespace", "is_named"), [(9, NS, True), (2, NS, False), (40, NS, False), (9, "other", False)]
+)
+def test_unknown_verdict_names_an_edit_shortly_before_the_alert(edited, namespace, is_named):
+    web, settings = deployment(replicas=1), config_map(edited, REGION="east")
+    settings["metadata"]["namespace"] = namespace
+    rs = replica_set(web, "6d4b75cb6d", replicas=1, ready=1)
+    firing = alert("CheckoutFails", minutes=5, namespace=NS, deployment="web")
+    collected = replace(evidence(None, web, rs, pod(rs, "abcde"), settings), alerts=(firing,))
+    top = diagnose(collected, None, NOW).hypotheses[0]
+    assert top.cause is Cause.UNKNOWN
+    assert (f"ConfigMap/{namespace}/settings" in top.summary) is is_named

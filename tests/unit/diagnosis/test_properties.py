@@ -4,7 +4,16 @@ import random
 
 import pytest
 
-from bench.properties import DATA, EXAMPLES, check_case, check_signatures, conclude, iter_cases, load_controls
+from bench.properties import (
+    DATA,
+    EXAMPLES,
+    REFERENCE,
+    check_case,
+    check_signatures,
+    conclude,
+    iter_cases,
+    load_controls,
+)
 from incident_agents.diagnosis import engine
 from incident_commander.evidence.evidence import Evidence
 
@@ -43,3 +52,11 @@ def test_a_stalled_consumer_or_slow_rollout_needs_no_alert() -> None:
         "MessageQueueBacklog in Deployment/paper/reader",
         "CrashAfterRollout in StatefulSet/paper/shelf",
     }
+
+
+def test_a_localised_problem_quotes_no_notice_from_a_neighbour_or_node():
+    ((_, evidence),) = iter_cases(REFERENCE, lambda name: name == "hotrod-two-teams")
+    top = engine.diagnose(evidence, None, evidence.captured_at).hypotheses[0]
+    assert top.object.name == "customer"
+    assert "deprecated" not in top.summary
+    assert "cgroup" not in str(top)

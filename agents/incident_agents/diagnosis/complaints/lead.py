@@ -10,11 +10,14 @@ from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.complaints.collection import Complaint, Source, collect_error_messages
 from incident_agents.diagnosis.complaints.settings import find_mentioned_setting
 from incident_agents.diagnosis.complaints.signs import extract_features, find_affected_refs, sum_weights
+from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
+from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
 from incident_agents.diagnosis.symptoms.log_errors import Course, assess_lines, is_cleared
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import extract_message
 
 _FAILURE_FEATURES = frozenset(("outdated", "taken", "excess", "mismatch", "refusal", "absent", "requirement", "left"))
@@ -63,8 +66,20 @@ def find_lead(case: Case) -> Lead | None:
     )
     related = (message for message in collect_error_messages(case) if not is_unrelated_node(case, message.citation.ref))
     errors = (message for message in related if _indicates_problem(extract_features(case, message)))
-    return _select_best(
-        case, [message for message in errors if not _is_routine_database_error(case, message)], min_score
+    relevant = (m for m in errors if not _is_routine_database_error(case, m) and not _is_unrelated_notice(case, m))
+    return _select_best(case, relevant, min_score)
+
+
+def _is_unrelated_notice(case: Case, complaint: Complaint) -> bool:
+    """Return True for an unaffected workload's log line below error level, if the problem was localised elsewhere."""
+    if (
+        complaint.source is not Source.LOG
+        or complaint.level >= Level.ERROR
+        or complaint.refs & find_affected_refs(case)
+    ):
+        return False
+    return any(
+        s.confidence > MAX_REMARK_CONFIDENCE and s.workload.ref not in complaint.refs for s in localise(case)[:1]
     )
 
 
