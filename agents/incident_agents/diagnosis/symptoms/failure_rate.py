@@ -22,7 +22,7 @@ from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
 
 _REQUEST = re.compile(
-    r"\b(?:GET|POST|PUT|PATCH|DELETE|HEAD)\b(?: +/[^\s\"|,]*)?+.{0,300}?(?:[\s=|\"]|(?<!\d):)"
+    r"\b(?:GET|POST|PUT|PATCH|DELETE|HEAD)\b(?> +/[^\s\"|,]*|).{0,300}?(?:[\s=|\"]|(?<!\d):)"
     r"(?P<after>[1-5]\d\d)(?![\w.-])"
     r"|\b(?:HTTP[ :=]{1,2}|status=)(?P<alone>[1-5]\d\d)(?![\w.-])"
     r"|(?<![\w.-])(?<!\d[,:])(?P<before>[1-5]\d\d)\b[ |].{0,80}?\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) +\"?/"

@@ -19,7 +19,7 @@ MIN_ECHO_LENGTH = 8
 """Shorter values match too much ordinary text."""
 _TOKEN = re.compile(r"[A-Za-z0-9]{10,}")
 _CLASS_NAME = re.compile(
-    r"(?:(?:[A-Z]{0,5}+[a-z]{3,}+|I[sdn]|O[fnr]|To|By|No|IPv|[A-Z]{1,5}+(?=\d))(?:\d{1,3}+[js]?+)?+)++"
+    r"(?>(?>(?:[A-Z]{0,5}+[a-z]{3,}+|I[sdn]|O[fnr]|To|By|No|IPv|[A-Z]{1,5}+(?=\d))(?>\d{1,3}+[js]?+|))+)"
 )
 
 

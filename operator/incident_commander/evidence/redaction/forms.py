@@ -7,7 +7,7 @@ from incident_commander.evidence.redaction.named import INNER, MARK, NAME, NO_VA
 _LT = r"(?:<|&lt;|\\{1,64}u003c)"
 _GT = r"(?:>|&gt;|\\{1,64}u003e)"
 _TEXT = (
-    rf"{_GT}(?P<cdata><!\[CDATA\[)?+\s{{0,3}}+"
+    rf"{_GT}(?>(?P<cdata><!\[CDATA\[)?)\s{{0,3}}+"
     rf"(?P<secret>{NO_VALUE}(?!/[\w./-]{{1,200}}{_LT})(?:(?!(?(cdata)\]\]>|{_LT}))[^\r\n]){{1,4000}})(?(cdata)\]\]>){_LT}/"
 )
 

@@ -10,7 +10,7 @@ _END = r"(?![A-Za-z0-9_/@:+=-]|\.\w)"
 _CODE = r"(?!\ue000)(?=[^\s\d]{1,60}\d)(?=[^\sa-z]{0,60}[a-z])(?=[^\sA-Z]{0,60}[A-Z])[A-Za-z0-9!#$^*+~_-]{7,200}"
 """A token that mixes lowercase letters, uppercase letters and digits."""
 _PRONOUNCEABLE = r"(?:(?![b-df-hj-np-tv-xz]{4})[a-z])"
-_NO_NAME = rf"(?!(?>[A-Z]*+{_PRONOUNCEABLE}{{2,}}+|[A-Z]++|v?\d++|[_-])++{_END})"
+_NO_NAME = rf"(?!(?>(?>[A-Z]*+(?>{_PRONOUNCEABLE}{{2,}})|[A-Z]++|v?\d++|[_-])+){_END})"
 """Lookahead that rejects identifiers made of words, such as ``Base64UrlDecoder`` and ``IPv6Address``."""
 _BEHIND = r"(?<=[\s:=\uff1a(\uff08は是为為\"'`/])"
 

@@ -47,7 +47,7 @@ _ASSIGNMENT = re.compile(
 )
 _STRUCTURE = re.compile(r"[\s{}\[\](),;|>-]*")
 _TOKEN = re.compile(r"[A-Za-z0-9]{8,}")
-_WORD = re.compile(r"(?:[A-Z]?[a-z]{1,20}+(?:[A-Z]{1,5}+[a-z]{2,20}+)*+|[A-Z]{1,20}+)\d{0,2}|\d+[A-Za-z]{0,3}")
+_WORD = re.compile(r"(?:[A-Z]?[a-z]{1,20}+(?>(?:[A-Z]{1,5}+[a-z]{2,20}+)*)|[A-Z]{1,20}+)\d{0,2}|\d+[A-Za-z]{0,3}")
 
 
 def find_opaque_tokens(text: str) -> list[str]:
