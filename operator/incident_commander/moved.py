@@ -45,6 +45,15 @@ def _group_names() -> dict[str, dict[str, str]]:
 _NAMES_BY_MODULE = _group_names()
 
 
+class _Package(ModuleType):
+    """A package whose renamed functions still hide submodules of their old names, whenever those are imported."""
+
+    def __setattr__(self, name: str, value: object) -> None:
+        path, _, successor = _NAMES_BY_MODULE[self.__name__].get(name, "").partition(":")
+        is_hidden = isinstance(value, ModuleType) and path == self.__name__
+        super().__setattr__(name, vars(self)[successor] if is_hidden else value)
+
+
 class _MovedNamesLoader(SourceFileLoader):
     """Loads a module, then adds its aliases and a ``__getattr__`` that imports its moved names on first use."""
 
@@ -52,14 +61,10 @@ class _MovedNamesLoader(SourceFileLoader):
         super().exec_module(module)
         add_aliases(module, RENAMED.get(self.name, {}))
         names, fallback = _NAMES_BY_MODULE.get(self.name, {}), vars(module).get("__getattr__")
-        for name, target in names.items():
-            # A re-exported function used to hide the submodule of the same name, which ``__getattr__`` cannot do.
-            if (
-                isinstance(vars(module).get(name), ModuleType)
-                and target.startswith(f"{self.name}:")
-                and hasattr(module, "__path__")
-            ):
-                vars(module)[name] = vars(module)[target.partition(":")[2]]
+        if names and hasattr(module, "__path__"):
+            module.__class__ = _Package
+            for name in names.keys() & vars(module).keys():
+                setattr(module, name, vars(module)[name])
 
         def resolve(name: str) -> object:
             if name in names:

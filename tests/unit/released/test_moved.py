@@ -40,6 +40,7 @@ def test_metrics_are_understood_after_an_import_by_an_old_path() -> None:
     importlib.import_module("incident_agents.diagnosis.recordings.requests")
     exporters = importlib.import_module("incident_agents.diagnosis.metrics.exporters")
     assert exporters.readings({}, lambda labels: "") == ([], frozenset())
+    assert exporters.requests is exporters.iter_request_readings
 
 
 @pytest.mark.parametrize(

@@ -29,7 +29,6 @@ __all__ = ["Reading", "as_counters", "drop_corrupt_points", "get_metric_name", "
 SubjectResolver = Callable[[Labels], str]
 """A function from labels to a workload or node reference; empty if unknown."""
 _CONVERTERS = (iter_request_readings, iter_container_readings, iter_node_readings, iter_probe_readings)
-"""Bound here because importing ``exporters.requests`` by its old path rebinds that name to the module."""
 
 
 def get_readings(
