@@ -24,6 +24,7 @@ from incident_commander.ports import Object
 LONG_HEALTHY_RUN = timedelta(seconds=queries.SERVED_SECONDS)
 MAX_ALERT_DELAY = timedelta(minutes=15)
 """How long a failure is assumed to precede its alert, because of the rule's ``for``."""
+_MAX_NAMED_CHANGES = 3
 _MAX_SAMPLE_GAP_SECONDS = 120
 _MAX_DETECTION_LAG = timedelta(minutes=3)
 """Time for a rollout, a rate window and a scrape, before the ``for`` of an alert about a bad change begins."""
@@ -82,11 +83,10 @@ def describe_preceding_changes(case: Case) -> str:
         and f"/{workload.namespace}/" in change.ref
         and timedelta() <= alert.starts_at - change.at <= MAX_ALERT_DELAY + _MAX_DETECTION_LAG
     }
-    if not changed_at:
-        return ""
-    ref, at = max(changed_at.items(), key=lambda item: item[1])
-    more = f" and {len(changed_at) - 1} more" if len(changed_at) > 1 else ""
-    return f"; changed shortly before the alert: {ref} at {at:%H:%M}Z{more}"
+    latest = sorted(changed_at, key=changed_at.__getitem__)[-_MAX_NAMED_CHANGES:]
+    named = ", ".join(f"{ref} at {changed_at[ref]:%H:%M}Z" for ref in latest)
+    more = f" and {len(changed_at) - len(latest)} more" if len(changed_at) > len(latest) else ""
+    return f"; changed shortly before the alert: {named}{more}" if named else ""
 
 
 def _names_local_dependency(case: Case, workload: Workload, hypothesis: Hypothesis) -> bool:

@@ -58,5 +58,6 @@ def test_a_localised_problem_quotes_no_notice_from_a_neighbour_or_node():
     ((_, evidence),) = iter_cases(REFERENCE, lambda name: name == "hotrod-two-teams")
     top = engine.diagnose(evidence, None, evidence.captured_at).hypotheses[0]
     assert top.object.name == "customer"
+    assert all(f"/{released} at " in top.summary for released in ("customer", "route"))
     assert "deprecated" not in top.summary
     assert "cgroup" not in str(top)
