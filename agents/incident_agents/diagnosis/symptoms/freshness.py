@@ -121,7 +121,7 @@ def is_kubelet_startup_warning(case: Case, event: Object) -> bool:
     involved, reason = fields.mapping(event, "involvedObject"), fields.text(event, "reason")
     if reason in _KUBELET_STARTUP_REASONS:
         return True
-    node = case.find(kinds.NODE, None, fields.text(involved, "name")) if involved.get("kind") == "Node" else None
+    node = case.find(kinds.NODE, "", fields.text(involved, "name")) if involved.get("kind") == "Node" else None
     if node is None or reason in ("Rebooted", "SystemOOM") or fields.condition(node, "Ready").get("status") != "True":
         return False
     delays = (_get_time(case, event) - _get_time(case, start) for start in case.events(node, "Starting"))
