@@ -38,6 +38,13 @@ def test_fragment_is_not_attributed_to_one_of_several_crashing_workloads():
     assert [pod["metadata"]["name"] for pod in pods if REASON in str(pod)] == ["unnamed"]
 
 
+@pytest.mark.parametrize("above", ["", f"$ pods | grep tram\n{POD}   0/1   Evicted   0   8m\n"])
+@pytest.mark.parametrize("level", "IWE")
+def test_kubelet_warning_without_a_signature_is_quoted(above, level):
+    line = f"{level}0623 06:59:00.120331    812 kubelet_pods.go:77] Failed to sync the timetable\n"
+    assert ("timetable" in diagnosed(above + line).hypotheses[0].summary) is (level != "I")
+
+
 def test_end_of_a_long_fatal_line_is_quoted():
     log = f"$ kubectl logs {POD}\n2026-06-23T06:59:00Z FATAL {'route 7, ' * 400}{REASON}\n"
     assert REASON in diagnosed(ROW + log).hypotheses[0].summary

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -33,6 +34,8 @@ _SESSION_ERROR = re.compile(
     re.IGNORECASE,
 )
 """Client errors that a healthy database logs routinely, as it does duplicate keys."""
+_RECORD_TIME = re.compile(r".{0,12}\d\d:\d\d:\d\d")
+"""A leading timestamp, which distinguishes a log record from a table or a client's warning."""
 _MAX_QUOTE_LENGTH = 130
 _COLUMN_GAP, _MAX_CELLS = re.compile(r" {2,}"), 10
 _MIN_SCORE_ALERTED, _MIN_SCORE_PASTED, _MIN_SCORE_DEFAULT = -0.5, -0.3, 1.0
@@ -67,7 +70,15 @@ def find_lead(case: Case) -> Lead | None:
     related = (message for message in collect_error_messages(case) if not is_unrelated_node(case, message.citation.ref))
     errors = (message for message in related if _indicates_problem(extract_features(case, message)))
     relevant = (m for m in errors if not _is_routine_database_error(case, m) and not _is_unrelated_notice(case, m))
-    return _select_best(case, relevant, min_score)
+    return _select_best(case, relevant, min_score) or _find_pasted_warning(case)
+
+
+def _find_pasted_warning(case: Case) -> Lead | None:
+    """Return the best warning or error of a pasted node log at any score, unless all workloads are healthy."""
+    if not case.evidence.pasted or (case.workloads and all(w.health.healthy for w in case.workloads)):
+        return None
+    warnings = (m for m in collect_error_messages(case) if m.source is Source.NOTE and m.level >= Level.WARN)
+    return _select_best(case, (m for m in warnings if _RECORD_TIME.match(m.citation.value)), -math.inf)
 
 
 def _is_unrelated_notice(case: Case, complaint: Complaint) -> bool:
