@@ -16,7 +16,7 @@ from incident_commander.api.evaluation import is_data_source_alert, is_measured
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.names import DNS_LABEL, DNS_SUBDOMAIN
+from incident_commander.api.names import DNS_LABEL
 from incident_commander.evidence.alert_expression import list_selectors
 from incident_commander.evidence.exporter_labels import find_exporter_labels
 from incident_commander.intake.spelling import Layer, parse_label_name
@@ -56,7 +56,7 @@ _SCRAPE_TARGET_CONCEPTS = ("pod", "container", "service")
 _SUBJECT_CONCEPTS = frozenset({"namespace", "pod", "service", "workload", *_WORKLOADS})
 
 _MAX_NAME_LENGTH = 253
-_SUBDOMAIN = re.compile(DNS_SUBDOMAIN)
+_SUBDOMAIN = re.compile(rf"{DNS_LABEL}(\.{DNS_LABEL})*")
 _LABEL = re.compile(DNS_LABEL)
 _GENERATED_POD_NAME = re.compile(r"(.+)-[bcdfghjklmnpqrstvwxz2456789]{5}")
 """Pods of ReplicaSets, DaemonSets and Jobs: owner, dash, five characters of apimachinery's safe alphabet."""
