@@ -22,7 +22,7 @@ class Shape(BaseModel):
 
 
 Answer = TypeVar("Answer", bound=Shape)
-_JSON_STRING = re.compile(r'"(?:[^"\\]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*+"')
+_JSON_STRING = re.compile(r'"(?>(?:[^"\\]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*)"')
 _ESCAPED = "\\u003c"
 """The JSON escape for ``<``, which prevents evidence from closing the evidence tag."""
 
