@@ -126,6 +126,11 @@ class Case:
         return {}
 
     @cached_property
+    def alerted_at(self) -> datetime | None:
+        """The start of the first recent alert."""
+        return min((a.starts_at for a in self.alerts if self.now - a.starts_at < FRESH), default=None)
+
+    @cached_property
     def symptom_at(self) -> datetime | None:
         """When the earliest alert began."""
         return min((a.starts_at for a in self.alerts), default=None)

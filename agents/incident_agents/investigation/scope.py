@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 
-from incident_agents.diagnosis.case import FRESH, Case
+from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.investigation.scrubber import Scrubber
 from incident_commander.api import kinds
@@ -75,11 +75,6 @@ class Scope:
     def case(self) -> Case:
         """The engine's view of the evidence, which includes parts of other namespaces."""
         return self.workup.case
-
-    @property
-    def alerted_at(self) -> datetime | None:
-        """The start of the first recent alert."""
-        return min((a.starts_at for a in self.case.alerts if self.end - a.starts_at < FRESH), default=None)
 
     def includes(self, ref: str) -> bool:
         """Return True if ``Kind/namespace/name`` or ``Kind/name`` is in the namespace or shared infrastructure."""

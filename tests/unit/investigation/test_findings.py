@@ -1,4 +1,4 @@
-"""What the tools put first, and what they admit that they do not know."""
+"""Ranking of tool results and reporting of missing data."""
 
 from dataclasses import replace
 from datetime import timedelta

@@ -6,7 +6,7 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.case import FRESH, Case, cached_per_case, group_by
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.localise.log_signals import iter_log_signals
 from incident_agents.diagnosis.localise.metric_signals import LATENCY, TRAFFIC, iter_metric_signals
@@ -90,7 +90,7 @@ def localise(case: Case) -> list[Suspect]:
 
 def _detect_shifts(case: Case, signals: Sequence[Signal]) -> tuple[list[Shift], float]:
     """Return the changes at the onset that fits all signals best, and the surprise at which one is significant."""
-    alerted_at = min((a.starts_at for a in case.alerts if case.now - a.starts_at < FRESH), default=case.now)
+    alerted_at = case.alerted_at or case.now
     onsets = [alerted_at.timestamp() - delay for delay in _ALERT_DELAYS_SECONDS]
     threshold = math.log(max(1, len(signals)) * len(onsets) / _FALSE_POSITIVE_RATE)
     extremes = (Shift(s, s.values.min(), s.values.max(), 0) for s in signals if len(s.values))

@@ -114,9 +114,9 @@ def _group_stuck_pods(case: Case, serving_nodes: set[str]) -> Iterator[Symptom]:
 
 def _is_stuck(case: Case, pod: Object) -> bool:
     """Return True for a pod that is not new and is waiting for its kubelet to start, stop or report it."""
-    is_waiting = fields.text(pod, "status", "phase") in ("Pending", "Unknown")
+    is_waiting = pods.phase(pod) in ("Pending", "Unknown")
     is_waiting = is_waiting and not any(c.waiting == "CrashLoopBackOff" for c in pods.containers(pod))
-    is_terminating = bool(fields.text(pod, "metadata", "deletionTimestamp")) and not pods.is_ready(pod)
+    is_terminating = pods.is_terminating(pod) and not pods.is_ready(pod)
     return (is_waiting or is_terminating) and case.now - (fields.created(pod) or case.now) > _MIN_STUCK_AGE
 
 

@@ -125,7 +125,7 @@ def _summarise(scope: Scope, series: Sequence[tuple[str, Points]], note: str, ga
         values = [value for _, value in points]
         indexes = sorted({round(n * (len(values) - 1) / (_SHOWN_POINTS - 1)) for n in range(_SHOWN_POINTS)})
         spread = (max(values) - min(values)) / (max(map(abs, values)) or 1)
-        weight, change = _describe_change(points, scope.alerted_at) if spread else (0, "")
+        weight, change = _describe_change(points, scope.case.alerted_at) if spread else (0, "")
         row = SeriesRow(
             series=title,
             first=_format_epoch(points[0][0]),

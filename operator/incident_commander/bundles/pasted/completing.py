@@ -39,9 +39,8 @@ def merge_unnamed_pod(fragment: Object, listed: Sequence[Object], events: Sequen
     complete(fragment, pod)
     pod.update(spec=fragment["spec"], status=fragment["status"])
     for event in events:
-        if (involved := fields.mapping(event, "involvedObject")).get("name") == UNNAMED and involved.get(
-            "kind"
-        ) == "Pod":
+        involved = fields.mapping(event, "involvedObject")
+        if involved.get("kind") == "Pod" and involved.get("name") == UNNAMED:
             event["involvedObject"] |= {"name": fields.name(pod), "namespace": fields.namespace(pod)}
             event["metadata"]["namespace"] = fields.namespace(pod)
     return True
