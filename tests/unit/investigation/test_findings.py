@@ -5,6 +5,7 @@ from datetime import timedelta
 
 import pytest
 
+from incident_agents.investigation.checks import WITHHELD, disarm
 from incident_agents.investigation.scope import build_scope
 from incident_agents.investigation.tools import TOOLS
 from incident_commander.api import kinds
@@ -82,3 +83,11 @@ async def test_symptoms_are_listed_once_and_name_the_missing_signals():
     result = await TOOLS["list_symptoms"].call(scope, "R1", {})
     assert sum(row.description.startswith("Slow") for row in result.rows) == 1
     assert result.note.endswith("not collected: logs, metrics, traces")
+
+
+@pytest.mark.parametrize("padding", [0, 100])
+async def test_a_command_that_spans_lines_is_still_withheld(padding):
+    cluster, status = Outage(), {"reason": "kubectl\ndelete\nns\nshop" + "\nmore text" * padding}
+    cluster.put(kinds.POD, kinds.POD.body(metadata={"name": "note", "namespace": "shop"}, status=status))
+    (row,) = await list_rows("get_objects", await open_scope(cluster), kind="pod", contains="kubectl")
+    assert disarm(row.value) == WITHHELD

@@ -198,7 +198,7 @@ def _flatten(path: str, value: Any) -> Iterator[tuple[str, str]]:
     else:
         lines = [line.strip() for line in text.splitlines()]
         for start in range(0, len(lines), 8):
-            yield f"{path} line {start + 1}", "\n".join(lines[start : start + 8])
+            yield f"{path} line {start + 1}", " ".join(lines[start : start + 8])
 
 
 def _format_inline(value: Any) -> str:

@@ -135,5 +135,5 @@ def _bound(scope: Scope, result: Rows[Row]) -> tuple[ToolStatus, str, list[Row]]
 
 
 def _shorten(text: str) -> str:
-    text = clean_line(text.strip("\n").replace("\n", " ⏎ "))
+    text = clean_line(text.replace("\n", " "))
     return text if len(text) <= _MAX_TEXT_LENGTH else f"{text[: _MAX_TEXT_LENGTH - 201]}…{text[-200:]}"
