@@ -66,8 +66,8 @@ async def _load_application(build: Build, source: Source, obj: Object, declared:
                 settings += [Layer(Role.OPAQUE, node, via=via) for node in await build.tree.read_documents(file)]
         if not is_local or join_path(path, "Chart.yaml") in build.tree.files:
             files = list(iter_value_files(source, source.reconciler, entry))
-            chart = await load_chart(build.tree, path if is_local else None, files, obj)
-            unrendered.append(chart + _read_inline(settings))
+            chart = path if is_local else None
+            unrendered.append(await load_chart(build.tree, chart, files, obj, _read_inline(settings)))
             continue
         resources = await build.load(path, recurse=bool(fields.flag(entry, "directory", "recurse")))
         resources = [r for r in resources if _is_included(entry, r.layers[0].node.file.removeprefix(f"{path}/"))]

@@ -9,6 +9,7 @@ from contextlib import suppress
 
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
+from incident_commander.gitops.charts import DEPENDENCY_FILES
 from incident_commander.gitops.culprit import Snapshot
 from incident_commander.gitops.documents import Node
 from incident_commander.gitops.kustomize import KUSTOMIZATION_FILES
@@ -47,6 +48,9 @@ async def require_unshared(snapshot: Snapshot, source: Source, path: str, layers
 async def _find_other_consumer(snapshot: Snapshot, source: Source, path: str, entries: set[str]) -> str:
     """Search the repository, nearest files first, because other environments often run in other clusters."""
     candidates = [name for name in snapshot.tree.files if _may_deploy(name, snapshot.directories)]
+    if any(join_path(entry, "Chart.yaml") in snapshot.tree.files for entry in entries):
+        charts = (name for name in snapshot.tree.files if posixpath.basename(name) in DEPENDENCY_FILES)
+        candidates += [name for name in charts if posixpath.dirname(name) not in entries]
     if len(candidates) > _MAX_OVERLAYS and not path.startswith(f"{source.path}/".lstrip("/")):
         return f"it is outside {source.path}, and the repository has too many overlays to check"
     candidates.sort(key=lambda name: (-len(posixpath.commonpath([name, path])), name))
@@ -62,6 +66,11 @@ async def _find_other_consumer(snapshot: Snapshot, source: Source, path: str, en
                 texts = (leaf.text().rpartition("=")[2] for keys, leaf in document.iter_leaves() if "name" not in keys)
                 if any(text and join_path(posixpath.dirname(name), text) in entries for text in texts):
                     return f"{name} includes it"
+            links = (
+                dependency.text("repository").partition("file://")[2] for dependency in document.items("dependencies")
+            )
+            if any(link and join_path(posixpath.dirname(name), link) in entries for link in links):
+                return f"{name} depends on it"
             if entries.intersection(_iter_deployed_paths(document)):
                 if document.text("kind") == APPLICATION.kind and document.text("metadata", "name") not in own_names:
                     return f"the Application in {name} also deploys it"

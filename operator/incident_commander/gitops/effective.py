@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from incident_commander.gitops.documents import Keys, Node
 from incident_commander.gitops.layers import Layer, Role, read_image_names, split_image
@@ -39,8 +39,23 @@ def flatten(obj: Object, layers: Sequence[Layer]) -> dict[Field, object]:
                 values[field] = (values.get(field), leaf.value)  # It is unknown which of several inputs wins.
         else:
             kind = MANIFEST if layer.role is Role.FIELDS else VALUES
+            if kind == VALUES:  # Helm merges only maps. Any other value replaces everything below its key.
+                replaced = set(_iter_non_maps(node.value, layer.at))
+                values = {f: value for f, value in values.items() if f[0] != VALUES or not _is_below(f[1], replaced)}
             values |= {(kind, keys): leaf.value for keys, leaf in node.iter_leaves(name_items(obj, layer.at))}
     return values
+
+
+def _iter_non_maps(value: object, keys: Keys) -> Iterator[Keys]:
+    if isinstance(value, dict):
+        for key, child in value.items():
+            yield from _iter_non_maps(child, (*keys, key))
+    elif value is not None or len(keys) > 1:  # An empty section does not remove a subchart's defaults.
+        yield keys
+
+
+def _is_below(keys: Keys, parents: set[Keys]) -> bool:
+    return any(keys[:length] in parents for length in range(1, len(keys)))
 
 
 def _override(image: str, override: Node) -> str:

@@ -51,6 +51,8 @@ def identify_fixed_fields(obj: Object, faulty: Sequence[Layer], fixed: Sequence[
 
 def can_fix(obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed: Collection[str], cause: str) -> bool:
     """Return True if the newer definition changes a faulty field, or what the faulty container runs or reads."""
+    if {layer.subchart for layer in faulty} != {layer.subchart for layer in newer}:
+        return False  # Values that became unreadable, as in a packed subchart, may be unchanged.
     changed = list_changes(obj, faulty, newer)
     if any(_identify(obj, field) in fixed for field in changed):
         return True

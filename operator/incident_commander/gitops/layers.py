@@ -37,6 +37,8 @@ class Layer:
     """True for a Helm input that per-environment values files build on."""
     is_generated: bool = False
     """True for an input of a generated ConfigMap that the object reads."""
+    subchart: tuple[str, bool] | None = None
+    """The values section of the subchart that renders the object, and whether its defaults were read."""
 
 
 def is_same_definition(first: Sequence[Layer], second: Sequence[Layer]) -> bool:

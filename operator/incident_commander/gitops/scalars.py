@@ -141,9 +141,13 @@ def _find_helm_value(layers: Sequence[Layer], change: FieldChange, obj: Object, 
     for suffix in _list_value_keys(change, change.keys[5:] if in_container else change.keys[1:]):
         for keys, (layer, node) in values.items():
             scope = {normalise_key(key) for key in keys[: -len(suffix)]} if keys[-len(suffix) :] == suffix else None
-            if scope is not None and scope <= own | _GENERIC_KEYS:
-                is_part = change.keys[-1] == "image" and suffix != ("image",)
-                scalar = _narrow_image(layer, node, change) if is_part else Scalar(layer, node, change)
+            if scope is None:
+                continue
+            is_part = change.keys[-1] == "image" and suffix != ("image",)
+            scalar = _narrow_image(layer, node, change) if is_part else Scalar(layer, node, change)
+            if layer.subchart and scope == {"global"} and scalar.holds(scalar.change.old):
+                return None  # Only the template knows whether the global value or the subchart's own wins.
+            if scope <= own | _GENERIC_KEYS:
                 (named if scope & own else unnamed).append(scalar)
     # Top-level values configure the chart's main workload, whose name the other workloads extend.
     is_main = all(other.startswith(name) for other in list_workloads(reconciler))
