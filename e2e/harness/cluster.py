@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from e2e.cluster.parts import layout
+from e2e.cluster.parts import layout, processes
 from e2e.harness.api import Api
 from e2e.harness.commands import run
 from e2e.harness.streaming import stream
@@ -19,6 +19,7 @@ _COMMANDS = layout.HERE
 _ADDONS = ("prometheus", "alertmanager", "kube-state-metrics", "metrics-server", "fake-nodes")
 _UP_SECONDS = 45 * 60
 """With a cold cache Kubernetes is built first."""
+_DOWN_SECONDS = 180
 MARK = {"incidentcommander.io/e2e": "true"}
 """The label on objects that the suite creates."""
 
@@ -58,6 +59,9 @@ async def bring_up(say: Teller, *more: str, addons: Sequence[str] = _ADDONS) -> 
             missing_image=os.environ.get("E2E_MISSING_IMAGE", "docker.io/library/busybox:no-such-tag"),
             audit_log=Path(audit) if audit else None,
         )
+    if is_abandoned():
+        say("removing a local cluster whose processes have all exited")
+        await stream(str(_COMMANDS / "down"), seconds=_DOWN_SECONDS)
     ours = not layout.STATE.exists()
     say("cluster: the project's local one" + ("" if ours else ", which is up already"))
     extras = ",".join((*addons, *more))
@@ -83,6 +87,15 @@ async def bring_up(say: Teller, *more: str, addons: Sequence[str] = _ADDONS) -> 
     return cluster
 
 
+def is_abandoned() -> bool:
+    """Return True if a local cluster was started and none of its processes runs, as after a reboot.
+
+    Its objects would otherwise come back with it and distort the results.
+    """
+    names = processes.names()
+    return bool(names) and all(processes.pid_of(name) is None for name in names)
+
+
 async def have_outage_image(cluster: Cluster, say: Teller) -> None:
     """Build and load the outage image on the local cluster. Other clusters must pull or preload it."""
     if not cluster.local:
@@ -100,7 +113,7 @@ async def take_down(cluster: Cluster, say: Teller) -> None:
     if os.environ.get("KEEP"):
         say(f"KEEP is set: the cluster stays, KUBECONFIG={cluster.kubeconfig}; `e2e/cluster/down` ends it")
         return
-    await stream(str(_COMMANDS / "down"), seconds=180)
+    await stream(str(_COMMANDS / "down"), seconds=_DOWN_SECONDS)
 
 
 async def take_possession(api: Api, namespace: str, say: Teller) -> None:

@@ -37,6 +37,9 @@ async def run(scenarios: Sequence[Scenario], *, by_chart: bool, whole: bool, bun
         if by_chart and (skipped := [scenario.name for scenario in scenarios if scenario.messages]):
             say(f"skipped (pods cannot reach the fake notification services): {', '.join(skipped)}")
             scenarios = [scenario for scenario in scenarios if not scenario.messages]
+        if cluster.local and not cluster.ours:
+            say("unused RBAC permissions are not checked: the cluster may have roles and Leases from earlier runs")
+            whole = False
         suite = await prepare(stack, cluster, scenarios, say, by_chart=by_chart, bundles=bundles)
         together = [scenario for scenario in scenarios if not scenario.alone]
         say(f"running concurrently: {', '.join(s.name for s in together) or 'none'}")
