@@ -126,6 +126,14 @@ class _Editor:
     def _find(self, snapshot: Snapshot, change: FieldChange) -> Scalar | None:
         return find_scalar(snapshot.layers, change, self.obj, self.source.reconciler)
 
+    def _explain_subchart(self, change: FieldChange) -> str:
+        """Return the end of a refusal's message if a subchart is the reason that no scalar was found."""
+        layers = self.current.layers
+        if self._find(replace(self.current, layers=[replace(layer, subchart=None) for layer in layers]), change):
+            return ": a global value also holds the live value, and only the template decides which one applies"
+        section, problem = next((layer.subchart for layer in layers if layer.subchart), ("", ""))
+        return problem and f": subchart {section} {problem}"
+
     def warn_of_reach(self, edited: Snapshot) -> Iterator[str]:
         """Yield a warning for each way in which the edit may affect other objects of the reconciler."""
         if any(map(is_version_pin, list_changes(self.obj, self.current.layers, edited.layers))):
@@ -142,7 +150,8 @@ class _Editor:
             scalar = self._find(self.current, change)
             subject = f"{change} of {reference(self.obj)}"
             if scalar is None or not scalar.is_sufficient:
-                raise Refusal("SourceAmbiguous", f"no single value in the repository sets only {subject}")
+                detail = "" if scalar else self._explain_subchart(change)
+                raise Refusal("SourceAmbiguous", f"no single value in the repository sets only {subject}{detail}")
             path = scalar.node.file
             if not path:
                 raise Refusal("SourceAmbiguous", f"{subject} is set in {describe_declaration(self.source.reconciler)}")

@@ -32,7 +32,7 @@ async def load_chart(
         ]
     if chart is None:
         return [*overrides, *inline]
-    section, subchart = await _load_subchart(tree, chart, obj)
+    section, subchart, problem = await _load_subchart(tree, chart, obj)
     read = {layer.node.file for layer in subchart}
     vendored = (path for path in tree.list_directory(join_path(chart, "charts")) if path.endswith(_SUBCHART_FILES))
     unread = [_build_unread(tree, path) for path in vendored if path not in read]
@@ -44,7 +44,7 @@ async def load_chart(
     layers += [*overrides, *inline]
     if not section:
         return layers
-    return [replace(layer, subchart=(section, bool(subchart))) for layer in _keep_values(layers, (section, "global"))]
+    return [replace(layer, subchart=(section, problem)) for layer in _keep_values(layers, (section, "global"))]
 
 
 def _has_variants(tree: Tree, chart: str) -> bool:
@@ -81,8 +81,8 @@ async def _load_directory(tree: Tree, chart: str, *section: str) -> list[Layer]:
     return layers
 
 
-async def _load_subchart(tree: Tree, chart: str, obj: Object) -> tuple[str, list[Layer]]:
-    """Return the values section of the subchart that renders the object, and its layers if Helm certainly uses them."""
+async def _load_subchart(tree: Tree, chart: str, obj: Object) -> tuple[str, list[Layer], str]:
+    """Return the values section of the subchart that renders the object, and its layers or why Helm may ignore them."""
     vendored = await _list_vendored(tree, chart)
     dependencies = await _list_dependencies(tree, chart, vendored.values())
     labels = fields.strings(obj, "metadata", "labels")
@@ -91,18 +91,20 @@ async def _load_subchart(tree: Tree, chart: str, obj: Object) -> tuple[str, list
         label = ""  # A wrapper chart has the name of its dependency.
     section = _select_section(dependencies, fields.name(obj), label)
     if not section:
-        return "", []
+        return "", [], ""
     dependency = dependencies[section]
     name, local = dependency.text("name"), dependency.text("repository").partition("file://")[2]
     copies = {path for path in vendored if vendored[path] == name} | ({join_path(chart, local)} if local else set())
-    directory = copies.pop() if len(copies) == 1 else None
-    may_be_disabled = not label and (dependency.text("condition") or dependency.items("tags"))
-    if directory is None or may_be_disabled or join_path(directory, "Chart.yaml") not in tree.files:
-        return section, []
+    if len(copies) > 1:
+        return section, [], "is present more than once, and Helm may use either copy"
+    if not copies or join_path(directory := copies.pop(), "Chart.yaml") not in tree.files:
+        return section, [], "is packed or remote, so its defaults cannot be read"
+    if not label and (dependency.text("condition") or dependency.items("tags")):
+        return section, [], "has a condition or tags, and no helm.sh/chart label shows that it is enabled"
     uses = sum(other.text("name") == name for other in dependencies.values())
     is_shared = directory not in vendored or uses > 1 or _has_variants(tree, directory)
     layers = await _load_directory(tree, directory, section)
-    return section, [replace(layer, via=(directory,), is_default=is_shared) for layer in layers]
+    return section, [replace(layer, via=(directory,), is_default=is_shared) for layer in layers], ""
 
 
 def _select_section(sections: Collection[str], name: str, label: str) -> str:

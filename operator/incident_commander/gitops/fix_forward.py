@@ -24,7 +24,8 @@ from incident_commander.gitops.effective import (
     is_chart_version,
     list_changes,
 )
-from incident_commander.gitops.layers import Layer, Role
+from incident_commander.gitops.layers import Layer, Role, list_chart_keys, normalise_key
+from incident_commander.gitops.scalars import GENERIC_KEYS
 from incident_commander.ports import Object
 
 _MAX_FIELDS = 64
@@ -60,9 +61,10 @@ def can_fix(obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed:
         return False
     faults = (field for field in flatten(obj, faulty) if _identify(obj, field) in fixed)
     scopes = {_find_scope(field, f"{_POD_INPUTS}|resources|.*probe") for field in faults} - {None}
+    main = set() if scopes else _list_main_keys(obj, faulty)  # A fault such as a chart version names no container.
     for field in changed:
         scope = _find_scope(field, _INPUTS_BY_CAUSE.get(cause, _POD_INPUTS))
-        if scope is not None and (not scope or not scopes or scope in scopes):
+        if scope is not None and (scope in scopes or main.issuperset(map(normalise_key, scope))):
             return True
     return _reads_config(cause) and any(kind == GENERATED for kind, _ in changed)
 
@@ -84,6 +86,13 @@ def changes_data(config: Object, faulty: Sequence[Layer], newer: Sequence[Layer]
         for kind, keys in (list_changes(config, faulty, newer) if newer else ())
         if len(keys) > 1
     )
+
+
+def _list_main_keys(obj: Object, layers: Sequence[Layer]) -> set[str]:
+    """Return the normalised keys under which a manifest or chart configures a workload's first container."""
+    first, *sidecars = (normalise_key(fields.text(item, "name")) for item in fields.items(pod_spec(obj), "containers"))
+    sections = (normalise_key(layer.subchart[0]) for layer in layers if layer.subchart)
+    return {first, *sections, *list_chart_keys(fields.name(obj)), *GENERIC_KEYS}.difference(sidecars)
 
 
 def _reads_config(cause: str) -> bool:

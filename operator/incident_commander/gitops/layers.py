@@ -37,8 +37,8 @@ class Layer:
     """True for a Helm input that per-environment values files build on."""
     is_generated: bool = False
     """True for an input of a generated ConfigMap that the object reads."""
-    subchart: tuple[str, bool] | None = None
-    """The values section of the subchart that renders the object, and whether its defaults were read."""
+    subchart: tuple[str, str] | None = None
+    """The values section of the subchart that renders the object, and why its defaults were not read, if so."""
 
 
 def is_same_definition(first: Sequence[Layer], second: Sequence[Layer]) -> bool:

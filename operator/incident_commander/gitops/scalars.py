@@ -18,7 +18,7 @@ from incident_commander.gitops.layers import Layer, Role, list_chart_keys, norma
 from incident_commander.gitops.source import list_workloads
 from incident_commander.ports import Object
 
-_GENERIC_KEYS = frozenset({"app", "deployment", "statefulset", "controllers", "container", "containers", "main"})
+GENERIC_KEYS = frozenset({"app", "deployment", "statefulset", "controllers", "container", "containers", "main"})
 """Keys under which charts group the values of their main workload."""
 
 
@@ -147,7 +147,7 @@ def _find_helm_value(layers: Sequence[Layer], change: FieldChange, obj: Object, 
             scalar = _narrow_image(layer, node, change) if is_part else Scalar(layer, node, change)
             if layer.subchart and scope == {"global"} and scalar.holds(scalar.change.old):
                 return None  # Only the template knows whether the global value or the subchart's own wins.
-            if scope <= own | _GENERIC_KEYS:
+            if scope <= own | GENERIC_KEYS:
                 (named if scope & own else unnamed).append(scalar)
     # Top-level values configure the chart's main workload, whose name the other workloads extend.
     is_main = all(other.startswith(name) for other in list_workloads(reconciler))

@@ -7,7 +7,7 @@ import pytest
 from incident_commander.api.causes import Cause
 from incident_commander.gitops.culprit import has_fix
 from incident_commander.gitops.source import resolve_source
-from tests.unit.gitops.test_change import BASE, CHART, KUSTOMIZE, OVERLAY, ROLLBACK, WEB, Site
+from tests.unit.gitops.test_change import BASE, CHART, KUSTOMIZE, OVERLAY, REMOTE_CHART, ROLLBACK, URL, WEB, Site
 
 POD = (
     WEB.replace("web:2", "web:«1|2»")
@@ -29,7 +29,10 @@ env: {MODE: fast}
 metrics: {image: {tag: v7}}
 """,
 }
-PINNED = {"prod/Chart.yaml": "appVersion: «1|2»", "prod/values.yaml": "replicaCount: 3"}
+PINNED = {"prod/Chart.yaml": "appVersion: «1|2»", "prod/values.yaml": "replicaCount: 3\nmetrics: {image: {tag: v7}}"}
+PINNED_SUBCHART = {"prod/Chart.yaml": "name: shop"} | {
+    path.replace("prod", "prod/charts/web"): text for path, text in PINNED.items()
+}
 UMBRELLA = CHART | {
     "prod/charts/web/Chart.yaml": "name: web",
     "prod/charts/web/values.yaml": "image: {tag: «1|2»}\nenv: {MODE: fast}\nreplicaCount: 3",
@@ -87,6 +90,11 @@ ANY, STARTED = {CRASH, MISSING, OOM}, {CRASH, OOM}
         (ALIASED, "latest", "stable", ()),
         (PINNED, "Version: 2", "Version: 3", ANY),
         (PINNED, "Count: 3", "Count: 4", ()),
+        (PINNED, "v7", "v8", ()),
+        (PINNED, "metrics:", "image: {tag: 3}\nmetrics:", STARTED),
+        (PINNED, "metrics:", "web: {image: {tag: 3}}\nmetrics:", STARTED),
+        (PINNED_SUBCHART, "v7", "v8", ()),
+        (PINNED_SUBCHART, "metrics:", "image: {tag: 3}\nmetrics:", STARTED),
     ],
 )
 async def test_a_commit_ends_a_pause_only_for_the_causes_that_it_can_fix(files, old, new, causes):
@@ -99,3 +107,15 @@ async def test_a_commit_ends_a_pause_only_for_the_causes_that_it_can_fix(files, 
     for cause in ANY:
         hold = SimpleNamespace(revision=site.culprit, fixed_fields=fixed_fields, cause=cause)
         assert await has_fix(site.forge, source, [site.web], hold) == (cause in causes), cause
+
+
+@pytest.mark.parametrize(("section", "ends"), [("metrics", False), ("web", True)])
+async def test_after_a_faulty_version_pin_only_the_main_containers_image_ends_a_pause(section, ends):
+    application = "kind: Application\nmetadata: {name: shop}\nspec: {source: {targetRevision: «1.0.0|2.0.0», helm: {}}}"
+    site = Site({"apps/shop.yaml": application}, **REMOTE_CHART)
+    site.track(site.application, "root", {"source": {"repoURL": URL, "path": "apps"}})
+    fixed_fields = (await site.compute(ROLLBACK)).fixed_fields
+    values = f"{{valuesObject: {{{section}: {{image: {{tag: v8}}}}}}}}"
+    site.push({path: text.replace("{}", values) for path, text in site.bad.items()})
+    hold = SimpleNamespace(revision=site.culprit, fixed_fields=fixed_fields, cause=CRASH)
+    assert await has_fix(site.forge, await resolve_source(site, site.web), [site.web], hold) == ends

@@ -135,3 +135,17 @@ async def test_inline_values_of_the_parent_do_not_configure_a_subchart():
     site = Site(subchart("{}"), helm={"values": DEFAULTS})
     with pytest.raises(Refusal, match="no single value"):
         await site.compute(RAISE)
+
+
+@pytest.mark.parametrize(
+    ("case", "message"),
+    [
+        ("archive beside the directory", "subchart web is present more than once"),
+        ("disabled by a condition", "subchart web has a condition or tags"),
+        ("disabled by a tag", "subchart web has a condition or tags"),
+        ("global value", "a global value also holds"),
+    ],
+)
+async def test_a_refusal_explains_why_the_subcharts_value_is_not_edited(case, message):
+    with pytest.raises(Refusal, match=message):
+        await Site(REFUSED[case][0]).compute(RAISE)
