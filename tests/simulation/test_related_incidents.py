@@ -47,9 +47,12 @@ class Platform:
         return [classify_notice(notice)[1] for notice in self.pager.notices]
 
     async def fire(self, number, **labels):
-        await self.system.receive(
-            webhook(alert(number, at=kube_time(self.world.clock.now()), namespace="shop", **labels))
-        )
+        firing = alert(number, at=kube_time(self.world.clock.now()), namespace="shop", **labels)
+        await self.system.receive(webhook(firing))
+        return firing
+
+    async def resolve(self, firing):
+        await self.system.receive(webhook(firing | {"status": "resolved", "endsAt": kube_time(self.world.clock.now())}))
 
 
 def crash_after(seconds):

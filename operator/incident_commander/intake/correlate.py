@@ -188,7 +188,11 @@ def _is_same_fault(alert: Alert, known: StoredIncident) -> bool:
     window = AFTERMATH if is_storm or known.reopenable else _MAX_ALERT_SPREAD
     if known.explained_until is None or alert.starts_at - known.explained_until > window:
         return False
-    return get_highest_severity((known.severity, get_severity(alert.labels))) is known.severity
+    return not _is_more_severe(alert, known)
+
+
+def _is_more_severe(alert: Alert, known: StoredIncident) -> bool:
+    return get_highest_severity((known.severity, get_severity(alert.labels))) is not known.severity
 
 
 def _is_refiring(alert: Alert, known: StoredIncident) -> bool:
@@ -202,8 +206,8 @@ def _is_refiring(alert: Alert, known: StoredIncident) -> bool:
     others = any(other.firing for other in known.alerts.values() if other is not entry)
     if others and (known.explained_until is None or alert.starts_at - known.explained_until <= AFTERMATH):
         return False
-    more_severe = get_highest_severity((known.severity, get_severity(alert.labels))) is not known.severity
-    return not more_severe and alert.starts_at - (entry.ends_at or entry.starts_at) <= RECURRENCE_WINDOW
+    is_recent = alert.starts_at - (entry.ends_at or entry.starts_at) <= RECURRENCE_WINDOW
+    return is_recent and not _is_more_severe(alert, known)
 
 
 def _is_recurrence(alert: Alert, known: StoredIncident) -> bool:
@@ -213,8 +217,8 @@ def _is_recurrence(alert: Alert, known: StoredIncident) -> bool:
     """
     if not known.reopenable or not known.alerts or known.finished_at is None or alert.starts_at <= known.finished_at:
         return False
-    if get_highest_severity((known.severity, get_severity(alert.labels))) is not known.severity:
-        return False
+    if _is_more_severe(alert, known) and not known.tracks_alerts:
+        return False  # The coordinator would not notice the higher severity.
     entries = known.alerts.values()
     recovered = not any(entry.firing for entry in entries)
     another_pod = "pod" in alert.labels and any(entry.name == alert.name for entry in entries)
