@@ -365,6 +365,8 @@ class Consensus(Model):
     votes: Annotated[list[RecordedVote], Field(max_length=64), Key("agent")] = []
     """The votes that were verified, with their envelopes."""
     certificate: Certificate | None = None
+    certified_plan: Plan | None = None
+    """The certificate's plan, if status.plan has been replaced by one that is not yet voted on."""
     history: Annotated[list[PastRound], Field(max_length=MAX_ROUNDS), Key("round")] = []
     """Earlier rounds."""
 

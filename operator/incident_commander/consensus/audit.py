@@ -72,7 +72,8 @@ _CLAIMS: tuple[tuple[str, frozenset[Reason]], ...] = (
 
 def audit(incident: Incident, agents: Sequence[Agent], consensus_policy: ConsensusPolicy | None) -> list[Finding]:
     """Audit an Incident as of its certificate's issue time. A missing certificate yields one failed finding."""
-    certificate, plan = incident.status.consensus.certificate, incident.status.plan
+    consensus = incident.status.consensus
+    certificate, plan = consensus.certificate, consensus.certified_plan or incident.status.plan
     if certificate is None or plan is None:
         missing = "certificate (status.consensus.certificate)" if certificate is None else "plan (status.plan)"
         return [Finding("a plan was certified", False, f"there is no {missing} in this Incident")]

@@ -10,6 +10,7 @@ from typing import Any
 from incident_commander.api.agent import Quarantine
 from incident_commander.api.conditions import ConditionType, set_condition
 from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase, TimelineEntry
+from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus.suspicion import Suspicion
 from incident_commander.history.timeline import append_entry
@@ -113,13 +114,23 @@ class Draft:
         if self.fields:
             status = status.model_copy(update={"observed_generation": self.incident.metadata.generation, **self.fields})
         return Transition(
-            status,
+            _keep_certified_plan(status, self.incident.status.plan),
             _select_events(self.announcements, self.fields.get("phase")),
             requeue_seconds,
             tuple(self.quarantines),
             tuple(self.suspicions),
             tuple(self.silent),
         )
+
+
+def _keep_certified_plan(status: IncidentStatus, previous: Plan | None) -> IncidentStatus:
+    """Store a replaced plan beside its certificate, so that the decision can still be verified offline."""
+    certificate = status.consensus.certificate
+    if certificate is None or previous is None or previous.digest != certificate.plan_digest:
+        return status
+    if status.plan is not None and status.plan.digest == previous.digest:
+        return status
+    return status.model_copy(update={"consensus": status.consensus.model_copy(update={"certified_plan": previous})})
 
 
 _AGENT_REASONS = frozenset({Reason.AGENT_QUARANTINED, Reason.STATEMENT_REFUSED})
