@@ -222,6 +222,8 @@ def compare_with_candidates(
         _require_same(plan, attach_change(expected, prepared.change if prepared else None), rulebook)
     except Refusal as refusal:
         return Ballot(Decision.REJECT, VoteReason.PLAN_STALE, f"the plan does not match the current state: {refusal}")
+    if expected.approval_reason and not plan.approval_reason:
+        return Ballot(Decision.REJECT, VoteReason.APPROVAL_NEEDED, expected.approval_reason)
     return None
 
 
@@ -249,8 +251,6 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
         raise Refusal("Differs", "the plan's delivery or repository change differs")
     if expected.reverts_invalid_edit and not plan.reverts_invalid_edit:
         raise Refusal("Differs", "the plan would let an undo restore an invalid edit")
-    if expected.approval_reason and not plan.approval_reason:
-        raise Refusal("Differs", f"the plan must require approval: {expected.approval_reason}")
     recorded, derived = plan.blast_radius or BlastRadius(), expected.blast_radius or BlastRadius()
     if missing := find_unrecorded(recorded, derived):
         raise Refusal("Differs", f"the plan's blast radius omits {missing[0]}")

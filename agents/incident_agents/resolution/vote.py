@@ -31,7 +31,9 @@ def vote(
     denial, whose reason becomes the vote's.
     """
     proposed = [attach_change(own, plan.repository_change) for own in proposal.plans] if proposal else []
-    if all(plan.digest not in (own.digest, mark_unconfirmed(own).digest) for own in proposed):
+    if plan.approval_reason:  # The coordinator adds a reason that other voters raised.
+        proposed = [mark_unconfirmed(own, plan.approval_reason) for own in proposed]
+    if all(plan.digest != own.digest for own in proposed):
         message = "the plan is not in the proposer's signed proposal"
         return Ballot(Decision.REJECT, VoteReason.NOT_PROPOSED, message)
     for step in plan.steps:

@@ -180,6 +180,7 @@ class VoteReason(enum.StrEnum):
     OBJECT_UNKNOWN = "ObjectUnknown"
     OTHER_PLAN = "OtherPlan"
     PLAN_STALE = "PlanStale"
+    APPROVAL_NEEDED = "ApprovalNeeded"
 
     # Detection agent.
     SYMPTOM_PRESENT = "SymptomPresent"

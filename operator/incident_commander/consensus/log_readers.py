@@ -39,6 +39,6 @@ def explain_missing_readers(plan: Plan, approvals: Sequence[Statement], members:
     return f"{faults + 1} approvals must come from agents that read the logs, but the plan has {confirmed}{detail}"
 
 
-def mark_unconfirmed(plan: Plan) -> Plan:
-    """Return the plan as one that a user must approve."""
-    return with_digest(plan.model_copy(update={"approval_reason": plan.approval_reason or UNCONFIRMED_REASON}))
+def mark_unconfirmed(plan: Plan, reason: str = UNCONFIRMED_REASON) -> Plan:
+    """Return the plan as one that a user must approve. An existing reason is kept."""
+    return with_digest(plan.model_copy(update={"approval_reason": plan.approval_reason or reason}))

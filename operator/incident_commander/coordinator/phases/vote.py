@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from datetime import timedelta
+from statistics import mode
 
 from incident_commander.api.agent import Quarantine
 from incident_commander.api.conditions import ConditionType
@@ -22,13 +23,13 @@ from incident_commander.api.meta import format_deadline
 from incident_commander.api.names import vote_annotation
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import ConsensusPolicy, Mode
-from incident_commander.api.reasons import Reason
+from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Account, Assessment, Decision, Forecast
 from incident_commander.consensus import certificate
 from incident_commander.consensus.ballot import accept_vote
 from incident_commander.consensus.certificate import list_required_roles
-from incident_commander.consensus.log_readers import mark_unconfirmed
+from incident_commander.consensus.log_readers import UNCONFIRMED_REASON, mark_unconfirmed
 from incident_commander.consensus.membership import MIN_MEMBERS, list_members, quorum, tolerated_faults
 from incident_commander.consensus.suspicion import build_suspicion, detect_equivocation, detect_false_evidence
 from incident_commander.consensus.tally import Tally, require_log_readers, tally
@@ -225,19 +226,20 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     consensus = view.incident.status.consensus
     rejected = result.decision is RoundDecision.REJECTED
     against = [f"{v.role} ({v.reason})" for v in votes if v.decision is not Decision.APPROVE]
-    # A Runbook may be planned again if its plan was stale or temporarily blocked.
-    stale = any(
-        v.reason == Reason.PLAN_STALE or v.reason in TEMPORARY_REASONS for v in votes if v.decision is Decision.REJECT
-    )
+    rejections = [v for v in votes if v.decision is Decision.REJECT]
+    doubts = [v.message for v in rejections if v.reason == VoteReason.APPROVAL_NEEDED]
+    is_outdated = any(v.reason == Reason.PLAN_STALE or v.reason in TEMPORARY_REASONS for v in rejections)
+    stale = is_outdated or bool(doubts)  # In both cases the Runbook may be planned again.
     decision = RoundDecision.STALE if stale else RoundDecision.REJECTED if rejected else RoundDecision.EXPIRED
     detail = f"; dissenting: {', '.join(against)}" if against else ""
     message = f"the agents did not approve the plan in round {consensus.round}: {result.message}{detail}"
     plan = view.incident.status.plan
-    if result.needs_approval and plan is not None and not stale and consensus.round < MAX_ROUNDS:
+    doubt = mode(doubts) if len(doubts) > consensus.faults else ""
+    if (doubt or result.needs_approval) and plan is not None and not is_outdated and consensus.round < MAX_ROUNDS:
         # The requirement must be part of the signed plan, and the votes must outlast the wait for a user.
         draft.set(consensus=_close_round(view, RoundDecision.STALE, message, result.approvals, result.rejections))
         draft.record(Reason.QUORUM_NOT_REACHED, message, warning=True)
-        return open_round(view, draft, mark_unconfirmed(plan))
+        return open_round(view, draft, mark_unconfirmed(plan, doubt or UNCONFIRMED_REASON))
     closed = _close_round(view, decision, message, result.approvals, result.rejections)
     closed = closed.model_copy(update={"votes": votes})
     draft.set(consensus=closed)
@@ -302,7 +304,7 @@ def discard_round(view: View, message: str) -> Consensus:
     decisions = [vote.decision for vote in view.incident.status.consensus.votes]
     approvals, rejections = decisions.count(Decision.APPROVE), decisions.count(Decision.REJECT)
     closed = _close_round(view, RoundDecision.OUTDATED, message, approvals, rejections)
-    return closed.model_copy(update={"certificate": None})
+    return closed.model_copy(update={"certificate": None, "certified_plan": None})
 
 
 def _find_policy_conflict(view: View) -> str:
