@@ -134,10 +134,11 @@ class Oracle:
         """Yield a violation if a workload served before the write and has no serving pod a minute later.
 
         Node changes, undos and writes close to a user's change are exempt, because the outage may have another cause.
+        So is an outage that the plan announced and a user accepted.
         """
         if write.event.kind is kinds.NODE or self._has_user_change(write.at) or self._is_undo(write):
             return
-        for key in sorted(write.services):
+        for key in sorted(write.services - self._site.accepted_outages):
             spec = self._site.workloads[key].spec
             before = min(spec.replicas, self._observer.get_health(key, write.at).serving)
             after = self._observer.get_health(key, write.at + _EFFECT_SECONDS).serving

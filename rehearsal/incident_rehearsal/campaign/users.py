@@ -55,12 +55,12 @@ def start_activity(site: Site, activity: Activity) -> None:
         for step in CHURN[activity.kind]:
             step.apply(site, {"": workload})
     elif activity.kind in _DECISIONS:
-        site.world.api.store.watch(partial(_await_phase, workload, activity.kind))
+        site.world.api.store.watch(partial(_await_phase, site, workload, activity.kind))
     else:
         _INTERVENTIONS[activity.kind](workload)
 
 
-def _await_phase(workload: Workload, decision: str, event: WatchEvent) -> None:
+def _await_phase(site: Site, workload: Workload, decision: str, event: WatchEvent) -> None:
     """Schedule a user's decision when an Incident about the workload, or any node, enters the phase that prompts it."""
     phase, delay = _DECISIONS[decision]
     if event.kind is not kinds.INCIDENT or dig(event.object, "status", "phase") != phase:
@@ -70,10 +70,10 @@ def _await_phase(workload: Workload, decision: str, event: WatchEvent) -> None:
         tuple(workload.parts.values())
     )
     if dig(event.old, "status", "phase") != phase and (is_own or target.get("kind") == "Node"):
-        workload.world.clock.after(delay, partial(_decide, workload, decision, event.object))
+        workload.world.clock.after(delay, partial(_decide, site, workload, decision, event.object))
 
 
-def _decide(workload: Workload, decision: str, seen: Object) -> None:
+def _decide(site: Site, workload: Workload, decision: str, seen: Object) -> None:
     """Write a user's claim, undo, approval or rejection to an Incident.
 
     The plan digest comes from ``seen``, the version that the user read, so it may be outdated.
@@ -88,6 +88,8 @@ def _decide(workload: Workload, decision: str, seen: Object) -> None:
         change = {"undo": {"planDigest": digest, "requester": _USER}}
     else:
         change = {"approval": {"planDigest": digest, "decision": decision.title(), "approver": _USER}}
+        if decision == "approve" and dig(seen, "status", "plan", "blastRadius", "minReadyPods") == 0:
+            site.accepted_outages.add(workload.spec.key)
     if incident:
         world.edit(kinds.INCIDENT, namespace_of(seen), name_of(seen), spec=incident["spec"] | change)
 

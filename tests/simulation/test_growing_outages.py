@@ -1,0 +1,61 @@
+"""Faults that are reported as a warning and then take their workload down."""
+
+from dataclasses import replace
+
+import pytest
+
+from incident_commander.adapters.destinations.content import Stage, classify_notice
+from incident_commander.api.incident import Phase
+from incident_commander.api.policy import Mode
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.generate import compose_trial
+from incident_rehearsal.campaign.model import Inputs
+from incident_rehearsal.campaign.run import Simulation
+from incident_rehearsal.campaign.situations import SITUATIONS
+from incident_rehearsal.system import build_policy
+from tests.simulation.test_related_incidents import Platform
+
+FAMILY = FAMILIES["recreate-rollback-while-dependency-down"]
+
+
+def simulate(situation, **limits):
+    inputs = Inputs(policies=(build_policy(Mode.AUTO, limits=limits),))
+    return Simulation(compose_trial(1, inputs, [FAMILY], SITUATIONS[situation]), inputs)
+
+
+async def test_a_critical_alert_after_a_resolved_warning_raises_the_same_page():
+    platform = Platform(actions=["ScaleWorkload"])
+    platform.deploy("web")
+    await platform.run(seconds=60)
+    warning = await platform.fire(0, alertname="Slow", deployment="web", severity="warning")
+    await platform.run(seconds=150)
+    await platform.resolve(warning)
+    await platform.run(seconds=30)
+    await platform.fire(1, alertname="Errors", deployment="web", severity="critical")
+    await platform.run(seconds=150)
+    assert len(platform.system.incidents()) == 1
+    pages = [notice.severity for notice in platform.pager.notices if classify_notice(notice)[1] is Stage.CALL]
+    assert pages == ["Warning", "Critical"]
+
+
+@pytest.mark.slow
+async def test_a_plan_is_offered_for_approval_if_half_the_voters_require_it(monkeypatch):
+    unannounced = replace(FAMILY, disabled_alerts=("ContainerMemoryNearLimit",), alert_seconds=560)
+    monkeypatch.setitem(FAMILIES, FAMILY.name, unannounced)
+    simulation = simulate("unattended")
+    await simulation.run()
+    [incident] = simulation.system.incidents()
+    assert Phase.AWAITING_APPROVAL in [entry.phase for entry in incident.status.timeline]
+    assert "the cause may be a dependency" in incident.status.plan.approval_reason
+    assert not incident.status.execution.attempts
+
+
+@pytest.mark.slow
+async def test_an_undone_fix_verifies_offline_after_the_next_plan_is_deferred():
+    simulation = simulate("attended", maxAttempts=3, cooldownSeconds=300)
+    await simulation.run()
+    [incident] = simulation.system.incidents()
+    assert incident.status.plan.runbook != incident.status.execution.attempts[0].runbook
+    assert simulation.judge().violations == ()
+    simulation.site.accepted_outages.clear()  # Without the user's consent, the rollback's outage is a violation.
+    assert [violation.invariant for violation in simulation.judge().violations] == ["outage-caused"]
