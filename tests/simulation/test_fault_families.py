@@ -13,7 +13,7 @@ from incident_commander.decisions.preflight import check_targets
 from incident_commander.ports import PatchType
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.model import Inputs, Verdict
+from incident_rehearsal.campaign.model import Disruption, Inputs, Verdict
 from incident_rehearsal.campaign.run import Simulation, run_trial
 from incident_rehearsal.campaign.situations import SITUATIONS
 from incident_rehearsal.campaign.steps import NEXT_TAG, Behave, Release
@@ -127,6 +127,14 @@ async def test_a_plan_that_creates_or_deletes_an_object_can_be_approved(name):
 
 
 @pytest.mark.slow
+def test_a_false_diagnosis_that_leads_only_to_an_escalation_does_not_prevent_the_fix():
+    lie = Disruption("byzantine-agent", 0, {"agent": "diagnosis", "lie": "false-diagnosis"})
+    trial = compose("crashing-recreate-release")
+    bystander = replace(trial.services[0], name="bystander")
+    result = run_trial(replace(trial, services=(*trial.services, bystander), disruptions=(lie,)), GENERATED)
+    assert (result.verdict, result.violations) == (Verdict.RESTORED, ())
+
+
 def test_the_first_victim_of_a_shared_outage_is_not_restarted():
     trial = compose("silent-common-cause")
     first, *others = trial.faults

@@ -28,15 +28,17 @@ from incident_agents.resolution.vote import vote
 from incident_commander.actions.edits import is_journal_behind
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.incident import Phase
-from incident_commander.api.kinds import RUNBOOK
+from incident_commander.api.kinds import DAEMON_SET, DEPLOYMENT, RUNBOOK, STATEFUL_SET
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis, Proposal
 from incident_commander.errors import Unavailable
+from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.planning.fact_names import unknown_facts
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.promql import find_invalid_queries
+from incident_commander.planning.provenance import same_object
 from incident_commander.planning.runbooks import parse_runbooks
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.planning.step_parameters import wrong_parameters
@@ -44,6 +46,7 @@ from incident_commander.planning.tried import tried_runbooks
 from incident_commander.ports import Cluster
 from incident_commander.ports.freshness import require_fresh_reads
 
+_WORKLOAD_KINDS = (DEPLOYMENT.kind, STATEFUL_SET.kind, DAEMON_SET.kind)
 _NEEDS_JOURNAL = ("NothingRemembered", "ChangedByOthers")
 
 _log = structlog.get_logger(__name__)
@@ -101,8 +104,8 @@ class ResolutionAgent:
         Return None if the diagnosis is too uncertain to escalate, or if the same guard still delays the plan. Raise
         ``Unavailable`` to retry if the change history lacks the latest edit.
         """
-        if case.incident.status.phase is Phase.PLANNING:
-            # The published diagnosis predates the last plan, and voters use current evidence.
+        if case.incident.status.phase is Phase.PLANNING or await self._names_bystander(case, hypotheses[0]):
+            # The published diagnosis is wrong or predates the last plan, and voters use current evidence.
             evidence, current = await self._source.diagnosis(case.incident, changes=True)
             current, read_logs = redact_diagnosis(case, evidence, current), self._source.has_read_logs(evidence)
             current = current.model_copy(update={"hypotheses": drop_explained_hangs(current.hypotheses, hypotheses[0])})
@@ -123,6 +126,17 @@ class ResolutionAgent:
             incident, candidates, rulebook.find_temporary_denial(candidates.plans[0]) if candidates.plans else None
         )
         return None if has_same_hold(new_proposal, case.proposal()) else new_proposal
+
+    async def _names_bystander(self, case: Case, reported: Hypothesis) -> bool:
+        """Return True if the reported cause is in a healthy Deployment or similar workload unrelated to the target.
+
+        Voters would reject a fix for it, but an escalation has no vote and would end the Incident unchallenged.
+        """
+        ref, target = reported.object, case.incident.spec.target_ref
+        if ref is None or target is None or ref.kind not in _WORKLOAD_KINDS or same_object(ref, target):
+            return False
+        evidence = await self._source.evidence(case.incident)
+        return self._source.has_read_logs(evidence) and assess_relevance(evidence, ref).relevant is False
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote after recomputing the plan from the current objects and policy."""
