@@ -69,6 +69,7 @@ FAMILIES = (
         "bad-release-reverted-in-git",
         (_MISSING, Release(FIRST_TAG, at=240)),
         needs=("generated", "gitops"),
+        situations=("unattended",),  # With gitOps: Mitigate, a rollback would be right.
         weight=0.3,
     ),
 )

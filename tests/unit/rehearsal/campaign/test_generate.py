@@ -33,6 +33,13 @@ def test_seeds_reach_every_family_and_mostly_small_worlds():
     assert json.dumps(asdict(trials[7])) == json.dumps(asdict(generate_trial(7, Inputs())))
 
 
+def test_a_fault_that_only_git_may_fix_never_gets_a_policy_that_allows_the_fix():
+    trials = [generate_trial(seed, Inputs()) for seed in (900258, *range(1500))]
+    reverted = [t for t in trials if any(fault.family == "bad-release-reverted-in-git" for fault in t.faults)]
+    assert reverted
+    assert {trial.policy.get("gitOps", "Propose") for trial in reverted} == {"Propose"}
+
+
 def test_a_quarter_of_trials_call_for_no_change():
     results = [Simulation(generate_trial(seed, Inputs()), Inputs()).judge() for seed in range(60)]
     assert 15 <= sum(result.should_change_nothing for result in results) <= 30
