@@ -9,8 +9,12 @@ functions: |
   preempt() { kubectl delete pods "$@" --force --grace-period=0; }
   evict() {
     pod=$(kubectl get pods --selector="app=$1" --sort-by=.metadata.creationTimestamp -o jsonpath='{.items[-1].metadata.name}')
-    printf '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"}}' "$pod" |
-      kubectl create --raw "/api/v1/namespaces/$NAMESPACE/pods/$pod/eviction" -f -
+    for _ in $(seq 24); do  # Like `kubectl drain`, retry while a disruption budget refuses.
+      printf '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"}}' "$pod" |
+        kubectl create --raw "/api/v1/namespaces/$NAMESPACE/pods/$pod/eviction" -f - && return
+      sleep 5
+    done
+    return 1
   }
 apps:
   celery:
