@@ -215,7 +215,11 @@ def _is_recurrence(alert: Alert, known: StoredIncident) -> bool:
 
     Replacement pods have new fingerprints. The coordinator diagnoses again to check that the cause is the same.
     """
-    if not known.reopenable or not known.alerts or known.finished_at is None or alert.starts_at <= known.finished_at:
+    if not known.reopenable or not known.alerts or known.finished_at is None:
+        return False
+    # Alertmanager's grouping can deliver an alert that started before the end only after it.
+    is_delayed = known.tracks_alerts and (_is_more_severe(alert, known) or _is_same_fault(alert, known))
+    if alert.starts_at <= known.finished_at and not is_delayed:
         return False
     if _is_more_severe(alert, known) and not known.tracks_alerts:
         return False  # The coordinator would not notice the higher severity.

@@ -214,6 +214,15 @@ class TestAfterRecovery:
     def test_a_late_or_more_severe_alert_is_a_new_incident(self, firing: Alert) -> None:
         assert self.recover().send(firing) == [Fate.CREATED]
 
+    @pytest.mark.parametrize("severity", ["warning", "critical"])
+    def test_an_alert_that_started_before_the_end_but_arrives_after_it_joins(self, severity: str) -> None:
+        board = Board(replace(LANE, revision="r1"))
+        board.send(alert("a0"))
+        board.send(alert("a0", resolved=True))
+        board.escalate(at=200)
+        board.incidents[0]["status"]["handledAlerts"] = 1
+        assert board.send(alert("new", at=199, severity=severity)) == [Fate.JOINED]
+
     def test_a_full_incident_does_not_hide_a_recurrence(self) -> None:
         assert self.recover(alerts=50).send(alert("new", at=420)) == [Fate.CREATED]
 
