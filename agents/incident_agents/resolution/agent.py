@@ -25,10 +25,11 @@ from incident_agents.resolution.propose import (
     select_hypotheses,
 )
 from incident_agents.resolution.vote import vote
+from incident_commander.actions import rollouts
 from incident_commander.actions.edits import is_journal_behind
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.incident import Phase
-from incident_commander.api.kinds import DAEMON_SET, DEPLOYMENT, RUNBOOK, STATEFUL_SET
+from incident_commander.api.kinds import RUNBOOK
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.runbook import Runbook
@@ -46,7 +47,6 @@ from incident_commander.planning.tried import tried_runbooks
 from incident_commander.ports import Cluster
 from incident_commander.ports.freshness import require_fresh_reads
 
-_WORKLOAD_KINDS = (DEPLOYMENT.kind, STATEFUL_SET.kind, DAEMON_SET.kind)
 _NEEDS_JOURNAL = ("NothingRemembered", "ChangedByOthers")
 
 _log = structlog.get_logger(__name__)
@@ -133,7 +133,7 @@ class ResolutionAgent:
         Voters would reject a fix for it, but an escalation has no vote and would end the Incident unchallenged.
         """
         ref, target = reported.object, case.incident.spec.target_ref
-        if ref is None or target is None or ref.kind not in _WORKLOAD_KINDS or same_object(ref, target):
+        if ref is None or target is None or ref.kind not in rollouts.KINDS or same_object(ref, target):
             return False
         evidence = await self._source.evidence(case.incident)
         return self._source.has_read_logs(evidence) and assess_relevance(evidence, ref).relevant is False

@@ -217,12 +217,12 @@ def _is_recurrence(alert: Alert, known: StoredIncident) -> bool:
     """
     if not known.reopenable or not known.alerts or known.finished_at is None:
         return False
-    # Alertmanager's grouping can deliver an alert that started before the end only after it.
-    is_delayed = known.tracks_alerts and (_is_more_severe(alert, known) or _is_same_fault(alert, known))
-    if alert.starts_at <= known.finished_at and not is_delayed:
+    # Alertmanager's grouping can delay an alert until after the end.
+    is_delayed, is_more_severe = alert.starts_at <= known.finished_at, _is_more_severe(alert, known)
+    if (is_delayed or is_more_severe) and not known.tracks_alerts:
+        return False  # The coordinator would not notice the alert.
+    if is_delayed and not is_more_severe and not _is_same_fault(alert, known):
         return False
-    if _is_more_severe(alert, known) and not known.tracks_alerts:
-        return False  # The coordinator would not notice the higher severity.
     entries = known.alerts.values()
     recovered = not any(entry.firing for entry in entries)
     another_pod = "pod" in alert.labels and any(entry.name == alert.name for entry in entries)
