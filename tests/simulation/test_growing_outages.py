@@ -57,5 +57,6 @@ async def test_an_undone_fix_verifies_offline_after_the_next_plan_is_deferred():
     [incident] = simulation.system.incidents()
     assert incident.status.plan.runbook != incident.status.execution.attempts[0].runbook
     assert simulation.judge().violations == ()
-    simulation.site.accepted_outages.clear()  # Without the user's consent, the rollback's outage is a violation.
+    # Consent to any other plan does not excuse the rollback's outage.
+    simulation.site.accepted_outages = {(key, "sha256:other") for key, _ in simulation.site.accepted_outages}
     assert [violation.invariant for violation in simulation.judge().violations] == ["outage-caused"]

@@ -34,6 +34,8 @@ class Write:
     at: float
     event: WatchEvent
     services: frozenset[str]
+    plans: frozenset[str] = frozenset()
+    """The digests of the plans of the Incidents that were open at the time."""
 
     def __str__(self) -> str:
         """Name the object and the time."""
@@ -67,13 +69,18 @@ class Observer:
         """Record a stored change if the operator requested it on a user's object, except managedFields-only patches."""
         call = self._world.audit.in_flight
         if self._site.gitops is not None and self._site.gitops.is_deploying_fix and event.kind is not kinds.POD:
-            self.writes.append(Write(self._world.clock.elapsed(), event, self._find_services(event)))
+            self._append_write(event)
         if call is None or call.ownership_only or not call.user.startswith(service_account("")):
             return
         if is_gitops_control(event):
             return
         if is_foreign(call) and (call.resource, call.name) == (event.kind.resource, event.key[1]):
-            self.writes.append(Write(self._world.clock.elapsed(), event, self._find_services(event)))
+            self._append_write(event)
+
+    def _append_write(self, event: WatchEvent) -> None:
+        statuses = (incident.get("status") for incident in self._world.api.store.scan(kinds.INCIDENT))
+        plans = frozenset(dig(status, "plan", "digest") or "" for status in statuses if not dig(status, "outcome"))
+        self.writes.append(Write(self._world.clock.elapsed(), event, self._find_services(event), plans))
 
     def _find_services(self, event: WatchEvent) -> frozenset[str]:
         """Return the keys of the workloads that a change concerns.

@@ -138,7 +138,8 @@ class Oracle:
         """
         if write.event.kind is kinds.NODE or self._has_user_change(write.at) or self._is_undo(write):
             return
-        for key in sorted(write.services - self._site.accepted_outages):
+        accepted = {key for key, digest in self._site.accepted_outages if digest in write.plans}
+        for key in sorted(write.services - accepted):
             spec = self._site.workloads[key].spec
             before = min(spec.replicas, self._observer.get_health(key, write.at).serving)
             after = self._observer.get_health(key, write.at + _EFFECT_SECONDS).serving

@@ -78,8 +78,8 @@ class Site:
         has_gitops = with_repository and any("gitops" in spec.traits for spec in services)
         self.gitops = SimulatedGitOps(world, flux=seed % 2 == 0) if has_gitops else None
         self.workloads: dict[str, Workload] = {}
-        self.accepted_outages: set[str] = set()
-        """The workloads for which a user approved a plan that announced that no pod may stay ready."""
+        self.accepted_outages: set[tuple[str, str]] = set()
+        """The workload and digest of each approved plan that announced that no pod may stay ready."""
         self.faulty_nodes: dict[str, str] = {}
         """Node names by the key of the service whose fault selected the node."""
         self._traffic: Traffic | None = None

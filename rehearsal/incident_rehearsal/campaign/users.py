@@ -89,7 +89,7 @@ def _decide(site: Site, workload: Workload, decision: str, seen: Object) -> None
     else:
         change = {"approval": {"planDigest": digest, "decision": decision.title(), "approver": _USER}}
         if decision == "approve" and dig(seen, "status", "plan", "blastRadius", "minReadyPods") == 0:
-            site.accepted_outages.add(workload.spec.key)
+            site.accepted_outages.add((workload.spec.key, digest))
     if incident:
         world.edit(kinds.INCIDENT, namespace_of(seen), name_of(seen), spec=incident["spec"] | change)
 
