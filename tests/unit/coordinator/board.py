@@ -134,6 +134,7 @@ class Board:
             plan_digest=values.get("plan_digest", consensus.plan_digest),
             decision=decision,
             reason=reason,
+            message=values.get("message", ""),
         )
         return sign(self.statement(role, body, at=at), self.keys[role.value])
 

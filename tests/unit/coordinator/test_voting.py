@@ -30,6 +30,17 @@ class TestVoting:
         assert certificate is not None
         assert (certificate.plan_digest, len(certificate.envelopes)) == (plan.digest, 6)
 
+    def test_one_voter_cannot_hide_anothers_reason_for_approval(self) -> None:
+        board = Board()
+        board.voting()
+        messages = {Role.COMMUNICATION: "routine " * 128, Role.VERIFICATION: "the schema may have changed"}
+        doubts = {
+            role.value: board.vote(role, Decision.REJECT, reason="ApprovalNeeded", message=message)
+            for role, message in messages.items()
+        }
+        board.step(vote_envelopes=board.ballots(3) | doubts, now=later(60))
+        assert "the schema may have changed" in board.status.plan.approval_reason
+
     def test_three_of_six_is_not_a_quorum(self) -> None:
         board = Board()
         board.voting()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from datetime import timedelta
-from statistics import mode
 
 from incident_commander.api.agent import Quarantine
 from incident_commander.api.conditions import ConditionType
@@ -234,7 +233,7 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     detail = f"; dissenting: {', '.join(against)}" if against else ""
     message = f"the agents did not approve the plan in round {consensus.round}: {result.message}{detail}"
     plan = view.incident.status.plan
-    doubt = mode(doubts) if len(doubts) > consensus.faults else ""
+    doubt = _join_reasons(doubts) if len(doubts) > consensus.faults else ""
     if (doubt or result.needs_approval) and plan is not None and not is_outdated and consensus.round < MAX_ROUNDS:
         # The requirement must be part of the signed plan, and the votes must outlast the wait for a user.
         draft.set(consensus=_close_round(view, RoundDecision.STALE, message, result.approvals, result.rejections))
@@ -248,6 +247,12 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     draft.record(reason, message, warning=True)
     dissent = sum(v.decision is not Decision.APPROVE and v.reason not in TEMPORARY_REASONS for v in votes)
     return replan_or_escalate(view, draft, reason, message, outvoted=dissent > consensus.faults)
+
+
+def _join_reasons(reasons: Iterable[str]) -> str:
+    """Give each voter's reason an equal part of the text, so that a faulty voter cannot hide an honest one's."""
+    distinct = dict.fromkeys(reasons)
+    return "; ".join(reason[: 1024 // len(distinct) - 2] for reason in distinct)
 
 
 def _close_round(view: View, decision: RoundDecision, message: str, approvals: int, rejections: int) -> Consensus:
