@@ -37,9 +37,10 @@ async def load_chart(
     vendored = (path for path in tree.list_directory(join_path(chart, "charts")) if path.endswith(_SUBCHART_FILES))
     unread = [_build_unread(tree, path) for path in vendored if path not in read]
     is_default = bool(files) or _has_variants(tree, chart)
+    own = [replace(layer, is_template=False) if section else layer for layer in await _load_directory(tree, chart)]
     layers = [
         replace(layer, via=(chart, *layer.via), is_default=layer.is_default or is_default)
-        for layer in (*unread, *subchart, *await _load_directory(tree, chart))
+        for layer in (*unread, *subchart, *own)
     ]
     layers += [*overrides, *inline]
     if not section:
@@ -70,7 +71,8 @@ def _keep_values(layers: list[Layer], sections: Collection[str]) -> list[Layer]:
 async def _load_directory(tree: Tree, chart: str, *section: str) -> list[Layer]:
     """Return a chart's metadata, templates and default values. A subchart's values are a section of its parent's."""
     layers = [Layer(Role.OPAQUE, node) for node in await tree.read_documents(join_path(chart, "Chart.yaml"))]
-    layers += [_build_unread(tree, path) for path in tree.list_directory(join_path(chart, "templates"))]
+    templates = tree.list_directory(join_path(chart, "templates"))
+    layers += [replace(_build_unread(tree, path), is_template=True) for path in templates]
     defaults = join_path(chart, "values.yaml")
     for node in await tree.read_documents(defaults) if defaults in tree.files else ():
         values = node.value

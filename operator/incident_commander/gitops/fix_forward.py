@@ -59,14 +59,26 @@ def can_fix(obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed:
         return True
     if not fields.items(pod_spec(obj), "containers"):
         return False
-    faults = (field for field in flatten(obj, faulty) if _identify(obj, field) in fixed)
-    scopes = {_find_scope(field, f"{_POD_INPUTS}|resources|.*probe") for field in faults} - {None}
+    scopes = _list_faulty_scopes(obj, faulty, fixed)
     main = set() if scopes else _list_main_keys(obj, faulty)  # A fault such as a chart version names no container.
     for field in changed:
         scope = _find_scope(field, _INPUTS_BY_CAUSE.get(cause, _POD_INPUTS))
         if scope is not None and (scope in scopes or main.issuperset(map(normalise_key, scope))):
             return True
     return _reads_config(cause) and any(kind == GENERATED for kind, _ in changed)
+
+
+def can_template_fix(
+    obj: Object, faulty: Sequence[Layer], edits: Sequence[Keys], fixed: Collection[str], cause: str
+) -> bool:
+    """Return True if the first container has the fault, and the edited template fields can fix it."""
+    if not edits or not (containers := fields.items(pod_spec(obj), "containers")):
+        return False
+    main = _list_main_keys(obj, faulty)
+    if not all(main.issuperset(map(normalise_key, scope)) for scope in _list_faulty_scopes(obj, faulty, fixed)):
+        return False
+    scopes = (_find_scope((MANIFEST, keys), _INPUTS_BY_CAUSE.get(cause, _POD_INPUTS)) for keys in edits)
+    return any(scope in ((), ("containers", fields.text(containers[0], "name"))) for scope in scopes)
 
 
 def list_configs(workload: Object, layers: Sequence[Layer], cause: str) -> list[tuple[Object, set[str] | None]]:
@@ -86,6 +98,13 @@ def changes_data(config: Object, faulty: Sequence[Layer], newer: Sequence[Layer]
         for kind, keys in (list_changes(config, faulty, newer) if newer else ())
         if len(keys) > 1
     )
+
+
+def _list_faulty_scopes(obj: Object, faulty: Sequence[Layer], fixed: Collection[str]) -> set[Keys]:
+    """Return the containers or Helm sections that hold the faulty fields."""
+    faults = (field for field in flatten(obj, faulty) if _identify(obj, field) in fixed)
+    scopes = (_find_scope(field, f"{_POD_INPUTS}|resources|.*probe") for field in faults)
+    return {scope for scope in scopes if scope is not None}
 
 
 def _list_main_keys(obj: Object, layers: Sequence[Layer]) -> set[str]:

@@ -37,6 +37,8 @@ class Layer:
     """True for a Helm input that per-environment values files build on."""
     is_generated: bool = False
     """True for an input of a generated ConfigMap that the object reads."""
+    is_template: bool = False
+    """True for a template of the chart or subchart that renders the object. Its value is the file's blob ID."""
     subchart: tuple[str, str] | None = None
     """The values section of the subchart that renders the object, and why its defaults were not read, if so."""
 
