@@ -8,13 +8,19 @@ from dataclasses import dataclass, replace
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.evidence import reference
 from incident_commander.gitops.definition import load_definition
-from incident_commander.gitops.documents import Keys
-from incident_commander.gitops.fix_forward import can_fix, can_template_fix, changes_data, list_configs
+from incident_commander.gitops.fix_forward import (
+    can_fix,
+    can_template_fix,
+    changes_data,
+    changes_fault,
+    list_configs,
+    list_known_changes,
+)
 from incident_commander.gitops.kustomize import KUSTOMIZATION_FILES, Build
 from incident_commander.gitops.layers import Layer, is_same_definition
 from incident_commander.gitops.pause import Hold
 from incident_commander.gitops.source import Source, join_path
-from incident_commander.gitops.templates import list_literal_edits
+from incident_commander.gitops.templates import Chart, list_literal_edits
 from incident_commander.gitops.tree import Tree
 from incident_commander.ports import Object
 from incident_commander.ports.forge import Commit, Forge
@@ -87,18 +93,19 @@ async def has_fix(forge: Forge, source: Source, objects: Sequence[Object], hold:
     async def read(obj: Object) -> tuple[list[Layer], list[Layer]]:
         return (await take_snapshot(faulty, source, obj)).layers, (await take_snapshot(fetched, source, obj)).layers
 
-    async def read_template_edits(obj: Object, *definitions: list[Layer]) -> list[Keys]:
-        old, new = ([layer.node for layer in layers if layer.is_template] for layers in definitions)
-        if old == new:
-            return []
-        before = [await faulty.read_file(node.file) for node in old]
-        return list_literal_edits(obj, before, [await fetched.read_file(node.file) for node in new])
+    async def read_chart(tree: Tree, layers: list[Layer]) -> Chart:
+        return Chart([await tree.read_file(layer.node.file) for layer in layers if layer.is_template], layers)
 
     for obj in objects:
         old, new = await read(obj)
-        if can_fix(obj, old, new, hold.fixed_fields, hold.cause):
+        if changes_fault(obj, old, new, hold.fixed_fields):
             return True
-        if can_template_fix(obj, old, await read_template_edits(obj, old, new), hold.fixed_fields, hold.cause):
+        charts = None
+        if [x.node for x in old if x.is_template] != [x.node for x in new if x.is_template]:
+            charts = await read_chart(faulty, old), await read_chart(fetched, new)
+        if can_fix(obj, old, list_known_changes(obj, old, new, charts), hold.fixed_fields, hold.cause):
+            return True
+        if charts and can_template_fix(obj, old, list_literal_edits(obj, *charts), hold.fixed_fields, hold.cause):
             return True
         for config, keys in list_configs(obj, new, hold.cause):
             # In a ConfigMap that has the fault, only the faulty keys matter.

@@ -26,6 +26,7 @@ from incident_commander.gitops.effective import (
 )
 from incident_commander.gitops.layers import Layer, Role, list_chart_keys, normalise_key
 from incident_commander.gitops.scalars import GENERIC_KEYS
+from incident_commander.gitops.templates import Chart
 from incident_commander.ports import Object
 
 _MAX_FIELDS = 64
@@ -50,13 +51,26 @@ def identify_fixed_fields(obj: Object, faulty: Sequence[Layer], fixed: Sequence[
     return sorted({_identify(obj, field) for field in known or essential or changed})[:_MAX_FIELDS]
 
 
-def can_fix(obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed: Collection[str], cause: str) -> bool:
-    """Return True if the newer definition changes a faulty field, or what the faulty container runs or reads."""
+def changes_fault(obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed: Collection[str]) -> bool:
+    """Return True if the newer definition changes a faulty field."""
+    return any(_identify(obj, field) in fixed for field in list_known_changes(obj, faulty, newer))
+
+
+def list_known_changes(
+    obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], charts: tuple[Chart, Chart] | None = None
+) -> list[Field]:
+    """Return the changed fields. Given the chart's two revisions, leave out the values that only moved within it."""
     if {layer.subchart for layer in faulty} != {layer.subchart for layer in newer}:
-        return False  # Values that became unreadable, as in a packed subchart, may be unchanged.
+        return []  # Values that became unreadable, as in a packed subchart, may be unchanged.
     changed = list_changes(obj, faulty, newer)
-    if any(_identify(obj, field) in fixed for field in changed):
-        return True
+    if charts is None:
+        return changed
+    (old, new), before, after = charts, flatten(obj, faulty), flatten(obj, newer)
+    return [f for f in changed if new.has_more(after.get(f, ""), old) or old.has_more(before.get(f, ""), new)]
+
+
+def can_fix(obj: Object, faulty: Sequence[Layer], changed: Sequence[Field], fixed: Collection[str], cause: str) -> bool:
+    """Return True if the changed fields include what the faulty container runs or reads."""
     if not fields.items(pod_spec(obj), "containers"):
         return False
     scopes = _list_faulty_scopes(obj, faulty, fixed)
@@ -74,11 +88,14 @@ def can_template_fix(
     """Return True if the first container has the fault, and the edited template fields can fix it."""
     if not edits or not (containers := fields.items(pod_spec(obj), "containers")):
         return False
+    name = fields.text(containers[0], "name")
+    if len(containers) > 1 and name not in fields.name(obj) and name not in GENERIC_KEYS:
+        return False  # A proxy is often listed first, so that it starts before the application.
     main = _list_main_keys(obj, faulty)
     if not all(main.issuperset(map(normalise_key, scope)) for scope in _list_faulty_scopes(obj, faulty, fixed)):
         return False
     scopes = (_find_scope((MANIFEST, keys), _INPUTS_BY_CAUSE.get(cause, _POD_INPUTS)) for keys in edits)
-    return any(scope in ((), ("containers", fields.text(containers[0], "name"))) for scope in scopes)
+    return any(scope in ((), ("containers", name)) for scope in scopes)
 
 
 def list_configs(workload: Object, layers: Sequence[Layer], cause: str) -> list[tuple[Object, set[str] | None]]:

@@ -4,44 +4,87 @@ from __future__ import annotations
 
 import fnmatch
 import re
+from collections import Counter
 from collections.abc import Sequence
 
 from incident_commander.errors import Refusal
+from incident_commander.evidence.kube import fields
 from incident_commander.gitops.documents import Keys, Node
+from incident_commander.gitops.layers import Layer
 from incident_commander.ports import Object
 
 _ACTION = re.compile(r"(?s)\{\{-?\s*+(/\*.*?(?:\*/|\Z))?(.*?)(?:\}\}|\Z)")
 _UNKNOWN = "\ue000"
 """Replaces the output of a template action. YAML treats this private-use character as a letter."""
-_CONTAINERS = ("spec", "template", "spec", "containers")
+_POD = ("spec", "template", "spec")
+_CONTAINERS = (*_POD, "containers")
+_API_DEFAULTS = {"apiVersion": "v1", "defaultMode": 0o644, "optional": False, "protocol": "TCP", "readOnly": False}
+_TOKEN = re.compile(r"[^\W\d]+|\d+(?:\.\d+)*")
+_COMMENT_OR_REFERENCE = re.compile(r"(?<!\S)#.*|\.Values[.\w]*")
+_INCLUDE = re.compile(r'\b(include|template) "[^"]*" [.$][\s}]')
 
 
-def list_literal_edits(obj: Object, old: Sequence[Node], new: Sequence[Node]) -> list[Keys]:
+class Chart:
+    """A chart at one revision. A refactoring moves tokens between its files, while a fix changes their counts."""
+
+    def __init__(self, templates: Sequence[Node], layers: Sequence[Layer]) -> None:
+        self.templates = templates
+        self.actions = Counter(m[2].strip("- ") for file in templates for m in _ACTION.finditer(file.text()))
+        texts = [_ACTION.sub(r" \2 ", file.text()) for file in templates]
+        for layer in layers:
+            if not layer.is_template:
+                texts += (f"{keys[-1]} {leaf.value}" for keys, leaf in layer.node.iter_leaves(("",)))
+        self.tokens = Counter(_tokenise("\n".join(texts)))
+
+    def has_more(self, value: object, than: Chart) -> bool:
+        """Return True if a token of the value occurs more often in this revision than in the other."""
+        return any(self.tokens[token] > than.tokens[token] for token in _tokenise(value))
+
+
+def list_literal_edits(obj: Object, old: Chart, new: Chart) -> list[Keys]:
     """Return the fields in which the workload's template gained or lost a literal, unconditional value.
 
-    ``old`` and ``new`` are all of the chart's templates. The result is empty unless exactly one renders the workload.
+    The result is empty unless exactly one template renders the workload.
     """
     live = Node("", (), obj)
-    before, after = _find_outline(live, old), _find_outline(live, new)
-    if before is None or after is None:
+    first, second = _find_outline(live, old.templates), _find_outline(live, new.templates)
+    if first is None or second is None or first.file != second.file:
         return []
-    edits = _list_literals(after) - _list_literals(before) - _list_literals(live)
-    if _list_actions(old) == _list_actions(new):  # Otherwise an action may now produce the removed value.
-        edits |= _list_literals(before) - _list_literals(after)
+    if len(first.items(*_CONTAINERS)) != len(second.items(*_CONTAINERS)):
+        return []  # The first container may be another one now.
+    before, after = _list_literals(first), _list_literals(second)
+    removed = before.keys() - after.keys()
+    if any(keys[-3:] == ("env", name, "name") and not old.has_more(name, new) for keys, name in removed):
+        return []  # A variable moved, so a new `envFrom` may only bring it back.
+    edits = [x for x in after.keys() - before.keys() - _list_literals(live).keys() if new.has_more(after[x], old)]
+    if old.actions - new.actions:  # A literal may be a removed action's output, which a rolled-back workload lacks.
+        edits = [x for x in edits if not all(old.tokens[token] for token in _tokenise(after[x]))]
+    if old.actions == new.actions:  # Otherwise an action may now produce the removed value.
+        edits += (x for x in removed if old.has_more(before[x], new))
     return [keys for keys, _ in edits]
 
 
-def _list_actions(files: Sequence[Node]) -> list[str]:
-    return [match[2] for file in files for match in _ACTION.finditer(file.text())]
+def _tokenise(value: object) -> list[str]:
+    """Return the words and numbers in a value, with YAML's spelling of booleans."""
+    tokens = _TOKEN.findall(_COMMENT_OR_REFERENCE.sub("", str(value)))
+    return [token.lower() if token in ("True", "False") else token for token in tokens]
 
 
-def _list_literals(manifest: Node) -> set[tuple[Keys, str]]:
-    """Return each literal with its keys. List positions are left out, because actions shift them."""
-    return {
-        (tuple(key for key in keys if isinstance(key, str)), str(leaf.value))
-        for keys, leaf in manifest.iter_leaves()
-        if leaf.value is not None and not any(_UNKNOWN in str(part) for part in (*keys, leaf.value))
-    }
+def _list_literals(manifest: Node) -> dict[tuple[Keys, object], str]:
+    """Map each literal's keys and canonical value to its text. List positions are left out: actions shift them."""
+    mounts = {mount.text("name"): mount.text("mountPath") for mount in manifest.items(*_CONTAINERS, 0, "volumeMounts")}
+    literals: dict[tuple[Keys, object], str] = {}
+    for path, leaf in manifest.iter_leaves():
+        keys, text = tuple(key for key in path if isinstance(key, str)), str(leaf.value)
+        if not keys or leaf.value in (None, _API_DEFAULTS.get(keys[-1])) or _UNKNOWN in "".join((*keys, text)):
+            continue
+        if at := next((i for i, key in enumerate(keys[:-1], 1) if key in ("volumes", "volumeMounts")), 0):
+            # The first container sees only the volumes that it mounts, and not their names.
+            if keys[at] not in mounts or keys[at + 1 :] == ("name",):
+                continue
+            keys = (*keys[:at], mounts[keys[at]], *keys[at + 1 :])
+        literals[keys, ("resources" in keys and fields.quantity(text)) or text] = text
+    return literals
 
 
 def _find_outline(live: Node, files: Sequence[Node]) -> Node | None:
@@ -54,6 +97,8 @@ def _find_outline(live: Node, files: Sequence[Node]) -> Node | None:
                 documents += Node(file.file, (), outline).parse()
             except Refusal:
                 return None
+        elif not outline and "/_" not in file.file and _INCLUDE.search(file.text()):
+            documents.append(Node(file.file, (), {"kind": _UNKNOWN}))  # A library chart may render the workload.
     matches = [document for document in documents if _may_render(document, live)]
     # `{{ .Release.Name }}` fits every name, so `{{ .Release.Name }}-worker` takes precedence.
     matches = [match for match in matches if match.text("metadata", "name").strip(f"{_UNKNOWN}-")] or matches
@@ -86,6 +131,8 @@ def _mask_actions(template: str) -> str:
         elif re.match(r"end\b", action) and blocks:
             if (start := blocks.pop()) > manifest_at:
                 parts[start:] = [_UNKNOWN]
+        elif re.match(r"else\b", action) and blocks and blocks[-1] <= manifest_at:
+            parts.append("\n---\n")  # Each branch is a manifest of its own.
         elif not match[1] and "nindent" not in action:
             parts.append(_UNKNOWN)
     lines = "".join([*parts, template[position:]]).splitlines()

@@ -1,5 +1,7 @@
 """Which edits to a chart's templates end a pause."""
 
+import re
+import textwrap
 from types import SimpleNamespace
 
 import pytest
@@ -102,3 +104,102 @@ async def test_a_parent_charts_template_does_not_end_a_subcharts_pause():
     files = subchart | {"prod/Chart.yaml": "name: shop", PATH: TEMPLATE}
     assert not await list_fixed_causes(files, PATH, "fast", "safe")
     assert await list_fixed_causes(files, PATH.replace("prod", "prod/charts/web"), "fast", "safe") == STARTED
+
+
+VALUES, OTHER = "prod/values.yaml", "prod/templates/other.yaml"
+POD = """kind: Deployment
+metadata:
+  name: {{ .Release.Name }}
+spec:
+  template:
+    spec:
+      containers:
+        - name: {{ .Chart.Name }}
+"""
+MODE = "- {name: MODE, value: fast}\n"
+EDIT = "          args: [⟦fast¦safe⟧]\n"
+
+
+def build_template(container, volumes=""):
+    return f"{POD}{textwrap.indent(container, ' ' * 10)}\n      volumes: [{volumes}]\n"
+
+
+async def ends_pause(files, containers=("web",)):
+    """Judge the commit that ``⟦old¦new⟧`` marks, while the live workload is rolled back."""
+    files = FILES | files | {VALUES: f"{FILES[VALUES]}\n{files.get(VALUES, '')}"}
+    old, new = (
+        {path: re.sub(r"(?s)⟦(.*?)¦(.*?)⟧", side, text) for path, text in files.items()} for side in (r"\1", r"\2")
+    )
+    site = Site(old)
+    hold = SimpleNamespace(revision=site.culprit, fixed_fields=(await site.compute(ROLLBACK)).fixed_fields, cause=OOM)
+    site.web["spec"]["template"]["spec"]["containers"] = [{"name": name, "image": "web:1"} for name in containers]
+    site.push(Site(new).bad)
+    return await has_fix(site.forge, await resolve_source(site, site.web), [site.web], hold)
+
+
+@pytest.mark.parametrize(
+    ("container", "files"),
+    [
+        ("resources: {limits: {memory: ⟦1Gi¦1024Mi⟧, cpu: ⟦0.5¦500m⟧}}", {}),
+        ("envFrom: [{secretRef: {name: db⟦¦, optional: false⟧}}]", {}),
+        ("env: [{name: IP, valueFrom: {fieldRef: {⟦apiVersion: v1, ¦⟧fieldPath: status.podIP}}}]", {}),
+        ("image: web:⟦{{ .Values.image.tag }}¦2⟧", {}),
+        ("args: [⟦{{ .Values.mode }}¦fast⟧]", {VALUES: "mode: fast"}),
+        ("args: [⟦--port=80¦--port, '80'⟧]", {}),
+        ("command: [app⟦, serve]¦]\nargs: [serve]⟧", {}),
+        ("args:\n- |\n  ⟦¦# Starts the server.\n  ⟧serve", {}),
+        ("env:\n⟦{{ if .Values.a }}¦⟧\n" + MODE + "⟦{{ end }}¦⟧", {}),
+        ("env:\n⟦¦{{ if .Values.a }}⟧\n" + MODE + "⟦{{ if .Values.a }}¦⟧\n- name: B\n{{ end }}", {}),
+        ("env:\n⟦" + MODE + "¦{{ toYaml .Values.env }}⟧", {VALUES: f"⟦¦env:\n{MODE}⟧"}),
+        ("env:\n⟦{{ toYaml .Values.env }}¦" + MODE + "⟧", {VALUES: f"⟦env:\n{MODE}¦⟧"}),
+        (f"⟦env:\n{MODE}¦envFrom: [configMapRef: {{name: settings}}]⟧", {OTHER: "data: {⟦¦MODE: fast⟧}"}),
+    ],
+)
+async def test_a_refactoring_keeps_the_pause(container, files):
+    assert not await ends_pause({PATH: build_template(container), **files})
+
+
+@pytest.mark.parametrize(
+    ("container", "files"),
+    [
+        ("args:\n- serve\n⟦¦# ⟧- --legacy", {}),
+        ("args: [⟦db¦db.prod⟧]", {}),
+        ("env: [{name: CACHE, value: '⟦true¦false⟧'}]", {VALUES: "debug: false"}),
+        ("env: [{name: ⟦DB¦DB_HOST⟧, value: db}]", {}),
+        ("image: web:⟦{{ .Values.image.tag }}¦3⟧", {}),
+        ("⟦¦env: {{ toJson .Values.env }}⟧", {VALUES: f"⟦¦env:\n{MODE}⟧"}),
+    ],
+)
+async def test_a_fix_that_resembles_a_refactoring_ends_the_pause(container, files):
+    assert await ends_pause({PATH: build_template(container), **files})
+
+
+@pytest.mark.parametrize(
+    ("mounted", "volume", "ends"),
+    [
+        ("tls", "{name: tls, secret: {secretName: ⟦old¦new⟧}}", True),
+        ("tls", "{name: proxy, secret: {secretName: ⟦old¦new⟧}}", False),
+        ("⟦tls¦certs⟧", "{name: ⟦tls¦certs⟧, secret: {secretName: old}}", False),
+    ],
+)
+async def test_a_volume_ends_the_pause_only_if_the_container_gets_other_files(mounted, volume, ends):
+    template = build_template(f"volumeMounts: [{{name: {mounted}, mountPath: /etc/tls}}]", volume)
+    assert await ends_pause({PATH: template}) is ends
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {PATH: '{{ include "library.deployment" . }}', OTHER: POD + EDIT},
+        {PATH: "{{ if .Values.a }}\n" + POD + "{{ else }}\n" + POD + EDIT + "{{ end }}"},
+        {PATH: POD.replace("containers:", "containers:⟦¦\n        - {name: {{ .Values.agent }}, args: [run]}⟧")},
+        {PATH: POD.replace("{{ .Release.Name }}", "web⟦¦\n  labels: {team: a}⟧"), OTHER: POD + EDIT},
+    ],
+)
+async def test_an_edit_that_may_concern_another_workload_or_container_keeps_the_pause(files):
+    assert not await ends_pause(files)
+
+
+@pytest.mark.parametrize(("containers", "ends"), [(("proxy", "web"), False), (("web", "proxy"), True)])
+async def test_a_sidecar_that_comes_first_keeps_the_pause(containers, ends):
+    assert await ends_pause({PATH: POD + EDIT}, containers) is ends
