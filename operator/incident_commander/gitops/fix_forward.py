@@ -52,8 +52,11 @@ def identify_fixed_fields(obj: Object, faulty: Sequence[Layer], fixed: Sequence[
 
 
 def changes_fault(obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed: Collection[str]) -> bool:
-    """Return True if the newer definition changes a faulty field."""
-    return any(_identify(obj, field) in fixed for field in list_known_changes(obj, faulty, newer))
+    """Return True if the newer definition changes a faulty field, other than by renaming its Helm key."""
+    changed, old, new = list_known_changes(obj, faulty, newer), flatten(obj, faulty), flatten(obj, newer)
+    faults = [field for field in changed if _identify(obj, field) in fixed]
+    added = [new[field] for field in changed if field[0] == VALUES and field not in old and field not in faults]
+    return any(field in new or old[field] not in added for field in faults)
 
 
 def list_known_changes(
@@ -66,6 +69,8 @@ def list_known_changes(
     if charts is None:
         return changed
     (old, new), before, after = charts, flatten(obj, faulty), flatten(obj, newer)
+    # A new switch usually defaults to what the template did before.
+    changed = [f for f in changed if f in before or not isinstance(after[f], bool)]
     return [f for f in changed if new.has_more(after.get(f, ""), old) or old.has_more(before.get(f, ""), new)]
 
 

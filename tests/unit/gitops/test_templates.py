@@ -145,6 +145,8 @@ async def ends_pause(files, containers=("web",)):
         ("env: [{name: IP, valueFrom: {fieldRef: {⟦apiVersion: v1, ¦⟧fieldPath: status.podIP}}}]", {}),
         ("image: web:⟦{{ .Values.image.tag }}¦2⟧", {}),
         ("args: [⟦{{ .Values.mode }}¦fast⟧]", {VALUES: "mode: fast"}),
+        ("args:\n⟦¦{{ if .Values.config.a }}⟧\n- -a\n⟦¦{{ end }}⟧", {VALUES: "⟦¦config: {a: true}⟧"}),
+        ("image: web:{{ .Values.image.⟦tag¦version⟧ }}", {VALUES: "⟦¦image: {repository: web, version: 2}⟧"}),
         ("args: [⟦--port=80¦--port, '80'⟧]", {}),
         ("command: [app⟦, serve]¦]\nargs: [serve]⟧", {}),
         ("args:\n- |\n  ⟦¦# Starts the server.\n  ⟧serve", {}),
