@@ -96,3 +96,9 @@ def test_a_release_that_serves_after_crashing_at_startup_is_not_rolled_back():
     service = ServiceSpec("billing", "newsletter", replicas=1)
     activities = (Activity("crash-at-start", service.key, 712), Activity("annotate", service.key, 800))
     assert "AlertReceived" in run_without_violations(Trial(1, (service,), activities=activities))
+
+
+def test_a_line_that_ready_replicas_also_log_is_not_quoted_as_the_cause():
+    trace = run_without_violations(compose("erroring-pod"))
+    assert "gets HTTP 500" in trace
+    assert "reports: starting" not in trace

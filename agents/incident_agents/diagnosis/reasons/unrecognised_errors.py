@@ -7,7 +7,12 @@ import re
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.reasons.reason import Reason
-from incident_agents.diagnosis.symptoms.log_highlights import cite_last_lines, is_uninformative, rank_log_lines
+from incident_agents.diagnosis.symptoms.log_highlights import (
+    cite_last_lines,
+    is_logged_by_ready_replica,
+    is_uninformative,
+    rank_log_lines,
+)
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
@@ -40,6 +45,8 @@ def explain_unrecognised_error(case: Case, finding: Finding) -> Reason | None:
     if not citations or _ACCESS_LOG.search(citations[0].value) or is_uninformative(citations[0].value):
         return None
     line = citations[0].value
+    if any(is_logged_by_ready_replica(case, pod, log, line) for log in logs):
+        return None
     # Prefer the whole line: a structured record's message may omit the subject.
     excerpt = line if len(line) <= _MAX_QUOTE_LENGTH else extract_message(line, _MAX_QUOTE_LENGTH)
     return Reason(f"{fields.name(pod)} reports: {excerpt}", (citations[0],), confirmed=False)

@@ -183,6 +183,12 @@ def is_uninformative(line: str) -> bool:
     return _WORD.search(message) is None or _SHUTDOWN.search(message) is not None
 
 
+def is_logged_by_ready_replica(case: Case, pod: Object, log: Log, line: str) -> bool:
+    """Return True if the same container of a ready replica logs lines like this one."""
+    summary = summarise([line], baseline=_get_baseline(case, pod, log))
+    return summary.compared and not summary.new
+
+
 def is_shell_trace(line: str) -> bool:
     """Return True if the line is shell trace output (``set -x``)."""
     return _TRACED.match(line) is not None
