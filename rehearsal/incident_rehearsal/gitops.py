@@ -5,6 +5,7 @@ Like the real tools, it deploys the revision that it last fetched, so resuming w
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -54,6 +55,8 @@ class SimulatedGitOps:
         """The files whose object was reset because it had drifted."""
         self.is_deploying_fix = False
         """Whether the current watch event deploys one of the operator's pull requests."""
+        self.history: defaultdict[str, list[tuple[float, str]]] = defaultdict(list)
+        """The states of each pull request and of each object's reconciliation, with the times they began."""
         self._fixes: set[str] = set()
         self._directories: dict[str, _Directory] = {}
         if not world.api.store.get(NAMESPACE, None, self.namespace):
@@ -125,7 +128,14 @@ class SimulatedGitOps:
         automated = dig(spec, "syncPolicy", "automated")
         return automated is None or automated.get("enabled") is False
 
+    def _record_state(self, subject: str, state: str, initial: str = "") -> None:
+        states = self.history[subject]
+        if state != (states[-1][1] if states else initial):
+            states.append((self.world.clock.elapsed(), state))
+
     def _sync_all(self) -> None:
+        for number, request in enumerate(self.forge.requests, 1):
+            self._record_state(f"pull request {number}", request.state.name.lower())
         for name in self._directories:
             self._sync(name)
 
@@ -146,7 +156,9 @@ class SimulatedGitOps:
                 continue
             if self._is_autoscaled(live):  # Teams leave this field to the autoscaler.
                 declared["spec"]["replicas"] = live["spec"]["replicas"]
-            if not self.is_paused(live):
+            is_paused = self.is_paused(live)
+            self._record_state(f"{self.kind.kind} sync of {path}", "paused" if is_paused else "resumed", "resumed")
+            if not is_paused:
                 live, state.synced = self._apply(state, path, live), state.fetched
             status = "Synced" if _select_fields(live) == _select_fields(declared) else "OutOfSync"
             resources.append({"group": kind.group, "kind": kind.kind, **declared["metadata"], "status": status})

@@ -135,6 +135,7 @@ def test_a_false_diagnosis_that_leads_only_to_an_escalation_does_not_prevent_the
     assert (result.verdict, result.violations) == (Verdict.RESTORED, ())
 
 
+@pytest.mark.slow
 def test_the_first_victim_of_a_shared_outage_is_not_restarted():
     trial = compose("silent-common-cause")
     first, *others = trial.faults

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Sequence
 
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import Incident, Outcome
 from incident_rehearsal.campaign.model import Block, Miss
 
 _SOURCES = {
@@ -48,7 +48,8 @@ def list_blocks(incident: Incident) -> Iterator[Block]:
     """Yield what blocked each of an Incident's fixes."""
     status = incident.status
     planned = status.plan.runbook if status.plan and not status.plan.only_asks else ""
-    for rejected in status.rejected_plans or ():
+    # The alternatives to a fix that worked were not needed.
+    for rejected in () if status.outcome is Outcome.REMEDIATED else status.rejected_plans or ():
         limit = _POLICY_FIELD.search(rejected.message)
         if source := _SOURCES.get(rejected.reason, ("policy", limit[0]) if limit else None):
             yield Block(source[0], rejected.reason, status.policy, source[1], rejected.runbook)

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.chaos import generate_disruptions
 from incident_rehearsal.campaign.families import FAMILIES
@@ -114,6 +115,9 @@ def compose_trial(seed: int, inputs: Inputs, families: Sequence[Family], situati
     activities = list(_generate_routine(rng, services[len(faults) :], at))
     if situation.activity:
         activities.append(Activity(situation.activity, faults[0].service, at + rng.randint(*situation.delay_seconds)))
+    if any(policy.spec.git_ops in (GitOps.PULL_REQUEST, GitOps.MITIGATE) for policy in inputs.policies):
+        unreviewed = () if "gitOps" in situation.policy else services[: len(faults)]
+        activities += [Activity("merge", service.key, at - 100) for service in unreviewed if "gitops" in service.traits]
     disabled = tuple(ActionName) if situation.disables_actions else ()
     policy = merge(_generate_policy(rng, families), dict(situation.policy))
     return Trial(seed, tuple(services), tuple(faults), tuple(activities), (), situation.mode, policy, disabled)

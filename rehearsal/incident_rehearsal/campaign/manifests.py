@@ -170,6 +170,7 @@ def describe_workload(workload: Object, objects: Sequence[Object]) -> ServiceSpe
         "file-config": "ConfigMap" in parts and parts["ConfigMap"] not in env_sources,
         "volume": "PersistentVolumeClaim" in parts,
         "recreate": dig(workload, "spec", "strategy", "type") == "Recreate",
+        "ordered": workload["kind"] == "StatefulSet" and dig(workload, "spec", "podManagementPolicy") != "Parallel",
         "always-pull": container.get("imagePullPolicy") == "Always",
         "no-history": dig(workload, "spec", "revisionHistoryLimit") == 0,
         "gitops": any(

@@ -106,9 +106,13 @@ class Oracle:
         return [self._observer.get_health(key, start), *later]
 
     def measure_recovery(self) -> float | None:
-        """Return the longest time to lasting health, or None unless the operator ended every fixable outage."""
+        """Return the longest time to lasting health, or None unless the operator ended every fixable outage.
+
+        If no fix was required, the outages that the operator was allowed to fix are used instead.
+        """
         durations = []
-        for expectation in (expectation for expectation in self._expectations if expectation.fixable):
+        required = [expectation for expectation in self._expectations if expectation.fixable]
+        for expectation in required or [e for e in self._expectations if e.may_act and e.family.fixes]:
             specs = (workload.spec for workload in expectation.roles.values())
             histories = [self._observer.health[spec.key] for spec in specs if "opted-out" not in spec.traits]
             if not all(history[-1].is_healthy for history in histories) or not any(

@@ -171,6 +171,13 @@ class Simulation:
             for incident in incidents
             for entry in incident.status.timeline
         ]
+        lines += [
+            ((alert.starts_at - started).total_seconds(), f"Incident {incident.key}: alert {alert.name} started")
+            for incident in incidents
+            for alert in incident.spec.alerts
+        ]
+        for subject, states in self.site.gitops.history.items() if self.site.gitops else ():
+            lines += [(at, f"git: {subject} is {state}") for at, state in states]
         return tuple(f"{int(at):5d} s  {text}" for at, text in sorted(lines, key=lambda line: line[0]))
 
 

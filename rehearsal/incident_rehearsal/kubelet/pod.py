@@ -131,7 +131,8 @@ class PodWorker:
     def _probe_readiness(self, container: Container, probe: dict[str, Any], streak: Streak) -> None:
         if not container.running or container.age < float(probe.get("initialDelaySeconds", 0)):
             return
-        failure = self._run_probe(container, probe)
+        if (failure := self._run_probe(container, probe)) is None:
+            return
         streak.count(container.run, failed=bool(failure))
         if failure:
             self.event("Warning", "Unhealthy", f"Readiness probe failed: {failure}", container.name)
@@ -153,9 +154,14 @@ class PodWorker:
             self.event("Normal", "Killing", text, container.name)
             container.terminate(137, "Error")
 
-    def _run_probe(self, container: Container, probe: dict[str, Any]) -> str:
-        """Return the probe's failure message, or an empty string on success."""
+    def _run_probe(self, container: Container, probe: dict[str, Any]) -> str | None:
+        """Return the probe's failure message, an empty string on success, or None if the probe cannot be run."""
         ports = {str(p.get("name", "")): int(p["containerPort"]) for p in container.spec.get("ports") or []}
+        port = str((probe.get("httpGet") or probe.get("tcpSocket") or {}).get("port", 0))
+        if not port.isdecimal() and port not in ports:
+            text = f'Probe errored: strconv.Atoi: parsing "{port}": invalid syntax'
+            self.event("Warning", "Unhealthy", text, container.name)
+            return None
         return probe_failure(probe, container.behaviour, container.age, self._ip, ports)
 
     def _set_ready(self, container: Container, *, ready: bool) -> None:

@@ -115,6 +115,7 @@ FAMILIES = (
         "replace-pod-of-old-revision",
         (ActionName.DELETE_POD,),
         kinds=_STATEFUL,
+        needs=("ordered",),
     ),
     Family(
         "greedy-release",

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from incident_commander.api.kinds import NAMESPACE, REMEDIATION_POLICY, RUNBOOK, Kind
 from incident_commander.api.names import LABEL_MANAGED
-from incident_commander.api.policy import Mode
+from incident_commander.api.policy import Detection, Mode, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.statement import Severity
 from incident_commander.evidence.kube import fields
 from incident_commander.planning.policy import select_policy
@@ -105,7 +105,7 @@ def _check_policies(inputs: Inputs) -> Iterator[str]:
     if not inputs.policies:
         return
     workloads = _list_workloads(inputs.workloads)
-    modes = {format_reference(obj): _find_modes(inputs, obj) for obj in workloads}
+    modes = {format_reference(obj): {spec.mode for spec in _select_specs(inputs.policies, obj)} for obj in workloads}
     if unmatched := [reference for reference, matched in modes.items() if not matched]:
         yield (
             f"No policy matches {len(unmatched)} of {len(workloads)} workloads, such as {unmatched[0]}, so they are "
@@ -116,13 +116,21 @@ def _check_policies(inputs: Inputs) -> Iterator[str]:
     effective = {mode for matched in modes.values() for mode in matched} or {p.spec.mode for p in inputs.policies}
     if effective == {Mode.OBSERVE}:
         yield "The effective mode is Observe, so no fix is executed. Rehearse a copy with spec.mode: Auto."
+    watching = [policy for policy in inputs.policies if policy.spec.detection is Detection.WATCH]
+    for obj in (obj for obj in workloads if _select_specs(watching, obj)):
+        specs = _select_specs(inputs.policies, obj, (Severity.WARNING, Severity.CRITICAL))
+        if any(spec.detection is not Detection.WATCH for spec in specs):
+            yield f"Detection is off for {format_reference(obj)}. Set detection: Watch in every policy that matches it."
+            break
 
 
-def _find_modes(inputs: Inputs, workload: Object) -> set[Mode]:
-    """Return a workload's effective modes across all severities, which is empty if no policy matches."""
+def _select_specs(
+    policies: Sequence[RemediationPolicy], workload: Object, severities: Iterable[Severity] = Severity
+) -> list[RemediationPolicySpec]:
+    """Return a workload's effective policy for each severity that has one."""
     namespace, labels, kind = fields.namespace(workload), labels_of(workload), workload["kind"]
-    policies = (
-        select_policy(inputs.policies, namespace=namespace, labels=labels, severity=severity, target_kind=kind)
-        for severity in Severity
+    selected = (
+        select_policy(policies, namespace=namespace, labels=labels, severity=severity, target_kind=kind)
+        for severity in severities
     )
-    return {policy.spec.mode for policy in policies if policy is not None}
+    return [policy.spec for policy in selected if policy is not None]
