@@ -1751,13 +1751,6 @@ spec:
                           description: How the fix is verified.
                           type: object
                           x-kubernetes-map-type: atomic
-                          x-kubernetes-validations:
-                            - rule: >-
-                                !has(self.settleSeconds) || !has(self.windowSeconds) || self.settleSeconds < self.windowSeconds
-                              message: settleSeconds must be smaller than windowSeconds, or nothing would be measured
-                            - rule: >-
-                                !has(self.pollSeconds) || !has(self.windowSeconds) || self.pollSeconds <= self.windowSeconds
-                              message: pollSeconds must not be greater than windowSeconds, or nothing would be measured
                           properties:
                             windowSeconds:
                               description: Length of the verification window in seconds.
@@ -1787,8 +1780,7 @@ spec:
                                 Additional PromQL checks that must pass. An empty result is Inconclusive, never Pass.
                               type: array
                               maxItems: 8
-                              x-kubernetes-list-type: map
-                              x-kubernetes-list-map-keys: [name]
+                              x-kubernetes-list-type: atomic
                               items:
                                 type: object
                                 x-kubernetes-map-type: atomic

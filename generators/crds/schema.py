@@ -106,7 +106,8 @@ def _convert_field(schema: Schema, path: str) -> Schema:
         node[inner].pop("description", None)
     if path.startswith("status.") and path != "status." and "properties" in node:  # one component writes all of it
         node["x-kubernetes-map-type"] = "atomic"
-    if path.startswith("status.plan."):  # signed and already validated, so never merged or revalidated
+    # A plan is signed and already validated, so it is never merged or revalidated.
+    if path.startswith(("status.plan.", "status.consensus.certifiedPlan.")):
         node.pop("x-kubernetes-list-map-keys", None)
         node.pop("x-kubernetes-validations", None)
     node["x-kubernetes-list-type"] = _list_type(node, path) if node["type"] == "array" else None

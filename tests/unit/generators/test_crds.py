@@ -100,3 +100,8 @@ def test_the_table_of_incidents_says_what_each_is_about_and_a_usual_line_is_unde
     assert [column.field for column in incident.columns] == list(line)
     cells = ["kubepodcrashlooping-5f2c81a90d", *line.values(), "12m"]
     assert len("   ".join(cells)) < 120, "kubectl has three blanks between columns"
+
+
+def test_every_stored_plan_is_valid_as_a_certified_plan() -> None:
+    fields = dict(own_nodes(next(resource for resource in RESOURCES if resource.kind == kinds.INCIDENT)))
+    assert fields["status.consensus.certifiedPlan"]["properties"] == fields["status.plan"]["properties"]
