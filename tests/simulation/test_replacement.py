@@ -15,6 +15,7 @@ from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 LEAKING = Behaviour(memory_growth=MIB / 5)
+UNPROBED = {"readinessProbe": None}
 
 
 def crash(*lines, after=()):
@@ -190,6 +191,30 @@ async def test_a_limit_with_which_no_pod_was_ready_is_rolled_back(members):
     app = await App(lambda _: Behaviour(memory_bytes=150 * MIB, ready_after=20), replicas=1, members=members).wait()
     app.edit(resources={"limits": {"memory": "32Mi"}})
     await app.expect_fix()
+
+
+@pytest.mark.parametrize("members", ["", "OrderedReady"])
+async def test_a_limit_that_kills_unprobed_pods_at_startup_is_rolled_back(members):
+    app = App(lambda _: Behaviour(memory_bytes=150 * MIB), replicas=1, members=members, container=UNPROBED)
+    await app.wait()
+    app.edit(resources={"limits": {"memory": "32Mi"}})
+    await app.expect_fix()
+
+
+@pytest.mark.parametrize("is_replaced", [False, True])
+async def test_a_limit_with_which_an_unprobed_pod_served_needs_approval(is_replaced):
+    grown = []
+
+    def program(_):
+        return Behaviour(memory_bytes=150 * MIB) if grown else Behaviour(failing=lambda: Exit(137) if grown else None)
+
+    app = await App(program, replicas=1, container=UNPROBED).wait()
+    app.edit(resources={"limits": {"memory": "100Mi"}})
+    await app.wait(90)
+    grown.append(True)
+    if is_replaced:
+        app.world.api.delete(kinds.POD, "shop", app.ready()[0])
+    await app.expect_request("RollbackRollout", "lowered memory limit")
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
+from incident_commander.api.onset import MIN_HEALTHY_RUN, sum_backoff_seconds
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, list_pods
@@ -28,7 +29,10 @@ def may_have_served(pod: Object) -> bool:
 
 
 def was_never_ready(workload: Object, related: Objects) -> bool:
-    """Return True if no pod has been ready since the template was last edited. A plain restart is not an edit."""
+    """Return True if no pod has been ready since the template was last edited. A plain restart is not an edit.
+
+    Without a probe, a pod is ready for the moment before each startup crash. That readiness is ignored.
+    """
     history = list_revisions(workload, related)
     if len(history) < 2 or has_same_template(history[0], history[1]) or kinds.POD.resource not in related:
         return False
@@ -38,7 +42,28 @@ def was_never_ready(workload: Object, related: Objects) -> bool:
         or fields.text(workload, "status", "currentRevision") == history[0].name
     )
     newest = pods_of_revision(history[0], list_pods(workload, related))
-    return not is_complete and not any(map(may_have_served, newest))
+    once_ready, since = list(filter(may_have_served, newest)), history[0].since
+    if not once_ready:
+        return not is_complete
+    # A later pod may have replaced one that served.
+    has_first_pod = since is not None and any(
+        abs(created - since) < MIN_HEALTHY_RUN for created in filter(None, map(fields.created, once_ready))
+    )
+    return has_first_pod and all(any(_has_only_crashed(pod, c) for c in pods.containers(pod)) for pod in once_ready)
+
+
+def _has_only_crashed(pod: Object, container: pods.Container) -> bool:
+    """Return True if an unprobed container is down, and startup crashes and their backoff fill its pod's lifetime."""
+    _, last = container.termination() or ("", {})
+    started, finished = fields.moment(last, "startedAt"), fields.moment(last, "finishedAt")
+    created = fields.created(pod)
+    is_probed = container.spec.get("readinessProbe") or container.spec.get("startupProbe")
+    is_looping = container.restarts > 0 and not container.running and not container.init
+    if is_probed or not (is_looping and created and started and finished):
+        return False
+    backoff = timedelta(seconds=sum_backoff_seconds(container.restarts - 1))  # The first restart is immediate.
+    unexplained = started - created - backoff - container.restarts * (finished - started)
+    return finished - started <= _MAX_STARTUP_CRASH_RUN and unexplained < MIN_HEALTHY_RUN
 
 
 def has_run(container: pods.Container) -> bool:
