@@ -251,3 +251,15 @@ async def test_a_release_that_deadlocks_after_two_minutes_is_rolled_back():
     await app.wait()
     app.release()
     await app.expect_fix()
+
+
+async def test_the_rollback_of_a_silently_unready_single_member_is_offered():
+    app = await App(lambda c: Behaviour(accepts_probes=lambda: c.tag == "1"), replicas=1, members="OrderedReady").wait()
+    app.release()
+    await app.wait(240)
+    spec = {"severity": "Critical", "targetRef": app.kind.body(namespace="shop", name="app"), "description": "down"}
+    app.world.apply(kinds.INCIDENT, "shop", {"metadata": {"name": "reported"}, "spec": spec})
+    await app.expect_request("RollbackRollout", "a stateful workload needs 70%")
+    approval = {"planDigest": app.status.plan.digest, "decision": "Approve", "approver": "kim"}
+    app.world.edit(kinds.INCIDENT, "shop", "reported", spec=spec | {"approval": approval})
+    assert await app.system.engine.run(seconds=240, until=app.ready)

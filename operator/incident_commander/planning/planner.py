@@ -43,7 +43,7 @@ from incident_commander.planning.preconditions import require
 from incident_commander.planning.prevention import check_prevention, extend_verification, require_no_obstacle
 from incident_commander.planning.provenance import BY_FACT, eviction_name
 from incident_commander.planning.replacement.approval import check_replacement
-from incident_commander.planning.stakes import require_confidence
+from incident_commander.planning.stakes import explain_low_confidence, require_confidence
 from incident_commander.planning.stuck_pods import list_stuck_pods
 from incident_commander.ports import Object
 
@@ -333,6 +333,7 @@ def derive(
     reasons = [
         check_prevention(incident, plan, policy, (situation.target for situation in situations.values())),
         *replacement_reasons,
+        explain_low_confidence(plan, hypothesis, situations),
         find_onset_conflict(plan, hypothesis, situations),
         find_dependency_conflict(plan, hypothesis),
         find_intent_conflict(plan, hypothesis, situations, policy),

@@ -65,11 +65,16 @@ def _require_never_ready(hypothesis: Hypothesis, situation: Situation) -> None:
     target = situation.target
     if not was_never_ready(target, situation.related):
         raise Refusal("RevisionMayHaveWritten", f"pods of the latest revision of {reference(target)} may have served")
+    if may_have_upgraded_data(situation):
+        raise Refusal("RevisionMayHaveWritten", f"the new image of {reference(target)} may have upgraded its data")
+
+
+def may_have_upgraded_data(situation: Situation) -> bool:
+    """Return True if the newest revision runs a new image on a persistent volume."""
     new, old = (
         {c.spec.get("image") for c in containers(revision.template)} for revision in select_revisions(situation)
     )
-    if new != old and has_claims(target):
-        raise Refusal("RevisionMayHaveWritten", f"the new image of {reference(target)} may have upgraded its data")
+    return new != old and has_claims(situation.target)
 
 
 def _require_others_healthy(hypothesis: Hypothesis, situation: Situation) -> None:

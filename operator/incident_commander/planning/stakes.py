@@ -15,7 +15,9 @@ from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.pod_history import was_never_ready
 from incident_commander.evidence.kube.storage import has_claims
+from incident_commander.planning.preconditions import may_have_upgraded_data
 from incident_commander.ports import Object
 
 
@@ -84,6 +86,8 @@ def require_confidence(
             "NotInCluster", f"the cause cannot be fixed from within the cluster: {hypothesis.facts['outside']}"
         )
     stake = classify_plan_risk(plan, hypothesis, situations)
+    if explain_low_confidence(plan, hypothesis, situations):
+        stake = OTHER  # The plan needs approval instead.
     policy_minimum = policy.spec.min_confidence if policy is not None else 0
     if hypothesis.confidence < max(stake.min_confidence, policy_minimum):
         source = (
@@ -97,6 +101,20 @@ def require_confidence(
             f"{max(stake.min_confidence, policy_minimum)}% "
             f"is required ({source})",
         )
+
+
+def explain_low_confidence(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+    """Return why a doubtful rollback of a stateful revision that was never ready needs approval, or None."""
+    if not OTHER.min_confidence <= hypothesis.confidence < STATE.min_confidence:
+        return None
+    rolled_back = (situations[str(step.target)] for step in plan.steps if step.action is ActionName.ROLLBACK_ROLLOUT)
+    never_ready = [s for s in rolled_back if _is_stateful(s.target) and was_never_ready(s.target, s.related)]
+    if not never_ready or any(map(may_have_upgraded_data, never_ready)):
+        return None
+    return (
+        f"confidence in {hypothesis.cause} is {hypothesis.confidence}%, and an automatic rollback of a stateful "
+        f"workload needs {STATE.min_confidence}%"
+    )
 
 
 def _is_low_impact(step: Step) -> bool:
