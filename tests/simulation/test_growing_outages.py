@@ -13,7 +13,7 @@ from incident_rehearsal.campaign.model import Inputs
 from incident_rehearsal.campaign.run import Simulation
 from incident_rehearsal.campaign.situations import SITUATIONS
 from incident_rehearsal.system import build_policy
-from tests.simulation.test_related_incidents import Platform
+from tests.simulation.test_related_incidents import Platform, alert, webhook
 
 FAMILY = FAMILIES["recreate-rollback-while-dependency-down"]
 
@@ -36,6 +36,24 @@ async def test_a_critical_alert_after_a_resolved_warning_raises_the_same_page():
     assert len(platform.system.incidents()) == 1
     pages = [notice.severity for notice in platform.pager.notices if classify_notice(notice)[1] is Stage.CALL]
     assert pages == ["Warning", "Critical"]
+
+
+async def test_a_delayed_alert_joins_an_incident_that_was_escalated_without_a_cause():
+    platform = Platform(actions=["ScaleWorkload"])
+    platform.deploy("web")
+    await platform.run(seconds=60)
+    first = await platform.fire(0, alertname="Slow", deployment="web", severity="warning")
+    await platform.run(seconds=150)
+    await platform.resolve(first)
+    await platform.run(seconds=30)
+    [before] = platform.system.incidents()
+    delayed = alert(1, at=first["startsAt"], namespace="shop", alertname="Errors", deployment="web", severity="warning")
+    await platform.system.receive(webhook(delayed))
+    await platform.run(seconds=900)
+    [incident] = platform.system.incidents()
+    assert incident.status.planning_serial > before.status.planning_serial, "it is diagnosed again"
+    stages = [classify_notice(notice)[1] for notice in platform.pager.notices]
+    assert (stages.count(Stage.CALL), incident.status.problem.recovered_at) == (1, None)
 
 
 @pytest.mark.slow

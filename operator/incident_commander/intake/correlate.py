@@ -218,11 +218,9 @@ def _is_recurrence(alert: Alert, known: StoredIncident) -> bool:
     if not known.reopenable or not known.alerts or known.finished_at is None:
         return False
     # Alertmanager's grouping can delay an alert until after the end.
-    is_delayed, is_more_severe = alert.starts_at <= known.finished_at, _is_more_severe(alert, known)
-    if (is_delayed or is_more_severe) and not known.tracks_alerts:
+    is_delayed = alert.starts_at <= known.finished_at
+    if (is_delayed or _is_more_severe(alert, known)) and not known.tracks_alerts:
         return False  # The coordinator would not notice the alert.
-    if is_delayed and not is_more_severe and not _is_same_fault(alert, known):
-        return False
     entries = known.alerts.values()
     recovered = not any(entry.firing for entry in entries)
     another_pod = "pod" in alert.labels and any(entry.name == alert.name for entry in entries)
