@@ -41,6 +41,14 @@ class TestVoting:
         board.step(vote_envelopes=board.ballots(3) | doubts, now=later(60))
         assert "the schema may have changed" in board.status.plan.approval_reason
 
+    @pytest.mark.parametrize(("doubts", "phase"), [(1, Phase.EXECUTING), (2, Phase.AWAITING_APPROVAL)])
+    def test_two_voters_can_require_approval_despite_a_quorum(self, doubts: int, phase: Phase) -> None:
+        board = Board()
+        board.voting()
+        board.step(vote_envelopes=board.ballots(6 - doubts, doubts, reason="ApprovalNeeded", message="a staged edit"))
+        board.step(vote_envelopes=board.ballots(6))
+        assert board.status.phase is phase
+
     def test_three_of_six_is_not_a_quorum(self) -> None:
         board = Board()
         board.voting()

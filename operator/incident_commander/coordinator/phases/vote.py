@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from datetime import timedelta
 
 from incident_commander.api.agent import Quarantine
@@ -99,13 +100,11 @@ def count(view: View) -> Transition:
     consensus = status.consensus
     draft = Draft(view.incident, view.now)
     votes, invalid = _collect_votes(view, draft)
-    result = tally(votes, consensus.members, consensus.quorum, _list_required_roles(view))
-    if status.plan is not None:
-        result = require_log_readers(result, status.plan, votes, consensus.members)
+    result = _tally_round(view, votes)
     waiting = {m.agent for m in consensus.members} - {v.agent for v in votes}
     if result.decision is RoundDecision.CERTIFIED and waiting and not view.overdue:
         settings, latest = view.settings, max(vote.at for vote in votes)
-        automatic = view.mode is Mode.AUTO and not needs_approval(view.mode, status.plan)
+        automatic = view.mode is Mode.AUTO and not needs_approval(view.mode, status.plan) and not _list_doubts(votes)
         grace_seconds = settings.vote_grace_seconds if automatic else settings.unhurried_grace_seconds
         grace = (latest + timedelta(seconds=grace_seconds) - view.now).total_seconds()
         if grace > 0:
@@ -130,6 +129,18 @@ def count(view: View) -> Transition:
     if result.decision is RoundDecision.CERTIFIED and status.plan is not None:
         return _certify_plan(view, draft, status.plan, votes, result)
     return _handle_failed_round(view, draft, votes, result)
+
+
+def _tally_round(view: View, votes: list[RecordedVote]) -> Tally:
+    """Tally the votes. A quorum does not overrule the log readers, or f+1 voters that require approval."""
+    plan, consensus = view.incident.status.plan, view.incident.status.consensus
+    result = tally(votes, consensus.members, consensus.quorum, _list_required_roles(view))
+    if plan is not None:
+        result = require_log_readers(result, plan, votes, consensus.members)
+    doubts = _list_doubts(votes)
+    if result.decision is RoundDecision.CERTIFIED and len(doubts) > consensus.faults:
+        result = replace(result, decision=RoundDecision.REJECTED, message=f"{len(doubts)} agents require approval")
+    return result
 
 
 def _collect_votes(view: View, draft: Draft) -> tuple[list[RecordedVote], list[tuple[str, str, str]]]:
@@ -226,7 +237,7 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     rejected = result.decision is RoundDecision.REJECTED
     against = [f"{v.role} ({v.reason})" for v in votes if v.decision is not Decision.APPROVE]
     rejections = [v for v in votes if v.decision is Decision.REJECT]
-    doubts = [v.message for v in rejections if v.reason == VoteReason.APPROVAL_NEEDED]
+    doubts = _list_doubts(votes)
     is_outdated = any(v.reason == Reason.PLAN_STALE or v.reason in TEMPORARY_REASONS for v in rejections)
     stale = is_outdated or bool(doubts)  # In both cases the Runbook may be planned again.
     decision = RoundDecision.STALE if stale else RoundDecision.REJECTED if rejected else RoundDecision.EXPIRED
@@ -247,6 +258,11 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     draft.record(reason, message, warning=True)
     dissent = sum(v.decision is not Decision.APPROVE and v.reason not in TEMPORARY_REASONS for v in votes)
     return replan_or_escalate(view, draft, reason, message, outvoted=dissent > consensus.faults)
+
+
+def _list_doubts(votes: Iterable[RecordedVote]) -> list[str]:
+    """Return the reasons for which voters accept the plan only with a user's approval."""
+    return [v.message for v in votes if v.decision is Decision.REJECT and v.reason == VoteReason.APPROVAL_NEEDED]
 
 
 def _join_reasons(reasons: Iterable[str]) -> str:
