@@ -270,3 +270,16 @@ def test_a_volume_that_is_read_only_needs_no_other_owner() -> None:
     assert "dmesg" in top.facts["remedy"]
     pod["spec"]["containers"][0]["volumeMounts"][0]["readOnly"] = True
     assert "Remove readOnly from the mount at /data" in made.diagnose().hypotheses[0].facts["remedy"]
+
+
+@pytest.mark.parametrize(
+    ("reason", "cause"),
+    [("FailedMount", Cause.VOLUME_MOUNT_FAILED), ("FailedCreatePodSandBox", Cause.POD_SANDBOX_FAILED)],
+)
+@pytest.mark.parametrize(("state", "age", "is_cause"), [("running", 50, False), ("terminated", 500, True)])
+def test_a_set_up_error_is_over_once_an_init_container_starts(reason, cause, state, age, is_cause) -> None:
+    made = meets(reason, f"{MOUNT}failed to fetch token")
+    pod = made.pods["orders"]
+    pod["spec"]["initContainers"] = [{"name": "migrate", "image": "orders:1"}]
+    pod["status"]["initContainerStatuses"] = [{"name": "migrate", "state": {state: {"startedAt": ago(seconds=age)}}}]
+    assert (cause in [hypothesis.cause for hypothesis in made.diagnose().hypotheses]) == is_cause

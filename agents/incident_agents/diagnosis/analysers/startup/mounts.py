@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from datetime import timedelta
 
-from incident_agents.diagnosis.analysers.startup.startup import waits_for_start
+from incident_agents.diagnosis.analysers.startup.startup import list_setup_errors, waits_for_start
 from incident_agents.diagnosis.case import Case, find_claim, group_by
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.custom_resources import tools
@@ -76,7 +76,10 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _check_nodes(case: Case) -> Iterator[Finding]:
     """Yield a finding if a single node cannot mount a volume that another node can."""
     waiting = [
-        (pod, e) for _, pod in case.unhealthy_pods if waits_for_start(pod) for e in case.events(pod, "FailedMount")
+        (pod, e)
+        for _, pod in case.unhealthy_pods
+        if waits_for_start(pod)
+        for e in list_setup_errors(case, pod, "FailedMount")
     ]
     classified = [(pod, e, match_failure_mode(fields.text(e, "message"), _FAILURES)) for pod, e in waiting]
     node_failures = [
@@ -123,8 +126,8 @@ def _find_ready_peer(case: Case, pod: Object, node: str) -> Object | None:
 
 def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
     """Return a finding if the pod's Events show a volume that cannot be attached or mounted."""
-    events = case.events(
-        pod, "FailedMount", "FailedAttachVolume", "FailedMapVolume", "VolumeResizeFailed", _OWNERSHIP_EVENT
+    events = list_setup_errors(
+        case, pod, "FailedMount", "FailedAttachVolume", "FailedMapVolume", "VolumeResizeFailed", _OWNERSHIP_EVENT
     )
     if any(_CONFIG_MISSING.search(fields.text(e, "message")) for e in events):
         events = [e for e in events if not _GENERIC_MOUNT_ERROR.match(fields.text(e, "message"))]

@@ -17,8 +17,10 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence.config_state import has_started_since
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.lines import clean_line
+from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -50,11 +52,16 @@ def waits_for_start(pod: Object) -> bool:
     )
 
 
+def list_setup_errors(case: Case, pod: Object, *reasons: str) -> list[Object]:
+    """Return the pod's Events with these reasons, except those after which a container has started."""
+    dated = ((event, fields.parse_moment(event_time(event))) for event in case.events(pod, *reasons))
+    return [event for event, at in dated if at is None or not has_started_since(pod, at)]
+
+
 def _check_sandbox(case: Case, workload: Workload, pod: Object) -> Finding | None:
     """Return a finding if the pod's sandbox cannot be created, or its start runs out of memory."""
-    errors = [
-        (e, fields.text(e, "message")) for e in case.events(pod, "FailedCreatePodSandBox", "FailedCreatePodContainer")
-    ]
+    reasons = ("FailedCreatePodSandBox", "FailedCreatePodContainer")
+    errors = [(e, fields.text(e, "message")) for e in case.events(pod, *reasons)]
     failed_starts = [c for c in pods.containers(pod) if c.waiting in ("RunContainerError", "CreateContainerError")]
     oom_statuses = [citing.cite_object(pod, path) for path in _find_init_oom_messages(pod)]
     oom_events = [e for e, message in errors if _OOM.search(message)]
@@ -68,7 +75,7 @@ def _check_sandbox(case: Case, workload: Workload, pod: Object) -> Finding | Non
             _build_memory_finding(workload, pod, [citing.cite_object(pod, undersized)]),
             confidence=estimate(Basis.OBSERVED, alternatives=1),
         )
-    if not errors or not waits_for_start(pod):
+    if not list_setup_errors(case, pod, *reasons) or not waits_for_start(pod):
         return None
     message, node = clean_line(errors[0][1]), fields.text(pod, "spec", "nodeName")
     failure = classify_sandbox_failure(errors[0][1], node)
