@@ -1,5 +1,6 @@
 """Every kind of workload is found as a dependant, and relies on an edit only if it can have read it."""
 
+from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
@@ -72,3 +73,16 @@ def test_only_a_write_to_a_key_in_use_is_an_edit(owned, expected):
     entry = {"manager": "kubectl-edit", "time": EDITED.isoformat(), "fieldsV1": owned}
     config = {"metadata": {"name": "settings", "managedFields": [entry]}}
     assert edited_at(config, {"spec": mounted(["url"])}) == expected
+
+
+@pytest.mark.parametrize(("second", "crashes", "relies"), [(0, 1, False), (0, 0, True), (1, 1, True)])
+def test_a_start_in_the_second_of_an_edit_that_crashes_newer_pods_came_before_it(second, crashes, relies):
+    running = {"name": "c", "ready": True, "state": {"running": {"startedAt": f"2026-03-01T12:00:0{second}Z"}}}
+    crashing = {
+        "name": "c",
+        "state": {"waiting": {"reason": "CrashLoopBackOff"}},
+        "lastState": {"terminated": {"exitCode": 1, "startedAt": "2026-03-01T12:00:09Z"}},
+    }
+    (reader,) = find_dependants(CONFIG, listed(kinds.POD, BY_ENV, READY | {"containerStatuses": [running]}))
+    newer = listed(kinds.POD, BY_ENV, {"phase": "Running", "containerStatuses": [crashing]})["pods"] * crashes
+    assert relies_on_edit(replace(reader, pods=[*reader.pods, *newer]), CONFIG, ["url"], EDITED) is relies
