@@ -26,8 +26,8 @@ from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.provenance import same_object
 
-MISSING_EVIDENCE_REASONS = frozenset({VoteReason.OTHER_PLAN, "MissingFact", "NotSureEnough"})
-"""Objections that logs can resolve. A failed precondition or guard is not one of them."""
+MISSING_EVIDENCE_REASONS = frozenset({VoteReason.OTHER_PLAN, "MissingFact", "NotSureEnough", "ConfigUnchanged"})
+"""Objections that logs can resolve. Beside ready pods, only a logged error shows that configuration is stale."""
 _RESTRICTING_FACTS = ("unreachableHost", "outside", "migrated", "migrationUnknown")
 """Facts from logs that can only stop a plan or make it need approval."""
 

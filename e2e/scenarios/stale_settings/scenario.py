@@ -12,6 +12,8 @@ async def play(stage: Stage) -> None:
     config_maps = f"/api/v1/namespaces/{stage.namespace}/configmaps"
     await stage.api.merge(f"{config_maps}/settings", {"data": {"DB_LOGIN": "orders-2"}})
     await stage.change(f"{config_maps}/store", {"data": {"login": "orders-2"}})
+    # A database rejects all clients at once. A pod update makes the kubelet refresh the volume without its usual delay.
+    await stage.kubectl("annotate", "pods", "--all", "example.com/rotated=true")
     incident = await stage.ended(await stage.incident(240), "Resolved", "Remediated")
     stage.diagnosed(incident, "DatabaseCredentialsInvalid")
     stage.attempted(incident, "RestartRollout")
