@@ -13,7 +13,7 @@ from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
 from incident_rehearsal.prometheus.rules import Rule
 from tests.simulation.run import withhold_logs
-from tests.simulation.test_blast_radius import Shop
+from tests.simulation.test_blast_radius import MOUNT, Shop
 
 REFUSED = (
     'django.db.utils.OperationalError: connection to server at "db" (10.96.0.7), port 5432 failed: '
@@ -130,3 +130,29 @@ async def test_an_error_that_is_logged_after_the_published_diagnosis_still_reach
     await shop.break_web_by_edit()
     status = await shop.result()
     assert status.outcome == "Remediated", status.message
+
+
+async def test_a_restart_is_offered_if_a_rotated_login_fails_in_only_one_pod():
+    shop, rejected = Shop(), []
+
+    def program(context):
+        def log_in():
+            name = context.pod["metadata"]["name"]
+            for pod, container in shop.world.kubelet.running() if name in rejected else ():
+                if pod["metadata"]["name"] == name:
+                    container.write_log('FATAL: password authentication failed for user "orders-1"')
+            return name not in rejected
+
+        return Behaviour(accepts_probes=log_in)
+
+    shop.add_policy("web", actions=["RestartRollout"])
+    shop.world.set_config("shop", "login", {"DB_LOGIN": "orders-1"})
+    web = shop.deploy("web", program, config="login")
+    web.roll_out(**MOUNT)
+    await shop.wait(1800)
+    shop.world.set_config("shop", "login", {"DB_LOGIN": "orders-2"})
+    await shop.wait(2)
+    shop.set_timeout("6")  # Voters without logs suspect this edit instead.
+    rejected.append(web.stage(None, "").pods()[0]["metadata"]["name"])
+    status = await shop.result()
+    assert (status.phase, status.action) == (Phase.AWAITING_APPROVAL, "RestartRollout"), status.message
