@@ -263,3 +263,16 @@ async def test_the_rollback_of_a_silently_unready_single_member_is_offered():
     approval = {"planDigest": app.status.plan.digest, "decision": "Approve", "approver": "kim"}
     app.world.edit(kinds.INCIDENT, "shop", "reported", spec=spec | {"approval": approval})
     assert await app.system.engine.run(seconds=240, until=app.ready)
+
+
+async def test_a_security_context_with_which_unprobed_pods_briefly_served_needs_approval():
+    faults = []
+
+    def program(_):
+        return crash() if faults else Behaviour(failing=lambda: next(iter(faults), None))
+
+    app = await App(program, replicas=2, container=UNPROBED).wait()
+    app.edit(securityContext={"runAsUser": 1000, "allowPrivilegeEscalation": False})
+    await app.wait(20)
+    faults.append(Exit(1, ("panic: nil map",)))
+    await app.expect_request("RollbackRollout", "securityContext")

@@ -82,12 +82,10 @@ def relies_on_edit(
     working = [pod for pod in reader.pods if pods.is_ready(pod) or pods.phase(pod) == "Succeeded"]
     working = [pod for pod in working if now is None or not _is_between_crashes(pod, at, now)]
     succeeded = fields.moment(reader.workload, "status", "lastSuccessfulTime")
-    broken = any(
-        pods.find_container_problems(pod) and has_started_since(pod, at) and (readiness_changed_at(pod) or at) >= at
-        for pod in reader.pods
-    )
-    # Timestamps have whole seconds. If the edit breaks new pods, one that works started before it within that second.
-    since = at + timedelta(seconds=1) if broken else at
+    newer = (pod for pod in reader.pods if has_started_since(pod, at) and (readiness_changed_at(pod) or at) >= at)
+    broken = [problem for pod in newer for problem in pods.find_container_problems(pod)]
+    # Timestamps have whole seconds. If the edit crashes new pods, one that works started before it in that second.
+    since = at + timedelta(seconds=1) if any(problem.restarts for problem in broken) else at
     if any(has_started_since(pod, since) for pod in working) or (succeeded is not None and succeeded > at):
         return True
     return not broken and any(pods.is_ready(pod) and is_updated_in_place(pod_spec(pod), source) for pod in working)

@@ -78,11 +78,8 @@ def test_only_a_write_to_a_key_in_use_is_an_edit(owned, expected):
 @pytest.mark.parametrize(("second", "crashes", "relies"), [(0, 1, False), (0, 0, True), (1, 1, True)])
 def test_a_start_in_the_second_of_an_edit_that_crashes_newer_pods_came_before_it(second, crashes, relies):
     running = {"name": "c", "ready": True, "state": {"running": {"startedAt": f"2026-03-01T12:00:0{second}Z"}}}
-    crashing = {
-        "name": "c",
-        "state": {"waiting": {"reason": "CrashLoopBackOff"}},
-        "lastState": {"terminated": {"exitCode": 1, "startedAt": "2026-03-01T12:00:09Z"}},
-    }
+    state = {"running": {"startedAt": "2026-03-01T12:00:09Z"}}
+    unready = {"name": "c", "ready": False, "restartCount": crashes, "state": state}
     (reader,) = find_dependants(CONFIG, listed(kinds.POD, BY_ENV, READY | {"containerStatuses": [running]}))
-    newer = listed(kinds.POD, BY_ENV, {"phase": "Running", "containerStatuses": [crashing]})["pods"] * crashes
+    newer = listed(kinds.POD, BY_ENV, {"phase": "Running", "containerStatuses": [unready]})["pods"]
     assert relies_on_edit(replace(reader, pods=[*reader.pods, *newer]), CONFIG, ["url"], EDITED) is relies

@@ -31,7 +31,7 @@ def may_have_served(pod: Object) -> bool:
 def was_never_ready(workload: Object, related: Objects) -> bool:
     """Return True if no pod has been ready since the template was last edited. A plain restart is not an edit.
 
-    Without a probe, a pod is ready for the moment before each startup crash. That readiness is ignored.
+    Without a probe, a pod is ready for the moment before each OOM kill at startup. That readiness is ignored.
     """
     history = list_revisions(workload, related)
     if len(history) < 2 or has_same_template(history[0], history[1]) or kinds.POD.resource not in related:
@@ -53,13 +53,13 @@ def was_never_ready(workload: Object, related: Objects) -> bool:
 
 
 def _has_only_crashed(pod: Object, container: pods.Container) -> bool:
-    """Return True if an unprobed container is down, and startup crashes and their backoff fill its pod's lifetime."""
+    """Return True if an unprobed container is down, and OOM kills at startup and backoff fill its pod's lifetime."""
     _, last = container.termination() or ("", {})
     started, finished = fields.moment(last, "startedAt"), fields.moment(last, "finishedAt")
     created = fields.created(pod)
     is_probed = container.spec.get("readinessProbe") or container.spec.get("startupProbe")
     is_looping = container.restarts > 0 and not container.running and not container.init
-    if is_probed or not (is_looping and created and started and finished):
+    if is_probed or last.get("reason") != "OOMKilled" or not (is_looping and created and started and finished):
         return False
     backoff = timedelta(seconds=sum_backoff_seconds(container.restarts - 1))  # The first restart is immediate.
     unexplained = started - created - backoff - container.restarts * (finished - started)
