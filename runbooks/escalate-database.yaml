@@ -16,4 +16,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name}: the problem is in the data store ${facts.dependency}. Contact the data store's owners; its error is in the evidence.
+          ${object.kind} ${object.name}: the problem is in ${facts.dependency}. Contact the data store's owners; its error is in the evidence.

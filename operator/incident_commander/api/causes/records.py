@@ -141,7 +141,7 @@ _CRASH = Advice(
 _DATABASE = Advice(
     "database",
     "Data is never modified automatically.",
-    "${object.kind} ${object.name}: the problem is in the data store ${facts.dependency}. Contact the data store's "
+    "${object.kind} ${object.name}: the problem is in ${facts.dependency}. Contact the data store's "
     "owners; its error is in the evidence.",
     owner=_DEPENDENCY_OWNERS,
 )
