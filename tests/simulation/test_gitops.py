@@ -311,6 +311,27 @@ def test_unavailable_forge_pages_with_a_proposal_and_is_retried(delivery, is_cla
         shop.reach(Phase.RESOLVED).assert_converged()
 
 
+@pytest.mark.parametrize("delivery", ["PullRequest", "Mitigate"])
+@pytest.mark.parametrize(("seconds", "pages"), [(20, False), (100, True)])
+def test_a_forge_that_fails_after_planning_is_retried_and_soon_pages(delivery, seconds, pages):
+    shop, outages = Shop(delivery, users=("merge",)), []
+
+    def fail_once(event):
+        if event.object.get("status", {}).get("phase") == Phase.VOTING and not outages:
+            outages.append(event)
+            shop.git.forge.available = False
+
+    shop.world.api.store.watch(fail_once)
+    shop.reach(Phase.EXECUTING).run(seconds)
+    assert (bool(shop.pager.open), shop.paused) == (pages, False)
+    shop.git.forge.available = True
+    if pages and delivery == "PullRequest":
+        shop.run(120)
+        assert (shop.incident.status.phase, shop.git.requests) == (Phase.ESCALATED, [])
+    else:
+        shop.reach(Phase.RESOLVED).assert_converged()
+
+
 def test_request_is_opened_when_the_forge_returns():
     shop = Shop("Mitigate", users=("merge",)).reach(Phase.VERIFYING)
     shop.git.forge.available = False

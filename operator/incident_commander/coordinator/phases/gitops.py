@@ -17,6 +17,7 @@ from incident_commander.gitops.plans import attach_change, convert_to_proposal
 PREPARATION_SECONDS = 120
 _POLL_SECONDS = 30.0
 _MAX_FORGE_RETRIES = 3
+_MAX_FORGE_WAIT_SECONDS = 60
 
 
 def recommend_proposal(draft: Draft, plan: Plan) -> Transition:
@@ -66,11 +67,11 @@ def retry_after_outage(view: View) -> Transition | None:
 
 
 def follow_request(view: View, attempt: Attempt) -> Transition | None:
-    """Wait for an open pull request, or finish after a closed one. Return None in any other state."""
+    """Wait for the forge or an open pull request, or finish after a closed one. Return None in any other state."""
     status, request = view.incident.status, attempt.pull_request
     draft = Draft(view.incident, view.now, actor="executor")
     if request is None:
-        return None
+        return _await_forge(view, draft, attempt)
     if request.state is PullRequestState.CLOSED:
         message = f"{request.url} was closed without a merge; nothing was changed"
         draft.condition(ConditionType.EXECUTED, False, Reason.REJECTED, message)
@@ -83,6 +84,20 @@ def follow_request(view: View, attempt: Attempt) -> Transition | None:
         draft.condition(ConditionType.EXECUTED, False, Reason.PULL_REQUEST_OPENED, message)
         draft.record(Reason.PULL_REQUEST_OPENED, message)
     return draft.build(_POLL_SECONDS)
+
+
+def _await_forge(view: View, draft: Draft, attempt: Attempt) -> Transition | None:
+    """Escalate once a forge outage has kept the pull request from opening for a minute.
+
+    A new plan could open a second request, because the response to the first may have been lost.
+    """
+    if attempt.pause is not None or attempt.outcome is not StepOutcome.INTENDED or attempt.reason != "ForgeUnavailable":
+        return None
+    if (remaining := _MAX_FORGE_WAIT_SECONDS - (view.now - attempt.started_at).total_seconds()) > 0:
+        return draft.build(remaining)
+    message = f"make the planned change in git, because no pull request could be opened: {attempt.message}"[:1024]
+    draft.condition(ConditionType.EXECUTED, False, Reason.EXECUTION_TIMED_OUT, message)
+    return escalate(draft, Reason.EXECUTION_TIMED_OUT, message)
 
 
 def await_merge(view: View) -> Transition:

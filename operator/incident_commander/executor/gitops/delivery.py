@@ -30,6 +30,8 @@ from incident_commander.ports.forge import Forge, PullRequest, RequestState
 SYNC_POLL_SECONDS, POLL_SECONDS, SLOW_POLL_SECONDS = 5.0, 15.0, 60.0
 SLOW_POLL_AFTER = timedelta(minutes=30)
 """Requests that stay open for hours must not use up the forge's rate limit."""
+_MAX_PAUSE_DELAY = timedelta(seconds=30)
+"""How long a mitigation that has written nothing waits for the forge before it is planned again."""
 
 
 class GitDelivery:
@@ -56,7 +58,11 @@ class GitDelivery:
             await self._writer.settle(incident, attempt, refusal)
             return None
         except ForgeUnavailable as error:
-            return await self._wait(incident, attempt, "ForgeUnavailable", str(error), error.retry_after)
+            remaining = (attempt.started_at + _MAX_PAUSE_DELAY - self._git.clock.now()).total_seconds()
+            if pause is None or error.retry_after < remaining:
+                return await self._wait(incident, attempt, "ForgeUnavailable", str(error), error.retry_after)
+            await self._writer.settle(incident, attempt, Refusal(Reason.PLAN_STALE, f"the forge is down: {error}"))
+            return None
         return await self._writer.execute(incident, plan, attempt, cleared)
 
     async def await_deployment(self, incident: Incident, attempt: Attempt) -> float | None:
