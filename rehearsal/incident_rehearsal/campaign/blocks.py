@@ -49,7 +49,8 @@ def list_blocks(incident: Incident) -> Iterator[Block]:
     status = incident.status
     planned = status.plan.runbook if status.plan and not status.plan.only_asks else ""
     # The alternatives to a fix that worked were not needed.
-    for rejected in () if status.outcome is Outcome.REMEDIATED else status.rejected_plans or ():
+    is_fixed = status.outcome is Outcome.REMEDIATED and status.execution.attempts
+    for rejected in () if is_fixed else status.rejected_plans or ():
         limit = _POLICY_FIELD.search(rejected.message)
         if source := _SOURCES.get(rejected.reason, ("policy", limit[0]) if limit else None):
             yield Block(source[0], rejected.reason, status.policy, source[1], rejected.runbook)
