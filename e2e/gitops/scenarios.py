@@ -76,7 +76,7 @@ async def lose_forge(team: Team) -> None:
     team.stage.check(not await team.is_paused(), "reconciliation is not paused", "it is")
     await team.check_requests()
     team.proxy.down.remove(team.repository.name)
-    await team.wait_for_attempt("pause")
+    await team.wait("the pause", team.is_paused)
     await _check_remediated(team)
 
 

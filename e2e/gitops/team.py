@@ -80,10 +80,11 @@ class Team:
         await self.wait(f"commit {head[:7]} to be synced", is_synced)
 
     async def wait_for_attempt(self, *keys: str, value: str = "") -> Any:
-        """Wait until a field of the first attempt is set, or has the value."""
+        """Wait until a field of the last attempt is set, or has the value."""
 
         async def read() -> Any:
-            actual = fields.value(await self.stage.read(self.incident), "status", "execution", "attempts", 0, *keys)
+            attempts = fields.items(await self.stage.read(self.incident), "status", "execution", "attempts")
+            actual = fields.value(attempts[-1], *keys) if attempts else None
             return actual == value if value else actual
 
         return await self.wait(f"{'.'.join(keys)} {value}", read)
