@@ -23,7 +23,7 @@ def simulate(situation, **limits):
     return Simulation(compose_trial(1, inputs, [FAMILY], SITUATIONS[situation]), inputs)
 
 
-async def test_a_critical_alert_after_a_resolved_warning_raises_the_same_page():
+async def escalate_and_resolve_warning():
     platform = Platform(actions=["ScaleWorkload"])
     platform.deploy("web")
     await platform.run(seconds=60)
@@ -31,6 +31,11 @@ async def test_a_critical_alert_after_a_resolved_warning_raises_the_same_page():
     await platform.run(seconds=150)
     await platform.resolve(warning)
     await platform.run(seconds=30)
+    return platform, warning
+
+
+async def test_a_critical_alert_after_a_resolved_warning_raises_the_same_page():
+    platform, _ = await escalate_and_resolve_warning()
     await platform.fire(1, alertname="Errors", deployment="web", severity="critical")
     await platform.run(seconds=150)
     assert len(platform.system.incidents()) == 1
@@ -39,13 +44,7 @@ async def test_a_critical_alert_after_a_resolved_warning_raises_the_same_page():
 
 
 async def test_a_delayed_alert_joins_an_incident_that_was_escalated_without_a_cause():
-    platform = Platform(actions=["ScaleWorkload"])
-    platform.deploy("web")
-    await platform.run(seconds=60)
-    first = await platform.fire(0, alertname="Slow", deployment="web", severity="warning")
-    await platform.run(seconds=150)
-    await platform.resolve(first)
-    await platform.run(seconds=30)
+    platform, first = await escalate_and_resolve_warning()
     [before] = platform.system.incidents()
     delayed = alert(1, at=first["startsAt"], namespace="shop", alertname="Errors", deployment="web", severity="warning")
     await platform.system.receive(webhook(delayed))

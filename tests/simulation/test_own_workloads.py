@@ -1,4 +1,4 @@
-"""What `rehearse` reports about a team's own policies and manifests."""
+"""Rehearsal results for a team's own policies and manifests."""
 
 import pytest
 
