@@ -65,3 +65,8 @@ def test_detection_that_another_policy_disables_gets_a_warning(load):
     assert not load(watching, DEPLOYMENT).warnings
     (warning,) = load(watching, POLICY, DEPLOYMENT).warnings
     assert "detection: Watch" in warning
+
+
+def test_detection_for_critical_incidents_only_gets_a_warning(load):
+    (warning,) = load(POLICY + "  detection: Watch\n  match: {severities: [Critical]}", DEPLOYMENT).warnings
+    assert "severity Warning" in warning

@@ -231,3 +231,16 @@ def _merge_consensus(left: ConsensusPolicy, right: ConsensusPolicy) -> Consensus
 def _max_optional(left: int | None, right: int | None) -> int | None:
     values = [value for value in (left, right) if value is not None]
     return max(values, default=None)
+
+
+def is_detection_enabled(target: Object, policies: Sequence[RemediationPolicy]) -> bool:
+    """Return True if the target's policy enables detection.
+
+    A rule may report the same failure as critical, so a stricter policy for that severity must enable it too.
+    """
+    namespace, labels = fields.namespace(target), fields.strings(target, "metadata", "labels")
+    warning, critical = (
+        select_policy(policies, namespace=namespace, labels=labels, severity=severity, target_kind=target["kind"])
+        for severity in (Severity.WARNING, Severity.CRITICAL)
+    )
+    return all(policy and policy.spec.detection is Detection.WATCH for policy in (warning, critical or warning))

@@ -15,14 +15,13 @@ from incident_commander.api import kinds
 from incident_commander.api.detection import SOURCE_LABELS, is_detected
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.names import NOT_ARCHIVED
-from incident_commander.api.policy import Detection, RemediationPolicy
 from incident_commander.api.statement import Severity
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import TEAM_KEYS, Objects
 from incident_commander.intake.bounds import TEXT_LIMIT
 from incident_commander.intake.fingerprint import compute_fingerprint
 from incident_commander.intake.silences import find_silence
-from incident_commander.planning.policy import parse_stored_policy, select_policy
+from incident_commander.planning.policy import is_detection_enabled, parse_stored_policy
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.alert_states import Silences
 from incident_commander.ports.cluster import iter_pages
@@ -140,7 +139,7 @@ class Detector:
         symptoms = {
             _Key(_identify(symptom.target), symptom.name, symptom.revision): symptom
             for symptom in filter(None, reversed(candidates))  # The most urgent duplicate wins.
-            if _is_opted_in(symptom.target, policies) and _identify(symptom.target) not in canaries
+            if is_detection_enabled(symptom.target, policies) and _identify(symptom.target) not in canaries
             if not is_helm_upgrading(symptom.target, objects, self.helm_timeout, self.clock.now())
         }
         empty = [
@@ -207,16 +206,3 @@ class Detector:
 
 def _identify(target: Object) -> _Target:
     return target["kind"].lower(), fields.name(target)
-
-
-def _is_opted_in(target: Object, policies: Sequence[RemediationPolicy]) -> bool:
-    """Return True if the target's policy enables detection.
-
-    A rule may report the same failure as critical, so a stricter policy for that severity must enable it too.
-    """
-    namespace, labels = fields.namespace(target), fields.strings(target, "metadata", "labels")
-    warning, critical = (
-        select_policy(policies, namespace=namespace, labels=labels, severity=severity, target_kind=target["kind"])
-        for severity in (Severity.WARNING, Severity.CRITICAL)
-    )
-    return all(policy and policy.spec.detection is Detection.WATCH for policy in (warning, critical or warning))

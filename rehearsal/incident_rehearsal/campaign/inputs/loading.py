@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -12,7 +12,7 @@ from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.api.policy import Detection, Mode, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.statement import Severity
 from incident_commander.evidence.kube import fields
-from incident_commander.planning.policy import select_policy
+from incident_commander.planning.policy import is_detection_enabled, select_policy
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.inputs.manifests import InputError, Manifest, format_reference, read_manifests
 from incident_rehearsal.campaign.inputs.validation import load_policy, load_runbook
@@ -117,20 +117,20 @@ def _check_policies(inputs: Inputs) -> Iterator[str]:
     if effective == {Mode.OBSERVE}:
         yield "The effective mode is Observe, so no fix is executed. Rehearse a copy with spec.mode: Auto."
     watching = [policy for policy in inputs.policies if policy.spec.detection is Detection.WATCH]
-    for obj in (obj for obj in workloads if _select_specs(watching, obj)):
-        specs = _select_specs(inputs.policies, obj, (Severity.WARNING, Severity.CRITICAL))
-        if any(spec.detection is not Detection.WATCH for spec in specs):
-            yield f"Detection is off for {format_reference(obj)}. Set detection: Watch in every policy that matches it."
+    for obj in workloads:
+        if _select_specs(watching, obj) and not is_detection_enabled(obj, inputs.policies):
+            yield (
+                f"Detection is off for {format_reference(obj)}. Set detection: Watch in every policy that matches it, "
+                "and let one of them match severity Warning."
+            )
             break
 
 
-def _select_specs(
-    policies: Sequence[RemediationPolicy], workload: Object, severities: Iterable[Severity] = Severity
-) -> list[RemediationPolicySpec]:
+def _select_specs(policies: Sequence[RemediationPolicy], workload: Object) -> list[RemediationPolicySpec]:
     """Return a workload's effective policy for each severity that has one."""
     namespace, labels, kind = fields.namespace(workload), labels_of(workload), workload["kind"]
     selected = (
         select_policy(policies, namespace=namespace, labels=labels, severity=severity, target_kind=kind)
-        for severity in severities
+        for severity in Severity
     )
     return [policy.spec for policy in selected if policy is not None]
