@@ -9,6 +9,9 @@ from pydantic import Field
 
 from incident_commander.api.meta import LongText, Model, ShortText, TargetRef, Text, Timestamp
 
+FORGE_UNAVAILABLE = "ForgeUnavailable"
+"""The reason of an attempt that waits for the forge to respond."""
+
 
 class Delivery(enum.StrEnum):
     """How the fix reaches a GitOps-managed object. Absent for a direct change."""

@@ -13,7 +13,7 @@ from incident_rehearsal.controllers.events import EventRecorder
 from incident_rehearsal.controllers.replicas import set_condition
 from incident_rehearsal.kubelet.container import Container
 from incident_rehearsal.kubelet.host import ConfigMissing
-from incident_rehearsal.kubelet.probes import probe_failure
+from incident_rehearsal.kubelet.probes import probe_failure, resolve_port
 from incident_rehearsal.objects import dig, kube_time, name_of, namespace_of, uid_of
 
 _START_SECONDS = 0.3
@@ -158,7 +158,7 @@ class PodWorker:
         """Return the probe's failure message, an empty string on success, or None if the probe cannot be run."""
         ports = {str(p.get("name", "")): int(p["containerPort"]) for p in container.spec.get("ports") or []}
         port = str((probe.get("httpGet") or probe.get("tcpSocket") or {}).get("port", 0))
-        if not port.isdecimal() and port not in ports:
+        if resolve_port(port, ports) is None:
             text = f'Probe errored: strconv.Atoi: parsing "{port}": invalid syntax'
             self.event("Warning", "Unhealthy", text, container.name)
             return None

@@ -7,6 +7,11 @@ from typing import Any
 from incident_rehearsal.behaviour import Behaviour
 
 
+def resolve_port(port: object, ports: dict[str, int]) -> int | None:
+    """Return the number of a probe's port, or None if the container declares no port of that name."""
+    return int(str(port)) if str(port).isdecimal() else ports.get(str(port))
+
+
 def probe_failure(probe: dict[str, Any], behaviour: Behaviour, age: float, ip: str, ports: dict[str, int]) -> str:
     """Return the kubelet's message for a failed probe, or an empty string on success."""
     http = probe.get("httpGet")
@@ -14,7 +19,7 @@ def probe_failure(probe: dict[str, Any], behaviour: Behaviour, age: float, ip: s
     up = age >= behaviour.ready_after and (behaviour.accepts_probes is None or behaviour.accepts_probes())
     if target is None:
         return "" if up else "command exited with 1"
-    port = target["port"] if isinstance(target["port"], int) else ports.get(str(target["port"]), 0)
+    port = resolve_port(target["port"], ports) or 0
     up = up and (behaviour.port is None or behaviour.port == port)
     url = f'Get "http://{ip}:{port}{http.get("path", "/")}": ' if http else ""
     if not up:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.gitops import ForgeOutage, PullRequestState
+from incident_commander.api.gitops import FORGE_UNAVAILABLE, ForgeOutage, PullRequestState
 from incident_commander.api.incident import AlertStatus, Attempt, Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
@@ -91,7 +91,7 @@ def _await_forge(view: View, draft: Draft, attempt: Attempt) -> Transition | Non
 
     A new plan could open a second request, because the response to the first may have been lost.
     """
-    if attempt.pause is not None or attempt.outcome is not StepOutcome.INTENDED or attempt.reason != "ForgeUnavailable":
+    if attempt.pause is not None or attempt.outcome is not StepOutcome.INTENDED or attempt.reason != FORGE_UNAVAILABLE:
         return None
     if (remaining := _MAX_FORGE_WAIT_SECONDS - (view.now - attempt.started_at).total_seconds()) > 0:
         return draft.build(remaining)

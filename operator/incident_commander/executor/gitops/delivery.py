@@ -9,7 +9,7 @@ from contextlib import suppress
 from datetime import timedelta
 
 from incident_commander.actions.json_patch import already_applied, already_undone
-from incident_commander.api.gitops import Pause, PlannedChange, PullRequestRecord, PullRequestState
+from incident_commander.api.gitops import FORGE_UNAVAILABLE, Pause, PlannedChange, PullRequestRecord, PullRequestState
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
@@ -60,7 +60,7 @@ class GitDelivery:
         except ForgeUnavailable as error:
             remaining = (attempt.started_at + _MAX_PAUSE_DELAY - self._git.clock.now()).total_seconds()
             if pause is None or error.retry_after < remaining:
-                return await self._wait(incident, attempt, "ForgeUnavailable", str(error), error.retry_after)
+                return await self._wait(incident, attempt, FORGE_UNAVAILABLE, str(error), error.retry_after)
             await self._writer.settle(incident, attempt, Refusal(Reason.PLAN_STALE, f"the forge is down: {error}"))
             return None
         return await self._writer.execute(incident, plan, attempt, cleared)
@@ -80,7 +80,7 @@ class GitDelivery:
                 return POLL_SECONDS
             return await self._check_sync(incident, attempt, request)
         except ForgeUnavailable as error:
-            return await self._wait(incident, attempt, "ForgeUnavailable", str(error), error.retry_after)
+            return await self._wait(incident, attempt, FORGE_UNAVAILABLE, str(error), error.retry_after)
         except Refusal as refusal:
             await self._writer.settle(incident, attempt, refusal)
             return 0.0
