@@ -30,6 +30,7 @@ from incident_commander.consensus.keys import SigningKey
 from incident_commander.coordinator.problem import problem_interest
 from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.coordinator.reconciler import Coordinator
+from incident_commander.evidence.collect.scope import DEFAULT_LIMITS
 from incident_commander.executor.gitops.context import GitOpsSettings
 from incident_commander.executor.reconciler import Executor, ExecutorSettings
 from incident_commander.gateway.alerts.receiver import Receiver
@@ -159,7 +160,7 @@ class RehearsedSystem:
                 clock=clock,
                 runbooks=self.runbooks,
                 disabled_actions=self.disabled_actions,
-                history=Memory(cluster, clock.now, OPERATOR_NAMESPACE),
+                history=Memory(cluster, clock.now, OPERATOR_NAMESPACE, limit=DEFAULT_LIMITS.versions),
             )
             return AgentRunner((wrap or self._wrap_agent)(agent), self.get_identity(role), cluster, clock)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import count
 from typing import Any
 
@@ -28,9 +28,14 @@ def limit_versions(versions: Sequence[Version], limit: int) -> tuple[Version, ..
 
     Kinds take turns, so that hundreds of changing nodes cannot displace the one edit of a ConfigMap.
     """
-    counters: defaultdict[Kind, Iterator[int]] = defaultdict(count)
-    ranked = sorted((next(counters[version.kind]), index) for index, version in enumerate(versions))
-    return tuple(versions[index] for index in sorted(index for _, index in ranked[:limit]))
+    return tuple(versions[index] for index in select_round_robin((version.kind for version in versions), limit))
+
+
+def select_round_robin(groups: Iterable[Hashable], limit: int) -> list[int]:
+    """Given each item's group, return the sorted indexes of ``limit`` items, taken from each group in turn."""
+    counters: defaultdict[Hashable, Iterator[int]] = defaultdict(count)
+    ranked = sorted((next(counters[group]), index) for index, group in enumerate(groups))
+    return sorted(index for _, index in ranked[:limit])
 
 
 def to_json(version: Version) -> dict[str, Any]:

@@ -17,6 +17,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.runbook import Runbook
 from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import ConfigurationError
+from incident_commander.evidence.collect.scope import DEFAULT_LIMITS
 from incident_commander.history.changes.memory import Memory
 from incident_commander.ports import ChangeHistory, Cluster
 from incident_commander.runtime.lease import LeaseHold
@@ -202,7 +203,9 @@ def add_agent(
 
 def _build_history(process: Process, cluster: Cluster) -> ChangeHistory | None:
     """Return a change history reader that uses ``cluster``, or None if change journals are disabled."""
-    return Memory(cluster, process.clock.now, process.settings.namespace) if process.settings.changes else None
+    if not process.settings.changes:
+        return None
+    return Memory(cluster, process.clock.now, process.settings.namespace, limit=DEFAULT_LIMITS.versions)
 
 
 def add_gateway(process: Process) -> None:

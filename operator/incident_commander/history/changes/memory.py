@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 from difflib import SequenceMatcher
 from functools import cache
 
-from incident_commander.api.kinds import Kind
+from incident_commander.api.kinds import CONFIG_MAP, Kind
 from incident_commander.api.meta import format_time
 from incident_commander.api.role import Role
 from incident_commander.evidence.bookkeeping import is_store
+from incident_commander.evidence.versions import select_round_robin
 from incident_commander.history.changes.journal import Key
-from incident_commander.history.changes.packing import Named, parse_version
+from incident_commander.history.changes.packing import Entry, Named, iter_entries
 from incident_commander.history.changes.store import Part, get_key, read_parts
 from incident_commander.history.changes.watched import WRITERS
 from incident_commander.ports import Cluster, Version
@@ -30,9 +32,15 @@ _Signature = tuple[str, str, bool]
 
 
 class Memory:
-    """A ``ChangeHistory`` backed by the journal ConfigMaps in the operator's namespace."""
+    """A ``ChangeHistory`` backed by the journal ConfigMaps in the operator's namespace.
 
-    def __init__(self, cluster: Cluster, now: Callable[[], datetime], namespace: str) -> None:
+    If the reader keeps only ``limit`` versions (``limit_versions``), objects with none among them are not parsed.
+    """
+
+    def __init__(
+        self, cluster: Cluster, now: Callable[[], datetime], namespace: str, *, limit: int | None = None
+    ) -> None:
+        self._limit = limit
         self._cluster = cluster
         self._now = now
         self._namespace = namespace
@@ -41,9 +49,8 @@ class Memory:
     async def versions(self, kind: Kind, namespace: str | None, name: str) -> Sequence[Version]:
         """Return the versions of one object on which both change journals agree, newest first."""
         identity = (kind.resource, namespace, name)
-        first, second = [
-            _group_by_object(journal) for journal in await self._read_journals(lambda named: named == identity)
-        ]
+        journals = await self._read_entries(lambda named: named == identity)
+        first, second = map(_group_by_object, _parse_journals(journals))
         return [version for key in first for version in _iter_common_versions(first[key], second.get(key, []))]
 
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
@@ -54,16 +61,16 @@ class Memory:
         self, namespace: str | None, moment: datetime, skipped: Collection[Named]
     ) -> Sequence[Version]:
         """Return the result of ``since`` without the ``skipped`` objects."""
-        versions = await self._read_merged(
+        journals = await self._read_entries(
             lambda named: (namespace is None or named[1] in (None, namespace)) and named not in skipped
         )
+        changed = {name for entries in journals for name in _select_changed(entries, moment, self._limit)}
+        versions = merge_journals(*_parse_journals([e for e in entries if e.name in changed] for entries in journals))
         selected: list[Version] = []
         needs_baseline: set[Key] = set()
         """Objects whose last version before ``moment`` has not been reached yet."""
         for version in versions:
             key = get_key(version)
-            if is_store(version.kind, version.name):
-                continue  # Earlier releases journaled the journal's own ConfigMaps.
             if version.at > moment:
                 needs_baseline.add(key)
             elif key in needs_baseline:
@@ -100,18 +107,42 @@ class Memory:
             cached = self._parts[writer] = (now, stamp_read(), await read_parts(self._cluster, self._namespace, writer))
         return cached[2]
 
-    async def _read_merged(self, wanted: Callable[[Named], bool]) -> list[Version]:
-        """Return the matching object versions from both change journals, newest first."""
-        return merge_journals(*await self._read_journals(wanted))
-
-    async def _read_journals(self, wanted: Callable[[Named], bool]) -> list[list[Version]]:
-        """Return the matching versions of each journal."""
+    async def _read_entries(self, wanted: Callable[[Named], bool]) -> list[list[Entry]]:
+        """Return the matching entries of each journal in storage order, skipping corrupt packs."""
         journals = []
-        parse = cache(parse_version)  # A version is stored again with the next change, and in both journals.
-        for writer in WRITERS:
-            parts = sorted(await self._read(writer), key=lambda part: max(part.packs, default=""))
-            journals.append([version for part in parts for version in part.versions(wanted, parse)])
+        unique: dict[Entry, Entry] = {}  # A version is stored again with the next change, and in both journals.
+        for parts in [await self._read(writer) for writer in WRITERS]:
+            entries: list[Entry] = []
+            for part in sorted(parts, key=lambda part: max(part.packs, default="")):
+                for packed in part.packs.values():
+                    with suppress(ValueError):
+                        entries += (unique.setdefault(e, e) for e in iter_entries(packed) if wanted(e.name))
+            journals.append(entries)
         return journals
+
+
+def _select_changed(entries: Sequence[Entry], moment: datetime, limit: int | None) -> set[Named]:
+    """Return the objects that have one of the newest ``limit`` versions since ``moment``."""
+    start = format_time(moment)
+    dated = {(entry.time, entry.name) for entry in set(entries) if not _is_operator_state(entry.name)}
+    names = [name for time, name in sorted(dated, key=lambda pair: (pair[0], str(pair[1]))) if time >= start][::-1]
+    return {names[index] for index in select_round_robin((name[0] for name in names), limit or len(names))}
+
+
+def _is_operator_state(name: Named) -> bool:
+    """Return True for one of the operator's own ConfigMaps, which earlier releases journaled."""
+    return name[0] == CONFIG_MAP.resource and is_store(CONFIG_MAP, name[2])
+
+
+def _parse_journals(journals: Iterable[Sequence[Entry]]) -> Iterator[list[Version]]:
+    """Yield the valid versions of each journal."""
+    load = cache(Entry.load)
+    for entries in journals:
+        versions = []
+        for entry in entries:
+            with suppress(ValueError):
+                versions.append(load(entry))
+        yield versions
 
 
 def merge_journals(one: Sequence[Version], other: Sequence[Version]) -> list[Version]:

@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import json
 import lzma
+import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+import pydantic_core
 
 from incident_commander.evidence.versions import from_json, to_json
 from incident_commander.ports import Version
@@ -14,6 +18,8 @@ MAX_VERSIONS_PER_PACK = 1000
 """Maximum number of versions in a pack. Similar objects compress best together."""
 _MAX_UNPACKED_BYTES = 64 * 1024 * 1024
 _FILTERS = [{"id": lzma.FILTER_LZMA2, "preset": 1, "dict_size": 4 * 1024 * 1024}]
+_TIME = re.compile(rb'"at":"([-+.:0-9TZ]+)"')
+"""Keys are sorted, so the first match precedes the content."""
 
 
 Named = ObjectName
@@ -38,6 +44,28 @@ def parse_version(payload: bytes) -> Version:
     return from_json(json.loads(payload))
 
 
+class Entry(NamedTuple):
+    """A stored version that has not been parsed."""
+
+    name: Named
+    payload: bytes
+
+    @property
+    def time(self) -> str:
+        """The version's timestamp in a form that sorts chronologically, or an empty string."""
+        return match[1].decode() if (match := _TIME.search(self.payload)) else ""
+
+    def load(self, parse: Callable[[bytes], Version] = parse_version) -> Version:
+        """Parse the version. Raises ``ValueError``."""
+        try:
+            version = parse(self.payload)
+        except (RecursionError, TypeError) as error:
+            raise ValueError(f"invalid version: {error}") from error
+        if _get_name(version) != self.name:
+            raise ValueError("a version is stored under the name of another object")
+        return version
+
+
 def unpack(
     packed: bytes, wanted: Callable[[Named], bool] = match_all, parse: Callable[[bytes], Version] = parse_version
 ) -> Iterator[Version]:
@@ -45,6 +73,11 @@ def unpack(
 
     Raises ``ValueError`` for an invalid or oversized pack.
     """
+    return (entry.load(parse) for entry in iter_entries(packed) if wanted(entry.name))
+
+
+def iter_entries(packed: bytes) -> Iterator[Entry]:
+    """Yield a pack's unparsed versions. Raises ``ValueError`` for an invalid or oversized pack."""
     try:
         reader = lzma.LZMADecompressor(lzma.FORMAT_XZ, memlimit=2 * _MAX_UNPACKED_BYTES)
         lines = reader.decompress(packed, max_length=_MAX_UNPACKED_BYTES)
@@ -53,16 +86,12 @@ def unpack(
     if not reader.eof:
         raise ValueError(f"the journal pack is truncated or larger than {_MAX_UNPACKED_BYTES} bytes")
     for line in lines.splitlines():
-        try:
-            name, _, payload = line.partition(b"\t")
-            identity = tuple(json.loads(name))
-            if wanted(identity):
-                version = parse(payload)
-                if _get_name(version) != identity:
-                    raise ValueError("a version is stored under the name of another object")
-                yield version
-        except (RecursionError, TypeError) as error:
-            raise ValueError(f"invalid version: {error}") from error
+        header, _, payload = line.partition(b"\t")
+        match pydantic_core.from_json(header):
+            case [str(resource), str() | None as namespace, str(name)]:
+                yield Entry((resource, namespace, name), payload)
+            case _:
+                raise ValueError("invalid version: it has no object name")
 
 
 def iter_packed_batches(versions: Sequence[Version]) -> Iterable[tuple[Sequence[Version], bytes]]:

@@ -1,8 +1,15 @@
+import lzma
+import random
+from dataclasses import replace
 from datetime import timedelta
 
-from incident_commander.api.kinds import CONFIG_MAP
+import pytest
+
+from incident_commander.api.kinds import CONFIG_MAP, DEPLOYMENT, SERVICE
 from incident_commander.api.role import Role
 from incident_commander.evidence.kube.content import compute_digest
+from incident_commander.evidence.versions import limit_versions
+from incident_commander.history.changes import packing
 from incident_commander.history.changes import store as stores
 from incident_commander.history.changes.journal import Key
 from incident_commander.history.changes.memory import Memory, merge_journals
@@ -116,3 +123,31 @@ async def test_what_the_operator_keeps_for_itself_is_not_told_even_where_a_journ
     await store.append([version("incident-commander-model-costs", at=1), version(at=1)], NOON)
     memory = Memory(world.cluster(), world.clock.now, HERE)
     assert [v.name for v in await memory.since(None, NOON)] == ["a"]
+
+
+@pytest.mark.parametrize("seed", range(12))
+async def test_a_limited_reader_gets_the_same_newest_versions_without_parsing_the_rest(seed, monkeypatch):
+    rng, world, limit = random.Random(seed), World(1), 12
+    kinds = rng.choices([DEPLOYMENT, SERVICE, CONFIG_MAP], [30, 10, 1], k=300)
+    history = [replace(version(f"app-{rng.randrange(150)}", at, at), kind=kind) for at, kind in enumerate(kinds)]
+    for writer in WRITERS:  # Each journal misses some versions, and rotation reorders them.
+        await Store(world.cluster(), HERE, writer).append(rng.sample(history, 280), NOON)
+    moment = NOON + timedelta(minutes=rng.randrange(100))
+    expected = limit_versions(await Memory(world.cluster(), world.clock.now, HERE).since("shop", moment), limit)
+    parsed, parse = [], packing.from_json
+    monkeypatch.setattr(packing, "from_json", lambda data: parsed.append(data) or parse(data))
+
+    versions = await Memory(world.cluster(), world.clock.now, HERE, limit=limit).since("shop", moment)
+
+    assert limit_versions(versions, limit) == expected
+    assert limit <= len(parsed) < 4 * limit
+
+
+@pytest.mark.parametrize("line", [b"[]\t{}", b"[[],[],[]]\t{}", b"text", b'["configmaps","shop","a"]\t{"at":"9"}'])
+async def test_a_corrupt_pack_does_not_hide_the_others(line, monkeypatch):
+    world = World(1)
+    store = Store(world.cluster(), HERE, Role.DETECTION)
+    await store.append([version(at=1)], NOON)
+    monkeypatch.setattr(packing, "pack", lambda _: lzma.compress(line))
+    await store.append([version(at=2)], NOON)
+    assert await Memory(world.cluster(), world.clock.now, HERE).since("shop", NOON) == [version(at=1, confirmed=False)]
