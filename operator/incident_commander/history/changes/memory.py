@@ -122,11 +122,12 @@ class Memory:
 
 
 def _select_changed(entries: Sequence[Entry], moment: datetime, limit: int | None) -> set[Named]:
-    """Return the objects that have one of the newest ``limit`` versions since ``moment``."""
+    """Return the objects that have one of the newest ``limit`` versions since ``moment``, including ties."""
     start = format_time(moment)
     dated = {(entry.time, entry.name) for entry in set(entries) if not _is_operator_state(entry.name)}
-    names = [name for time, name in sorted(dated, key=lambda pair: (pair[0], str(pair[1]))) if time >= start][::-1]
-    return {names[index] for index in select_round_robin((name[0] for name in names), limit or len(names))}
+    changes = sorted(((time, name[0]) for time, name in dated if time >= start), reverse=True)
+    newest = {changes[i] for i in select_round_robin((resource for _, resource in changes), limit or len(changes))}
+    return {name for time, name in dated if (time, name[0]) in newest}
 
 
 def _is_operator_state(name: Named) -> bool:

@@ -151,3 +151,11 @@ async def test_a_corrupt_pack_does_not_hide_the_others(line, monkeypatch):
     monkeypatch.setattr(packing, "pack", lambda _: lzma.compress(line))
     await store.append([version(at=2)], NOON)
     assert await Memory(world.cluster(), world.clock.now, HERE).since("shop", NOON) == [version(at=1, confirmed=False)]
+
+
+async def test_a_limit_does_not_reorder_changes_made_in_the_same_second():
+    world, history = World(1), [version(name, at=1) for name in "fedcba"]
+    for writer in WRITERS:
+        await Store(world.cluster(), HERE, writer).append(history, NOON)
+    versions = await Memory(world.cluster(), world.clock.now, HERE, limit=2).since("shop", NOON)
+    assert [v.name for v in limit_versions(versions, 2)] == ["a", "b"]
