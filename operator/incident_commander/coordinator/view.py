@@ -53,7 +53,7 @@ class CoordinatorSettings:
     vote_grace_seconds: float = 0.5
     """How long a quorum waits for the votes still missing, so that dissent is on record."""
     unhurried_grace_seconds: float = 5.0
-    """The vote grace period when the plan is not executed automatically."""
+    """The vote grace period when the plan is not executed automatically, or the missing votes could prevent that."""
     min_confidence: int = MIN_CONFIDENCE
     diagnosed_at_once: int = 5
     """Maximum number of concurrent diagnoses."""

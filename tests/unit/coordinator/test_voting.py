@@ -49,6 +49,21 @@ class TestVoting:
         board.step(vote_envelopes=board.ballots(6))
         assert board.status.phase is phase
 
+    def test_a_quorum_waits_for_two_slower_voters_that_require_approval(self) -> None:
+        board = Board()
+        board.voting()
+        assert board.step(vote_envelopes=board.ballots(4), now=later(3)).status.phase is Phase.VOTING
+        board.step(vote_envelopes=board.ballots(4, 2, reason="ApprovalNeeded", message="a staged edit"), now=later(4))
+        assert "a staged edit" in board.status.plan.approval_reason
+
+    @pytest.mark.parametrize(("approvals", "seconds"), [(5, 0.5), (4, 5)])
+    def test_silent_voters_delay_a_quorum_only_briefly(self, approvals: int, seconds: float) -> None:
+        board = Board()
+        board.voting()
+        votes = board.ballots(approvals)
+        assert board.step(vote_envelopes=votes).requeue_seconds == pytest.approx(seconds)
+        assert board.step(vote_envelopes=votes, now=later(seconds)).status.phase is Phase.EXECUTING
+
     def test_three_of_six_is_not_a_quorum(self) -> None:
         board = Board()
         board.voting()
@@ -78,7 +93,7 @@ class TestVoting:
     def test_dissent_is_waited_for_a_moment_and_recorded(self) -> None:
         board = Board()
         board.voting()
-        early = board.step(vote_envelopes=board.ballots(4), now=later(0.1))
+        early = board.step(vote_envelopes=board.ballots(4, reject=1), now=later(0.1))
         assert board.status.phase is Phase.VOTING
         assert early.requeue_seconds == pytest.approx(0.4)
         board.step(vote_envelopes=board.ballots(4, reject=2), now=later(0.2))

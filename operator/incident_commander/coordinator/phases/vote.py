@@ -103,10 +103,7 @@ def count(view: View) -> Transition:
     result = _tally_round(view, votes)
     waiting = {m.agent for m in consensus.members} - {v.agent for v in votes}
     if result.decision is RoundDecision.CERTIFIED and waiting and not view.overdue:
-        settings, latest = view.settings, max(vote.at for vote in votes)
-        automatic = view.mode is Mode.AUTO and not needs_approval(view.mode, status.plan) and not _list_doubts(votes)
-        grace_seconds = settings.vote_grace_seconds if automatic else settings.unhurried_grace_seconds
-        grace = (latest + timedelta(seconds=grace_seconds) - view.now).total_seconds()
+        grace = (max(vote.at for vote in votes) + _choose_grace(view, votes, waiting) - view.now).total_seconds()
         if grace > 0:
             return draft.build(min(grace, view.until_deadline()))
     if result.decision is RoundDecision.OPEN and not view.overdue:
@@ -129,6 +126,17 @@ def count(view: View) -> Transition:
     if result.decision is RoundDecision.CERTIFIED and status.plan is not None:
         return _certify_plan(view, draft, status.plan, votes, result)
     return _handle_failed_round(view, draft, votes, result)
+
+
+def _choose_grace(view: View, votes: list[RecordedVote], waiting: set[str]) -> timedelta:
+    """Return how long a quorum waits for the missing votes: briefly only if they cannot stop an automatic plan.
+
+    An objection takes longer than an approval, because its voter first reads the full evidence.
+    """
+    status, settings = view.incident.status, view.settings
+    may_need_approval = len(waiting) + len(_list_doubts(votes)) > status.consensus.faults
+    automatic = view.mode is Mode.AUTO and not needs_approval(view.mode, status.plan) and not may_need_approval
+    return timedelta(seconds=settings.vote_grace_seconds if automatic else settings.unhurried_grace_seconds)
 
 
 def _tally_round(view: View, votes: list[RecordedVote]) -> Tally:
