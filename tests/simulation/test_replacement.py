@@ -15,6 +15,7 @@ from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 LEAKING = Behaviour(memory_growth=MIB / 5)
+DATA = {"metadata": {"name": "data"}, "spec": {"resources": {"requests": {"storage": "1Gi"}}}}
 UNPROBED = {"readinessProbe": None}
 
 
@@ -26,6 +27,7 @@ class App:
     """One workload under an Auto policy. It is a StatefulSet if ``members`` gives a podManagementPolicy."""
 
     def __init__(self, program, *, replicas=2, members="", budget=None, annotations=None, container=None, **options):
+        claims = options.pop("claims", [])
         self.world = world = World(5)
         self.system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
         world.add_namespace("shop", managed=True)
@@ -37,7 +39,7 @@ class App:
         self.body["spec"]["template"]["metadata"]["annotations"] = annotations or {}
         if members:
             del self.body["spec"]["strategy"]
-            self.body["spec"] |= {"serviceName": "app", "podManagementPolicy": members}
+            self.body["spec"] |= {"serviceName": "app", "podManagementPolicy": members, "volumeClaimTemplates": claims}
         if budget:
             spec = budget | {"selector": self.body["spec"]["selector"]}
             world.apply(kinds.POD_DISRUPTION_BUDGET, "shop", {"metadata": {"name": "app"}, "spec": spec})
@@ -48,6 +50,17 @@ class App:
     def edit(self, **container):
         self.body["spec"]["template"]["spec"]["containers"][0] |= container
         self.world.edit(self.kind, "shop", "app", spec=copy.deepcopy(self.body["spec"]))
+
+    def report(self):
+        target = self.kind.body(namespace="shop", name="app")
+        spec = {"severity": "Critical", "targetRef": target, "description": "down"}
+        self.world.apply(kinds.INCIDENT, "shop", {"metadata": {"name": "reported"}, "spec": spec})
+
+    def approve(self):
+        incident = self.system.incidents()[0]
+        approval = {"planDigest": self.status.plan.digest, "decision": "Approve", "approver": "kim"}
+        spec = incident.spec.to_json() | {"approval": approval}
+        self.world.edit(kinds.INCIDENT, "shop", incident.metadata.name, spec=spec)
 
     def ready(self):
         return sorted(pod["metadata"]["name"] for pod in self.world.api.store.scan(kinds.POD, "shop") if is_ready(pod))
@@ -100,11 +113,8 @@ async def test_a_limit_increase_that_would_stop_a_second_member_needs_approval()
 async def test_the_only_replica_of_a_leaking_workload_restarts_after_approval():
     app = App(lambda _: LEAKING, replicas=1, strategy="Recreate")
     await app.expect_request("RestartRollout", "0 of 1 pods")
-    incident, before = app.system.incidents()[0], app.ready()
-    approval = {"planDigest": app.status.plan.digest, "decision": "Approve", "approver": "kim"}
-    app.world.edit(
-        kinds.INCIDENT, "shop", incident.metadata.name, spec=incident.spec.to_json() | {"approval": approval}
-    )
+    before = app.ready()
+    app.approve()
     await app.wait(90)
     assert app.ready() not in ([], before)
 
@@ -257,12 +267,37 @@ async def test_the_rollback_of_a_silently_unready_single_member_is_offered():
     app = await App(lambda c: Behaviour(accepts_probes=lambda: c.tag == "1"), replicas=1, members="OrderedReady").wait()
     app.release()
     await app.wait(240)
-    spec = {"severity": "Critical", "targetRef": app.kind.body(namespace="shop", name="app"), "description": "down"}
-    app.world.apply(kinds.INCIDENT, "shop", {"metadata": {"name": "reported"}, "spec": spec})
+    app.report()
     await app.expect_request("RollbackRollout", "a stateful workload needs 70%")
-    approval = {"planDigest": app.status.plan.digest, "decision": "Approve", "approver": "kim"}
-    app.world.edit(kinds.INCIDENT, "shop", "reported", spec=spec | {"approval": approval})
+    app.approve()
     assert await app.system.engine.run(seconds=240, until=app.ready)
+
+
+@pytest.mark.parametrize(
+    "release", [Behaviour(accepts_probes=lambda: False), Behaviour(memory_bytes=900 * MIB, ready_after=20)]
+)
+async def test_the_rollback_of_an_unready_image_on_a_volume_is_offered(release):
+    app = App(lambda c: Behaviour() if c.tag == "1" else release, replicas=3, members="OrderedReady", claims=[DATA])
+    await app.wait()
+    app.release()
+    await app.wait(240)
+    app.report()
+    await app.expect_request("RollbackRollout", "may have upgraded the data")
+    app.approve()
+    assert await app.system.engine.run(seconds=240, until=lambda: len(app.ready()) == 3)
+
+
+async def test_a_later_edit_does_not_hide_that_a_rollback_downgrades_the_image_on_a_volume():
+    app = App(lambda c: Behaviour(accepts_probes=lambda: c.tag == "1"), replicas=3, members="Parallel", claims=[DATA])
+    await app.wait()
+    app.release()
+    await app.wait(60)
+    app.edit(resources={"limits": {"memory": "300Mi"}})
+    await app.wait(5)
+    app.world.api.delete(kinds.POD, "shop", "app-2")
+    await app.wait(240)
+    app.report()
+    await app.expect_request("RollbackRollout", "may have upgraded the data")
 
 
 async def test_a_security_context_with_which_unprobed_pods_briefly_served_needs_approval():

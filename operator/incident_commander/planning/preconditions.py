@@ -17,7 +17,7 @@ from incident_commander.evidence.kube.owners import find_controller, list_pods
 from incident_commander.evidence.kube.pod_history import was_never_ready
 from incident_commander.evidence.kube.pods import containers
 from incident_commander.evidence.kube.revisions import has_served_traffic, list_revisions
-from incident_commander.evidence.kube.storage import has_claims, local_data
+from incident_commander.evidence.kube.storage import local_data
 
 _Check = Callable[[Hypothesis, Situation], object]
 
@@ -61,20 +61,10 @@ def _require_recent_rollout(hypothesis: Hypothesis, situation: Situation) -> Non
 
 
 def _require_never_ready(hypothesis: Hypothesis, situation: Situation) -> None:
-    """Require that the newest revision has neither served nor been able to upgrade the files on its volumes."""
+    """Require that the newest revision has never served."""
     target = situation.target
     if not was_never_ready(target, situation.related):
         raise Refusal("RevisionMayHaveWritten", f"pods of the latest revision of {reference(target)} may have served")
-    if may_have_upgraded_data(situation):
-        raise Refusal("RevisionMayHaveWritten", f"the new image of {reference(target)} may have upgraded its data")
-
-
-def may_have_upgraded_data(situation: Situation) -> bool:
-    """Return True if the newest revision runs a new image on a persistent volume."""
-    new, old = (
-        {c.spec.get("image") for c in containers(revision.template)} for revision in select_revisions(situation)
-    )
-    return new != old and has_claims(situation.target)
 
 
 def _require_others_healthy(hypothesis: Hypothesis, situation: Situation) -> None:

@@ -17,7 +17,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.pod_history import was_never_ready
 from incident_commander.evidence.kube.storage import has_claims
-from incident_commander.planning.preconditions import may_have_upgraded_data
+from incident_commander.planning.data import may_have_upgraded_data
 from incident_commander.ports import Object
 
 
@@ -107,9 +107,9 @@ def explain_low_confidence(plan: Plan, hypothesis: Hypothesis, situations: Mappi
     """Return why a doubtful rollback of a stateful revision that was never ready needs approval, or None."""
     if not OTHER.min_confidence <= hypothesis.confidence < STATE.min_confidence:
         return None
-    rolled_back = (situations[str(step.target)] for step in plan.steps if step.action is ActionName.ROLLBACK_ROLLOUT)
-    never_ready = [s for s in rolled_back if _is_stateful(s.target) and was_never_ready(s.target, s.related)]
-    if not never_ready or any(map(may_have_upgraded_data, never_ready)):
+    rollbacks = [(s, situations[str(s.target)]) for s in plan.steps if s.action is ActionName.ROLLBACK_ROLLOUT]
+    never_ready = any(_is_stateful(s.target) and was_never_ready(s.target, s.related) for _, s in rollbacks)
+    if not never_ready or any(may_have_upgraded_data(step, situation) for step, situation in rollbacks):
         return None
     return (
         f"confidence in {hypothesis.cause} is {hypothesis.confidence}%, and an automatic rollback of a stateful "

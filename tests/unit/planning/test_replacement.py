@@ -129,13 +129,9 @@ def test_stateful_set_pods_carry_the_name_of_their_revision():
     assert pods_of_revision(Revision(1, "web-5d8", None, {}, source), [member, pod()]) == [member]
 
 
-@pytest.mark.parametrize(("old", "message"), [({"args": ["-v"]}, "may have served"), ({"image": "db:15"}, "upgraded")])
-def test_a_revision_that_may_have_changed_its_volume_is_not_treated_as_unused(old, message):
-    target, related = roll_out(old, {})
-    target["spec"]["volumeClaimTemplates"] = [{"metadata": {"name": "data"}}]
-    if "image" in old:
-        related["pods"] = []
-    with pytest.raises(Refusal, match=message):
+def test_a_revision_that_may_have_served_is_not_treated_as_unused():
+    target, related = roll_out({"args": ["-v"]}, {})
+    with pytest.raises(Refusal, match="may have served"):
         require(Precondition.LATEST_REVISION_NEVER_READY, hypothesis(), Situation(target, related))
 
 
