@@ -36,6 +36,7 @@ from incident_rehearsal.store import Key, WatchEvent, WatchType
 
 REVISION = "deployment.kubernetes.io/revision"
 _HISTORY_ANNOTATION = "deployment.kubernetes.io/revision-history"
+_NOT_INHERITED = ("deployment.kubernetes.io/", "kubectl.kubernetes.io/last-applied-configuration")
 _HASH_LABEL = "pod-template-hash"
 
 
@@ -94,6 +95,9 @@ class DeploymentController:
             annotations = annotations_of(new)
             history = ",".join(p for p in (annotations.get(_HISTORY_ANNOTATION), annotations.get(REVISION)) if p)
             new = self._annotate(REPLICA_SET, new, {REVISION: revision, _HISTORY_ANNOTATION: history})
+        inherited = {k: v for k, v in annotations_of(deployment).items() if not k.startswith(_NOT_INHERITED)}
+        if inherited.items() - annotations_of(new).items():
+            new = self._annotate(REPLICA_SET, new, inherited)
         revision = annotations_of(new)[REVISION]
         if annotations_of(deployment).get(REVISION) != revision:
             self._annotate(DEPLOYMENT, deployment, {REVISION: revision})
