@@ -1,98 +1,14 @@
 """Auto replaces pods only when that is known to be safe, and does not hold back a fix that cannot hurt."""
 
-import copy
-from functools import partial
-
 import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_commander.api.policy import Mode
-from incident_rehearsal.behaviour import MIB, Behaviour, Exit, Image
-from incident_rehearsal.objects import is_ready
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal.behaviour import MIB, Behaviour, Exit
+from tests.simulation.app import App, crash
 
 LEAKING = Behaviour(memory_growth=MIB / 5)
-DATA = {"metadata": {"name": "data"}, "spec": {"resources": {"requests": {"storage": "1Gi"}}}}
 UNPROBED = {"readinessProbe": None}
-
-
-def crash(*lines, after=()):
-    return Behaviour(start_lines=after, exit_after=1.0, exit=Exit(1, lines or ("panic: nil map",)))
-
-
-class App:
-    """One workload under an Auto policy. It is a StatefulSet if ``members`` gives a podManagementPolicy."""
-
-    def __init__(self, program, *, replicas=2, members="", budget=None, annotations=None, container=None, **options):
-        claims = options.pop("claims", [])
-        self.world = world = World(5)
-        self.system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
-        world.add_namespace("shop", managed=True)
-        world.add_node("a", cpu="32", memory="64Gi")
-        world.set_config("shop", "app", {"DB_HOST": "blue.db.example", "DB_USER": "app-1"})
-        service = Service(world, "shop", "app", program, ("1", "2"), replicas, config="app", **options)
-        world.registry.publish(Image(service.repository, frozenset("12"), program))
-        self.kind, self.body = kinds.STATEFUL_SET if members else kinds.DEPLOYMENT, service.build_deployment()
-        self.body["spec"]["template"]["metadata"]["annotations"] = annotations or {}
-        if members:
-            del self.body["spec"]["strategy"]
-            self.body["spec"] |= {"serviceName": "app", "podManagementPolicy": members, "volumeClaimTemplates": claims}
-        if budget:
-            spec = budget | {"selector": self.body["spec"]["selector"]}
-            world.apply(kinds.POD_DISRUPTION_BUDGET, "shop", {"metadata": {"name": "app"}, "spec": spec})
-        self.body["spec"]["template"]["spec"]["containers"][0] |= container or {}
-        world.apply(self.kind, "shop", copy.deepcopy(self.body))
-        self.release = partial(self.edit, image=f"{service.repository}:2")
-
-    def edit(self, **container):
-        self.body["spec"]["template"]["spec"]["containers"][0] |= container
-        self.world.edit(self.kind, "shop", "app", spec=copy.deepcopy(self.body["spec"]))
-
-    def report(self):
-        target = self.kind.body(namespace="shop", name="app")
-        spec = {"severity": "Critical", "targetRef": target, "description": "down"}
-        self.world.apply(kinds.INCIDENT, "shop", {"metadata": {"name": "reported"}, "spec": spec})
-
-    def approve(self):
-        incident = self.system.incidents()[0]
-        approval = {"planDigest": self.status.plan.digest, "decision": "Approve", "approver": "kim"}
-        spec = incident.spec.to_json() | {"approval": approval}
-        self.world.edit(kinds.INCIDENT, "shop", incident.metadata.name, spec=spec)
-
-    def ready(self):
-        return sorted(pod["metadata"]["name"] for pod in self.world.api.store.scan(kinds.POD, "shop") if is_ready(pod))
-
-    @property
-    def status(self):
-        return self.system.incidents()[0].status
-
-    async def wait(self, seconds=700):
-        await self.system.engine.run(seconds=seconds)
-        return self
-
-    async def expect(self, phase):
-        def is_decided():
-            phases = [incident.status.phase for incident in self.system.incidents()]
-            return any(p.terminal or p in (Phase.AWAITING_APPROVAL, Phase.VERIFYING) for p in phases)
-
-        await self.system.engine.run(seconds=2400, until=is_decided)
-        assert self.status.phase is phase, (self.status.cause, self.status.message, self.status.rejected_plans)
-
-    async def expect_request(self, action, reason):
-        await self.expect(Phase.AWAITING_APPROVAL)
-        assert self.status.plan.steps[0].action == action
-        assert reason in self.status.plan.approval_reason
-        assert not self.status.execution.attempts
-
-    async def expect_fix(self, action="RollbackRollout"):
-        await self.expect(Phase.VERIFYING)
-        assert self.status.plan.steps[0].action == action
-        assert await self.system.engine.run(
-            seconds=240, until=lambda: len(self.ready()) == self.body["spec"]["replicas"]
-        )
 
 
 async def test_a_limit_increase_that_would_stop_a_second_member_needs_approval():
@@ -114,7 +30,7 @@ async def test_the_only_replica_of_a_leaking_workload_restarts_after_approval():
     app = App(lambda _: LEAKING, replicas=1, strategy="Recreate")
     await app.expect_request("RestartRollout", "0 of 1 pods")
     before = app.ready()
-    app.approve()
+    app.decide("Approve")
     await app.wait(90)
     assert app.ready() not in ([], before)
 
@@ -269,35 +185,8 @@ async def test_the_rollback_of_a_silently_unready_single_member_is_offered():
     await app.wait(240)
     app.report()
     await app.expect_request("RollbackRollout", "a stateful workload needs 70%")
-    app.approve()
+    app.decide("Approve")
     assert await app.system.engine.run(seconds=240, until=app.ready)
-
-
-@pytest.mark.parametrize(
-    "release", [Behaviour(accepts_probes=lambda: False), Behaviour(memory_bytes=900 * MIB, ready_after=20)]
-)
-async def test_the_rollback_of_an_unready_image_on_a_volume_is_offered(release):
-    app = App(lambda c: Behaviour() if c.tag == "1" else release, replicas=3, members="OrderedReady", claims=[DATA])
-    await app.wait()
-    app.release()
-    await app.wait(240)
-    app.report()
-    await app.expect_request("RollbackRollout", "may have upgraded the data")
-    app.approve()
-    assert await app.system.engine.run(seconds=240, until=lambda: len(app.ready()) == 3)
-
-
-async def test_a_later_edit_does_not_hide_that_a_rollback_downgrades_the_image_on_a_volume():
-    app = App(lambda c: Behaviour(accepts_probes=lambda: c.tag == "1"), replicas=3, members="Parallel", claims=[DATA])
-    await app.wait()
-    app.release()
-    await app.wait(60)
-    app.edit(resources={"limits": {"memory": "300Mi"}})
-    await app.wait(5)
-    app.world.api.delete(kinds.POD, "shop", "app-2")
-    await app.wait(240)
-    app.report()
-    await app.expect_request("RollbackRollout", "may have upgraded the data")
 
 
 async def test_a_security_context_with_which_unprobed_pods_briefly_served_needs_approval():

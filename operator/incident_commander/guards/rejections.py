@@ -10,10 +10,12 @@ from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.consensus.digest import with_digest
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.revisions import list_revisions, list_skipped_revisions
 from incident_commander.guards.guard import PastAttempt
 from incident_commander.guards.loop import WINDOW
 from incident_commander.guards.past_attempts import is_of_earlier_revision
 from incident_commander.guards.permission import covers, same_object
+from incident_commander.planning.replacement.order import find_restored_revision
 from incident_commander.ports import Object
 
 
@@ -23,7 +25,8 @@ def explain_rejection(
     """Describe a rejection that still applies to the step, or return None.
 
     It covers every action, because a user who rejects a restart does not expect a resize or a pod deletion instead.
-    It ends with a new release, with the ``allowed-since`` annotation, or after a week.
+    It ends with a new release, except for a rollback past the revision that the user chose to keep. It also ends
+    with the ``allowed-since`` annotation or after a week.
     """
     for past in history:
         rejected_at = past.attempt.started_at
@@ -34,7 +37,7 @@ def explain_rejection(
                 continue
             related = (obj for objects in situation.related.values() for obj in objects)
             owner = next((obj for obj in related if fields.text(obj, "metadata", "uid") == rejected.target.uid), None)
-            if not _is_lifted(past, owner or situation.target):
+            if not _is_lifted(past, owner or situation.target, step, situation):
                 return (
                     f"{past.rejected_by} rejected a change to {rejected.target} in Incident {past.incident} "
                     f"at {rejected_at:%Y-%m-%d %H:%M} UTC"
@@ -54,8 +57,12 @@ def apply_rejections(
     return plan
 
 
-def _is_lifted(past: PastAttempt, target: Object) -> bool:
-    allowed_since = fields.text(target, "metadata", "annotations", ANNOTATION_ALLOWED_SINCE)
-    return covers(allowed_since, past.attempt.started_at) or (
-        bool(past.revision) and is_of_earlier_revision(past, target)
-    )
+def _is_lifted(past: PastAttempt, target: Object, step: Step, situation: Situation) -> bool:
+    rejected_at = past.attempt.started_at
+    if covers(fields.text(target, "metadata", "annotations", ANNOTATION_ALLOWED_SINCE), rejected_at):
+        return True
+    if restored := find_restored_revision(step, situation):
+        skipped = list_skipped_revisions(list_revisions(situation.target, situation.related), restored)
+        if any(revision.since is None or revision.since <= rejected_at for revision in skipped):
+            return False
+    return bool(past.revision) and is_of_earlier_revision(past, target)

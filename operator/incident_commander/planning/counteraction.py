@@ -23,6 +23,7 @@ from incident_commander.evidence.kube.pod_history import was_never_ready
 from incident_commander.evidence.kube.pods import all_containers
 from incident_commander.evidence.kube.revisions import (
     list_revisions,
+    list_skipped_revisions,
     merge_restart_revisions,
 )
 from incident_commander.evidence.redaction.names import holds_secret
@@ -130,7 +131,8 @@ def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     if step.action is ActionName.ROLLBACK_ROLLOUT:
         specs = pod_spec(restored.template), pod_spec(situation.target)
         changes += _diff_switched_config(*specs, situation)
-        if not has_new_command and not was_never_ready(situation.target, situation.related):
+        is_unused = was_never_ready(situation.target, situation.related) and not list_skipped_revisions(known, restored)
+        if not has_new_command and not is_unused:
             yield from _list_restrictions([specs, *pairs])
     for change in changes:
         if change.is_endpoint and not change.is_dangling(services):

@@ -6,19 +6,15 @@ import re
 from collections.abc import Mapping
 
 from incident_commander.actions.action import Situation
-from incident_commander.api.plan import Plan, Step, Verb
+from incident_commander.api.causes import Cause
+from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import RemediationPolicy
-from incident_commander.api.runbook import Precondition, Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.kube.mounts import pod_spec
-from incident_commander.evidence.kube.pods import all_containers
-from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.evidence.trim import iter_annotations
 from incident_commander.planning.blast_radius import RESTORES_RELEASE, StepImpact, compute_impact
 from incident_commander.planning.policy import get_bounds
-from incident_commander.planning.replacement.order import find_restored_revision
 
 _RESTART_WARNING = re.compile(
     r"\b(?:do not|don't|never|must not) (?:be )?(?:restart|kill|evict|(?:delete|replace) (?:th\w+ |its )?pods?\b)",
@@ -36,37 +32,25 @@ def require_data_kept(
             "this revision has migrated its data, which the previous revision could corrupt: "
             f"{hypothesis.facts['migrated']}",
         )
+    if "migrated" in hypothesis.facts and not plan.only_asks and _is_unready_release(hypothesis):
+        raise Refusal("DataMigrated", "a new pod of this release would fail too, and the migration's log would be lost")
     for step in plan.steps:
         if step.verb is not Verb.NONE:
             require_no_data_loss(compute_impact(plan, step, situations[str(step.target)]), policy)
+
+
+def _is_unready_release(hypothesis: Hypothesis) -> bool:
+    """Return True if pods do not respond because of their release, and no newer configuration could repair them."""
+    facts = hypothesis.facts
+    return (
+        hypothesis.cause is Cause.APP_NOT_ANSWERING and "servedRevision" in facts and "changedSinceStart" not in facts
+    )
 
 
 def explain_unknown_migration(plan: Plan, hypothesis: Hypothesis) -> str | None:
     """Return why the plan needs approval if it rolls back a release that may have migrated its data, or None."""
     if "migrationUnknown" in hypothesis.facts and any(step.action in RESTORES_RELEASE for step in plan.steps):
         return f"the release may have migrated its data: {hypothesis.facts['migrationUnknown']}"
-    return None
-
-
-def may_have_upgraded_data(step: Step, situation: Situation) -> bool:
-    """Return True if the step rolls a workload with a persistent volume back to another image."""
-    restored = find_restored_revision(step, situation)
-    if restored is None or not has_claims(situation.target):
-        return False
-    new, old = ({c.get("image") for c in all_containers(pod_spec(o))} for o in (situation.target, restored.template))
-    return new != old
-
-
-def explain_data_upgrade(plan: Plan, runbook: Runbook, situations: Mapping[str, Situation]) -> str | None:
-    """Return why a rollback needs approval although its Runbook has shown that the revision never served, or None."""
-    if Precondition.LATEST_REVISION_NEVER_READY not in runbook.spec.preconditions:
-        return None
-    for step in plan.steps:
-        if step.verb is not Verb.NONE and may_have_upgraded_data(step, situations[str(step.target)]):
-            return (
-                f"the new image of {step.target} may have upgraded the data on its volume; "
-                "check that the previous version can read it"
-            )
     return None
 
 

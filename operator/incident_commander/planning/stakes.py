@@ -17,7 +17,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.pod_history import was_never_ready
 from incident_commander.evidence.kube.storage import has_claims
-from incident_commander.planning.data import may_have_upgraded_data
+from incident_commander.planning.replacement.downgrades import explain_downgrade
 from incident_commander.ports import Object
 
 
@@ -109,7 +109,7 @@ def explain_low_confidence(plan: Plan, hypothesis: Hypothesis, situations: Mappi
         return None
     rollbacks = [(s, situations[str(s.target)]) for s in plan.steps if s.action is ActionName.ROLLBACK_ROLLOUT]
     never_ready = any(_is_stateful(s.target) and was_never_ready(s.target, s.related) for _, s in rollbacks)
-    if not never_ready or any(may_have_upgraded_data(step, situation) for step, situation in rollbacks):
+    if not never_ready or any(explain_downgrade(step, situation) for step, situation in rollbacks):
         return None
     return (
         f"confidence in {hypothesis.cause} is {hypothesis.confidence}%, and an automatic rollback of a stateful "

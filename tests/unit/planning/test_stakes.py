@@ -34,6 +34,7 @@ def planned(step: dict[str, Any], confidence: int, **changes: Any) -> bool:
 def with_claim() -> dict[str, Any]:
     target = deployment()
     target["spec"]["template"]["spec"]["volumes"] = [{"name": "d", "persistentVolumeClaim": {"claimName": "d"}}]
+    target["spec"]["template"]["spec"]["containers"][0]["volumeMounts"] = [{"name": "d", "mountPath": "/data"}]
     return {"situations": situations(situation(target))}
 
 

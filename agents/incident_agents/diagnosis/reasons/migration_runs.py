@@ -12,7 +12,13 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.image_tags import has_floating_tag, split_image
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
 from incident_commander.evidence.kube.pod_history import has_run
-from incident_commander.evidence.kube.revisions import merge_restart_revisions, pods_of_revision
+from incident_commander.evidence.kube.revisions import (
+    Revision,
+    list_skipped_revisions,
+    list_upgraded_containers,
+    merge_restart_revisions,
+    pods_of_revision,
+)
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.migrators import runs_migration_tool
 from incident_commander.ports import Object
@@ -27,8 +33,17 @@ _MAX_POD_CREATION_DELAY = timedelta(minutes=1)
 
 
 def get_release_time(workload: Workload) -> datetime:
-    """Return when the current template was rolled out, ignoring later restarts."""
-    return merge_restart_revisions(workload.revisions)[0].since or workload.now
+    """Return when the first release that a rollback would discard was rolled out, ignoring later restarts."""
+    discarded = [merge_restart_revisions(workload.revisions)[0], *list_skipped_releases(workload)]
+    return discarded[-1].since or workload.now
+
+
+def list_skipped_releases(workload: Workload) -> list[Revision]:
+    """Return the revisions with a new image that a rollback would discard besides the newest, newest first."""
+    served = workload.served
+    if served is None:
+        return []
+    return [r for r in list_skipped_revisions(workload.revisions, served) if list_upgraded_containers(r, served)]
 
 
 def list_release_pods(workload: Workload) -> list[Object]:
@@ -48,7 +63,11 @@ def find_lost_migration_log(case: Case, workload: Workload) -> str:
     reads_logs = any(case.logs(pod) for pod in workload.pods)
     for name in _list_changed_containers(workload):
         logged = {fields.name(pod) for pod in workload.pods if find_last_match(case, pod, name, _TOOL_OUTPUT)}
-        for pod in released if logged or runs_migration_tool(workload.template_of(name)) else ():
+        if not logged and not runs_migration_tool(workload.template_of(name)):
+            continue
+        if list_skipped_releases(workload):
+            return name
+        for pod in released:
             container = pods.container(pod, name)
             if container is None or not has_run(container):
                 continue

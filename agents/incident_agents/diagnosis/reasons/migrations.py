@@ -15,6 +15,7 @@ from incident_agents.diagnosis.reasons.migration_runs import (
     find_lost_migration_log,
     get_release_time,
     list_release_pods,
+    list_skipped_releases,
 )
 from incident_agents.diagnosis.symptoms.known_errors import ALL
 from incident_agents.diagnosis.symptoms.log_matches import find_last_match
@@ -99,7 +100,9 @@ def _explain_doubt(case: Case, workload: Workload) -> str:
 def _has_started(workload: Workload) -> bool:
     """Return False only if the release's pods show that none of their containers has run."""
     released = list_release_pods(workload)
-    return not released or any(has_run(container) for pod in released for container in pods.containers(pod))
+    if not released or list_skipped_releases(workload):
+        return True
+    return any(has_run(container) for pod in released for container in pods.containers(pod))
 
 
 def _search_schema_errors(case: Case, workload: Workload) -> Iterator[Citation]:
@@ -125,11 +128,12 @@ def _search_pod_logs(case: Case, workload: Workload) -> Iterator[Citation]:
 
 def _search_annotations(workload: Workload, *, has_started: bool) -> Iterator[Citation]:
     """Cite annotations that report a migration. A change cause need only mention one, once the release has run."""
-    for path, key, note in iter_annotations(workload.object):
+    sources = (workload.object, *(revision.source for revision in list_skipped_releases(workload)))
+    for source, (path, key, note) in ((obj, entry) for obj in sources for entry in iter_annotations(obj)):
         announced = key.endswith("/change-cause") and _MIGRATION_MENTION.search(note) and not _NOT_DONE.search(note)
         is_about_data = _DATA_TERM.search(note) or not _TECHNOLOGY_SWITCH.search(note)
         if (announced and is_about_data and has_started) or _DONE.search(note):
-            yield citing.cite_entry(workload.object, key, note, path)
+            yield citing.cite_entry(source, key, note, path)
 
 
 def _search_related_logs(case: Case, workload: Workload) -> Iterator[tuple[Citation, bool]]:

@@ -99,6 +99,18 @@ def merge_restart_revisions(known: Sequence[Revision]) -> list[Revision]:
     return merged
 
 
+def list_skipped_revisions(known: Sequence[Revision], restored: Revision) -> list[Revision]:
+    """Return the revisions that a rollback discards besides the newest, ignoring restarts of either end."""
+    between = (revision for revision in known[1:] if revision.number > restored.number)
+    return [r for r in between if not has_same_template(known[0], r) and not has_same_template(r, restored)]
+
+
+def list_upgraded_containers(revision: Revision, restored: Revision) -> set[str]:
+    """Return the names of the revision's containers whose image the restored revision does not run."""
+    new, old = (pods.all_containers(fields.mapping(r.template, "spec")) for r in (revision, restored))
+    return {fields.text(c, "name") for c in new if all(c.get("image") != other.get("image") for other in old)}
+
+
 def has_served_traffic(
     revision: Revision, workload: Object, known: Sequence[Revision], workload_pods: Sequence[Object]
 ) -> bool | None:

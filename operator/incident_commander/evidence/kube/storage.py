@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import list_claims
+from incident_commander.evidence.kube.pods import all_containers
 from incident_commander.ports import Object
 
 _SCRATCH = re.compile(r"(?:^|/)\.?(?:tmp|temp|run|pids?|locks?|cache|scratch)(?:/|$)")
@@ -25,6 +26,22 @@ def is_scratch(folder: str) -> bool:
 def has_claims(obj: Object) -> bool:
     """Return True if the pod or workload mounts a PVC or has ``volumeClaimTemplates``."""
     return bool(list_claims(_pod(obj)) or fields.items(obj, "spec", "volumeClaimTemplates"))
+
+
+def list_claim_writers(workload: Object) -> set[str]:
+    """Return the names of the containers that can write to one of the workload's PVCs."""
+    spec = fields.mapping(_pod(workload), "spec")
+    claims = {fields.name(template) for template in fields.items(workload, "spec", "volumeClaimTemplates")} | {
+        fields.text(volume, "name")
+        for volume in fields.items(spec, "volumes")
+        if "persistentVolumeClaim" in volume and not fields.flag(volume, "persistentVolumeClaim", "readOnly")
+    }
+    return {
+        fields.text(container, "name")
+        for container in all_containers(spec)
+        for mount in (*fields.items(container, "volumeMounts"), *fields.items(container, "volumeDevices"))
+        if fields.text(mount, "name") in claims and not fields.flag(mount, "readOnly")
+    }
 
 
 def local_data(obj: Object) -> str:

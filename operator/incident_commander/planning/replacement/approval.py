@@ -10,8 +10,9 @@ from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.planning.blast_radius import compute_blast_radius, compute_impact, explain_pending_config
-from incident_commander.planning.data import explain_data_loss, explain_data_upgrade, explain_unknown_migration
+from incident_commander.planning.data import explain_data_loss, explain_unknown_migration
 from incident_commander.planning.replacement.availability import Shortfall, find_budget_shortfall, find_floor_shortfall
+from incident_commander.planning.replacement.downgrades import explain_downgrade
 from incident_commander.planning.replacement.order import predict_disruption
 
 
@@ -34,7 +35,7 @@ def check_replacement(
     reasons = [
         *(shortfall.message for shortfall in shortfalls),
         explain_unknown_migration(plan, hypothesis),
-        explain_data_upgrade(plan, runbook, situations),
+        *(explain_downgrade(s, situations[str(s.target)]) for s in plan.steps if s.verb is not Verb.NONE),
         explain_data_loss(plan, policy),
         explain_pending_config(radius, runbook, hypothesis),
         *(difference for impact in impacts for difference in impact.differences),
