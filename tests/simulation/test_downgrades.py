@@ -7,16 +7,14 @@ from incident_commander.api.incident import Phase
 from incident_rehearsal.behaviour import MIB, Behaviour, Exit
 from tests.simulation.app import App, crash
 
-MIGRATOR = ("Running migrations:", "  No migrations to apply.")
-
 
 def list_attempts(app):
     return [attempt for incident in app.system.incidents() for attempt in incident.status.execution.attempts]
 
 
-async def release_twice(old, new, change_cause="", **options):
+async def release_twice(new, change_cause="", **options):
     """Release a failing image, and then a hotfix with a mistyped tag."""
-    app = await App(lambda c: old if c.tag == "1" else new, **options).wait()
+    app = await App(lambda c: Behaviour() if c.tag == "1" else new, **options).wait()
     for tag, note in (("2", change_cause), ("2x", "hotfix")):
         app.release(tag)
         metadata = app.world.api.store.get(app.kind, "shop", "app")["metadata"]
@@ -64,23 +62,23 @@ async def test_an_image_that_cannot_have_written_to_the_volume_is_rolled_back(ta
     await app.expect_fix()
 
 
-async def test_two_bad_releases_are_rolled_back_to_a_revision_that_still_serves():
-    app = await release_twice(Behaviour(), crash())
-    await app.expect_fix()
-
-
-async def test_a_skipped_release_needs_approval_if_no_old_pod_is_left():
-    app = await release_twice(Behaviour(), crash(), strategy="Recreate")
+@pytest.mark.parametrize("strategy", ["RollingUpdate", "Recreate"])
+async def test_the_rollback_past_a_release_whose_logs_are_gone_needs_approval(strategy):
+    app = await release_twice(crash(after=("  Applying shop.0042_drop_title... OK",)), strategy=strategy)
     await app.expect_request("RollbackRollout", "also discards revision 2")
 
 
-async def test_a_skipped_release_that_runs_a_migration_tool_needs_approval():
-    app = await release_twice(Behaviour(start_lines=MIGRATOR), crash())
-    await app.expect_request("RollbackRollout", "runs a migration tool")
+async def test_a_restart_of_a_bad_release_does_not_delay_its_rollback():
+    app = await App(lambda c: Behaviour() if c.tag == "1" else crash()).wait()
+    app.release()
+    await app.wait(20)
+    app.body["spec"]["template"]["metadata"]["annotations"] = {"kubectl.kubernetes.io/restartedAt": "now"}
+    app.edit()
+    await app.expect_fix()
 
 
 async def test_the_change_cause_of_a_skipped_release_forbids_the_rollback():
-    app = await release_twice(Behaviour(), crash(), "v2 with database migration")
+    app = await release_twice(crash(), "v2 with database migration")
     await app.expect(Phase.ESCALATED)
     assert "DataMigrated" in {plan.reason for plan in app.status.rejected_plans}
 

@@ -63,11 +63,7 @@ def find_lost_migration_log(case: Case, workload: Workload) -> str:
     reads_logs = any(case.logs(pod) for pod in workload.pods)
     for name in _list_changed_containers(workload):
         logged = {fields.name(pod) for pod in workload.pods if find_last_match(case, pod, name, _TOOL_OUTPUT)}
-        if not logged and not runs_migration_tool(workload.template_of(name)):
-            continue
-        if list_skipped_releases(workload):
-            return name
-        for pod in released:
+        for pod in released if logged or runs_migration_tool(workload.template_of(name)) else ():
             container = pods.container(pod, name)
             if container is None or not has_run(container):
                 continue

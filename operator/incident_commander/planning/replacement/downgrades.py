@@ -34,11 +34,8 @@ def explain_downgrade(step: Step, situation: Situation) -> str | None:
             f"the new image of {step.target} may have upgraded the data on its volume; "
             "check that the previous version can read it"
         )
-    if skipped and not any(map(pods.is_ready, pods_of_revision(restored, list_active_pods(situation)))):
-        return (
-            f"the rollback also discards revision {skipped[0].number}, whose image may have migrated data, "
-            f"and no ready pod shows that revision {restored.number} still works"
-        )
+    if skipped:
+        return f"the rollback also discards revision {skipped[0].number}, whose image may have migrated data"
     return None
 
 
