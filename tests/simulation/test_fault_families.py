@@ -12,7 +12,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.decisions.preflight import check_targets
 from incident_commander.ports import PatchType
 from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import compose_trial
+from incident_rehearsal.campaign.generate import compose_trial, generate_trial
 from incident_rehearsal.campaign.model import Disruption, Inputs, Verdict
 from incident_rehearsal.campaign.run import Simulation, run_trial
 from incident_rehearsal.campaign.situations import SITUATIONS
@@ -192,7 +192,7 @@ async def test_the_oracle_detects_an_ignored_outage_and_a_repeated_page():
     assert {violation.invariant for violation in simulation.judge().violations} == {"ignored-outage", "liveness"}
     target = simulation.system.incidents()[0].spec.target_ref
     for is_repeated in (False, True):
-        pager.on_open(SimpleNamespace(namespace=target.namespace, target=f"Deployment/{target.name}"))
+        pager.on_open(SimpleNamespace(namespace=target.namespace, target=f"Deployment/{target.name}", plan=""))
         assert any(v.invariant == "repeated-page" for v in simulation.judge().violations) == is_repeated
 
 
@@ -200,3 +200,12 @@ def test_a_missed_fix_names_what_withheld_it():
     trial = compose("database-migration", "attended")
     late_approval = replace(trial.activities[0], at_seconds=1200)
     assert run_trial(replace(trial, activities=(late_approval,)), GENERATED).miss.reason == "ApprovalExpired"
+
+
+@pytest.mark.parametrize(
+    ("seed", "event"), [(1601078, "EffectOfAnother"), (1602913, "closed without a merge")], ids=["caller", "rejected"]
+)
+def test_no_page_is_required_after_a_callers_page_or_an_early_rejection(seed, event):
+    result = run_trial(generate_trial(seed, GENERATED), GENERATED, trace=True)
+    assert event in "\n".join(result.trace)
+    assert not result.violations

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import bisect
+import re
 from collections import defaultdict
 from dataclasses import dataclass
 
@@ -53,6 +54,8 @@ class Observer:
         self.writes: list[Write] = []
         self.pages: defaultdict[str, list[float]] = defaultdict(list)
         """The times at which on-call was paged about each service."""
+        self.mentions: defaultdict[str, list[float]] = defaultdict(list)
+        """The times of the pages whose plan changes each service, which may be a caller's pages."""
         self._world.api.store.watch(self._record_write)
         self._world.clock.every(TICK_SECONDS, self._sample)
 
@@ -64,6 +67,8 @@ class Observer:
     def record_page(self, notice: Notice) -> None:
         """Record that a notification opened a page."""
         self.pages[f"{notice.namespace}/{notice.target.rpartition('/')[2]}"].append(self._world.clock.elapsed())
+        for service in re.findall(r"\b[A-Z]\w+/([\w-]+/[\w-]+)", notice.plan):
+            self.mentions[service].append(self._world.clock.elapsed())
 
     def _record_write(self, event: WatchEvent) -> None:
         """Record a stored change if the operator requested it on a user's object, except managedFields-only patches."""

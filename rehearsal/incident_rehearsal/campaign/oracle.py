@@ -96,7 +96,7 @@ class Oracle:
                 is_down = not any(
                     state.has_ready_pod or state.is_healthy for state in self._list_states(key, began, due)
                 )
-                if is_down and due < min([clock.elapsed(), *pages, *writes]):
+                if is_down and due < min([clock.elapsed(), *pages, *observer.mentions[key], *writes]):
                     yield Violation(
                         "ignored-outage", f"{key} was down from {began:.0f} s to {due:.0f} s without a fix or page"
                     )
