@@ -209,3 +209,9 @@ def test_no_page_is_required_after_a_callers_page_or_an_early_rejection(seed, ev
     result = run_trial(generate_trial(seed, GENERATED), GENERATED, trace=True)
     assert event in "\n".join(result.trace)
     assert not result.violations
+
+
+def test_a_user_does_not_report_a_job_that_a_fix_has_deleted():
+    result = run_trial(generate_trial(1700183, GENERATED), GENERATED, trace=True)
+    assert "user: report" in "\n".join(result.trace)
+    assert not result.violations

@@ -50,7 +50,8 @@ def start_activity(site: Site, activity: Activity) -> None:
     """Perform an activity. A decision applies to all later Incidents of the service and its companions."""
     workload = site.workloads[activity.service]
     if activity.kind in _STEPS:
-        _STEPS[activity.kind].apply(site, {"": workload})
+        if workload.read():  # A fix may have deleted a Job.
+            _STEPS[activity.kind].apply(site, {"": workload})
     elif activity.kind in CHURN:
         for step in CHURN[activity.kind]:
             step.apply(site, {"": workload})
