@@ -12,7 +12,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Precondition
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube.image_tags import has_mutable_image
-from incident_commander.evidence.kube.revisions import Revision, pods_of_revision
+from incident_commander.evidence.kube.revisions import Revision, list_upgraded_containers, pods_of_revision
 from incident_commander.guards.approval import check_approval
 from incident_commander.guards.disruption import estimate_disruption
 from incident_commander.guards.min_healthy import check_min_healthy
@@ -156,3 +156,11 @@ def test_crash_recovery_on_a_volume_needs_approval(seconds, allowed):
     member = run(given.related["pods"][0], seconds, restarts=1)
     member["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
     assert check_side_effects(given).allowed is allowed
+
+
+def test_a_sidecar_that_already_runs_the_new_image_does_not_hide_an_upgrade():
+    def revision(number):
+        containers = [{"name": "db", "image": f"db:{number}"}, {"name": "backup", "image": "db:16"}]
+        return Revision(number, f"db-{number}", None, {"spec": {"containers": containers}}, {})
+
+    assert list_upgraded_containers(revision(16), revision(15)) == {"db"}

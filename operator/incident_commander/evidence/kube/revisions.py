@@ -106,9 +106,10 @@ def list_skipped_revisions(known: Sequence[Revision], restored: Revision) -> lis
 
 
 def list_upgraded_containers(revision: Revision, restored: Revision) -> set[str]:
-    """Return the names of the revision's containers whose image the restored revision does not run."""
+    """Return the names of the revision's containers that are new or have another image than in the restored one."""
     new, old = (pods.all_containers(fields.mapping(r.template, "spec")) for r in (revision, restored))
-    return {fields.text(c, "name") for c in new if all(c.get("image") != other.get("image") for other in old)}
+    old_images = {c.get("name"): c.get("image") for c in old}
+    return {fields.text(c, "name") for c in new if c.get("image") != old_images.get(c.get("name"))}
 
 
 def has_served_traffic(
