@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from incident_commander.api.kinds import CRON_JOB, JOB, POD
-from incident_commander.ports import Object
+from incident_commander.ports import Object, Propagation
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.controllers.events import EventRecorder
 from incident_rehearsal.controllers.replicas import PodMaker, list_active_pods, own_and_owner_keys
@@ -166,7 +166,7 @@ class CronJobController:
         for type_, field in (("Complete", "successfulJobsHistoryLimit"), ("Failed", "failedJobsHistoryLimit")):
             finished = [job for job in jobs if _get_terminal_condition(job) == type_]
             for job in sorted(finished, key=name_of)[: max(0, len(finished) - int(owner["spec"][field]))]:
-                self._api.delete(JOB, job["metadata"]["namespace"], name_of(job))
+                self._api.delete(JOB, job["metadata"]["namespace"], name_of(job), propagation=Propagation.BACKGROUND)
 
     def _update_status(self, namespace: str, name: str) -> None:
         owner = self._api.store.get(CRON_JOB, namespace, name)

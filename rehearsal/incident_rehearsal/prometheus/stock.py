@@ -22,6 +22,7 @@ _SHORT = {rule.alert: rule.expression for rule in DEFAULT_RULES}
 _WARNINGS = {
     "KubePodCrashLooping": _SHORT["KubePodCrashLooping"].replace("[2m]", "[5m]"),
     "KubePodNotReady": 'count by (namespace, pod, job) (kube_pod_status_ready{condition="true"} == 0 '
+    'unless on (namespace, pod) kube_pod_status_phase{phase=~"Succeeded|Failed"} == 1 '
     'unless on (namespace, pod) kube_pod_owner{owner_kind="Job"})',
     "KubeDeploymentReplicasMismatch": f"{_SHORT['KubeDeploymentReplicasMismatch']} "
     "and changes(kube_deployment_status_replicas_updated[10m]) == 0",

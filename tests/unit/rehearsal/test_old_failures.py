@@ -6,7 +6,7 @@ from itertools import pairwise
 import pytest
 
 from incident_commander.api import kinds
-from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.behaviour import Behaviour, Exit
 from incident_rehearsal.controllers.replicas import list_active_pods
 from incident_rehearsal.objects import find_condition, is_ready, name_of
 from incident_rehearsal.prometheus.stock import STATE_METRICS_TARGET, STOCK_RULES
@@ -104,3 +104,26 @@ def test_only_a_container_that_always_pulls_gets_an_overwritten_tag(tag, build):
     app.world.api.delete(kinds.POD, "default", "app-0")
     app.world.clock.advance(10)
     assert [start.build for start in app.starts[-2:]] == [0, build]
+
+
+def start_cron_job():
+    world = World(1, rules=STOCK_RULES, target_labels=True)
+    world.add_node("node")
+    world.registry.fallback = lambda _: Behaviour(exit_after=5, exit=Exit(0))
+    pod = {"restartPolicy": "Never", "containers": [{"name": "app", "image": "app:1"}]}
+    spec = {"schedule": "*/2 * * * *", "jobTemplate": {"spec": {"template": {"metadata": {}, "spec": pod}}}}
+    world.apply(kinds.CRON_JOB, "default", {"metadata": {"name": "app"}, "spec": spec})
+    world.clock.advance(900)
+    return world
+
+
+def test_a_cron_job_deletes_the_pods_of_the_jobs_that_it_prunes():
+    assert len(list(start_cron_job().api.store.scan(kinds.POD))) == 3
+
+
+def test_a_completed_pod_without_a_job_raises_no_alert():
+    world = start_cron_job()
+    world.api.delete(kinds.JOB, "default", name_of(next(world.api.store.scan(kinds.JOB))))
+    world.clock.advance(1200)
+    assert any(not pod["metadata"].get("ownerReferences") for pod in world.api.store.scan(kinds.POD))
+    assert not world.alertmanager.active()
