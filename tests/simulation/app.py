@@ -52,6 +52,10 @@ class App:
         self.body["spec"]["template"]["spec"]["containers"][0] |= container
         self.world.edit(self.kind, "shop", "app", spec=copy.deepcopy(self.body["spec"]))
 
+    def restart(self):
+        self.body["spec"]["template"]["metadata"]["annotations"] = {"kubectl.kubernetes.io/restartedAt": "now"}
+        self.edit()
+
     def report(self):
         target = self.kind.body(namespace="shop", name="app")
         spec = {"severity": "Critical", "targetRef": target, "description": "down"}

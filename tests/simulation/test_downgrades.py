@@ -72,8 +72,7 @@ async def test_a_restart_of_a_bad_release_does_not_delay_its_rollback():
     app = await App(lambda c: Behaviour() if c.tag == "1" else crash()).wait()
     app.release()
     await app.wait(20)
-    app.body["spec"]["template"]["metadata"]["annotations"] = {"kubectl.kubernetes.io/restartedAt": "now"}
-    app.edit()
+    app.restart()
     await app.expect_fix()
 
 
@@ -119,3 +118,16 @@ async def test_a_second_edit_does_not_hide_that_pods_served_with_a_security_cont
     await app.wait(15)
     app.edit(securityContext={"runAsUser": 1001})
     await app.expect_request("RollbackRollout", "securityContext")
+
+
+@pytest.mark.parametrize(
+    "edit", [{"resources": {"limits": {"memory": "300Mi"}}}, {"image": "registry.example/shop/app:2x"}]
+)
+async def test_a_second_edit_does_not_hide_a_new_endpoint(edit):
+    refused = crash("FATAL: dial tcp new.example.com:5672: connect: connection refused")
+    app = App(lambda c: refused if "new" in c.env["MQ_HOST"] else Behaviour(), env={"MQ_HOST": "mq.example.com"})
+    await app.wait()
+    app.edit(env=[{"name": "MQ_HOST", "value": "new.example.com"}])
+    await app.wait(15)
+    app.edit(**edit)
+    await app.expect_request("RollbackRollout", "new endpoint")

@@ -189,16 +189,16 @@ class Workload:
         return next((revision for revision in self.earlier if self._get_revision_health(revision) == "true"), None)
 
     def before(self, cause: Cause) -> Revision | None:
-        """Return the last healthy revision if the newest revision's changes can produce the cause, otherwise None."""
+        """Return the last healthy revision if the changes since then can produce the cause, otherwise None."""
         parts = set(cause.record.brought_by.split())
         return self.served if parts & {"any", *self._changed_parts} else None
 
     @cached_property
     def _changed_parts(self) -> frozenset[str]:
-        """The parts of the containers and pod spec that the newest release changed."""
-        if not self.earlier:
+        """The parts of the containers and pod spec that differ from the last healthy revision."""
+        if self.served is None:
             return frozenset()
-        new, old = self.revisions[0].template, self.earlier[0].template
+        new, old = self.revisions[0].template, self.served.template
         names = [fields.text(c, "name") for c in list_containers(new)]
         return frozenset(
             part

@@ -14,8 +14,7 @@ from incident_commander.evidence.kube.mounts import pod_spec, read_by
 from incident_commander.evidence.kube.pod_history import has_run
 from incident_commander.evidence.kube.revisions import (
     Revision,
-    list_skipped_revisions,
-    list_upgraded_containers,
+    list_skipped_upgrades,
     merge_restart_revisions,
     pods_of_revision,
 )
@@ -39,11 +38,8 @@ def get_release_time(workload: Workload) -> datetime:
 
 
 def list_skipped_releases(workload: Workload) -> list[Revision]:
-    """Return the revisions with a new image that a rollback would discard besides the newest, newest first."""
-    served = workload.served
-    if served is None:
-        return []
-    return [r for r in list_skipped_revisions(workload.revisions, served) if list_upgraded_containers(r, served)]
+    """Return the image upgrades between the last healthy revision and the newest one."""
+    return list_skipped_upgrades(workload.revisions, workload.served) if workload.served is not None else []
 
 
 def list_release_pods(workload: Workload) -> list[Object]:

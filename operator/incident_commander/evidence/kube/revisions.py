@@ -105,6 +105,11 @@ def list_skipped_revisions(known: Sequence[Revision], restored: Revision) -> lis
     return [r for r in between if not has_same_template(known[0], r) and not has_same_template(r, restored)]
 
 
+def list_skipped_upgrades(known: Sequence[Revision], restored: Revision) -> list[Revision]:
+    """Return the revisions with a new image that a rollback discards besides the newest, newest first."""
+    return [r for r in list_skipped_revisions(known, restored) if list_upgraded_containers(r, restored)]
+
+
 def list_upgraded_containers(revision: Revision, restored: Revision) -> set[str]:
     """Return the names of the revision's containers that are new or have another image than in the restored one."""
     new, old = (pods.all_containers(fields.mapping(r.template, "spec")) for r in (revision, restored))

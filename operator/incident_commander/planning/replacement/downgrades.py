@@ -9,7 +9,7 @@ from incident_commander.evidence.kube.pod_history import has_run, was_never_read
 from incident_commander.evidence.kube.revisions import (
     Revision,
     list_revisions,
-    list_skipped_revisions,
+    list_skipped_upgrades,
     list_upgraded_containers,
     pods_of_revision,
 )
@@ -26,7 +26,7 @@ def explain_downgrade(step: Step, situation: Situation) -> str | None:
     if restored is None:
         return None
     history = list_revisions(situation.target, situation.related)
-    skipped = [r for r in list_skipped_revisions(history, restored) if list_upgraded_containers(r, restored)]
+    skipped = list_skipped_upgrades(history, restored)
     started = {name for revision in skipped for name in list_upgraded_containers(revision, restored)}
     started |= {n for n in list_upgraded_containers(history[0], restored) if _may_have_run(n, history[0], situation)}
     if started & list_claim_writers(situation.target):
