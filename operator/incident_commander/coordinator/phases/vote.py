@@ -221,9 +221,10 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
             message=f"waiting for approval of plan {plan.digest[:19]}…: {plan.summary}"[:1024],
         )
         draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_REQUIRED, plan.approval_reason or plan.summary)
+        details = "; ".join(filter(None, (message, plan.approval_reason)))
         draft.record(
             Reason.APPROVAL_REQUIRED,
-            f"approve or reject by {format_deadline(deadline, view.now)} ({message}): {plan.summary}",
+            f"approve or reject by {format_deadline(deadline, view.now)} ({details}): {plan.summary}",
         )
         return draft.build(min(float(seconds), view.settings.look_seconds))
     if view.mode is Mode.AUTO:
