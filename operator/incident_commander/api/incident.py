@@ -747,8 +747,9 @@ class Incident(Model):
         if self.status.cascade is not None and issued_at is not None and issued_at <= self.status.cascade.since:
             return True
         reopened_at = self.status.started_at if self.spec.prediction and self.status.hypotheses else None
-        if reopened_at is not None and issued_at is not None and issued_at < reopened_at:
-            return True  # A forecast reopens an Incident without changing its generation.
+        restarts = filter(None, (reopened_at, *(attempt.finished_at for attempt in self.status.execution.attempts)))
+        if issued_at is not None and any(issued_at < at for at in restarts):
+            return True  # A forecast or a failed attempt restarts the diagnosis without changing the generation.
         return generation < (condition.observed_generation or 0)
 
     def undo_asked(self, attempt: Attempt) -> bool:

@@ -12,6 +12,7 @@ from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.kube.revisions import has_same_template, list_revisions
 from incident_commander.evidence.trim import iter_annotations
 from incident_commander.planning.blast_radius import RESTORES_RELEASE, StepImpact, compute_impact
 from incident_commander.planning.policy import get_bounds
@@ -32,15 +33,19 @@ def require_data_kept(
             "this revision has migrated its data, which the previous revision could corrupt: "
             f"{hypothesis.facts['migrated']}",
         )
-    if "migrated" in hypothesis.facts and not plan.only_asks and _is_unready_release(hypothesis):
+    workload = situations.get(str(plan.object))
+    if "migrated" in hypothesis.facts and not plan.only_asks and _repeats_failed_release(hypothesis, workload):
         raise Refusal("DataMigrated", "a new pod of this release would fail too, and the migration's log would be lost")
     for step in plan.steps:
         if step.verb is not Verb.NONE:
             require_no_data_loss(compute_impact(plan, step, situations[str(step.target)]), policy)
 
 
-def _is_unready_release(hypothesis: Hypothesis) -> bool:
-    """Return True if pods do not respond because of their release, and no newer configuration could repair them."""
+def _repeats_failed_release(hypothesis: Hypothesis, workload: Situation | None) -> bool:
+    """Return True if pods fail because of their release, and their replacements would run it unchanged."""
+    if hypothesis.facts.get("reason") == "PodOfOldRevision" and workload is not None:
+        history = list_revisions(workload.target, workload.related)
+        return len(history) > 1 and has_same_template(history[0], history[1])
     facts = hypothesis.facts
     return (
         hypothesis.cause is Cause.APP_NOT_ANSWERING and "servedRevision" in facts and "changedSinceStart" not in facts

@@ -28,7 +28,6 @@ from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.pod_history import has_run
-from incident_commander.evidence.kube.revisions import is_in_newest_revision
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import Phrases
@@ -121,7 +120,9 @@ def _search_pod_logs(case: Case, workload: Workload) -> Iterator[Citation]:
     entries = [
         (pod, entry) for pod in workload.pods if (entry := _find_migration_line(case, workload, pod)) is not None
     ]
-    new = [entry for pod, entry in entries if is_in_newest_revision(pod, workload.object, workload.revisions)]
+    # After a restart of a failed release, its pods are in an older revision.
+    failed = [pod for pod in list_release_pods(workload) if workload.recent_release and not pods.is_ready(pod)]
+    new = [entry for pod, entry in entries if workload.only_newest([pod]) or pod in failed]
     old = {_extract_phrase(entry[1]) for _, entry in entries if entry not in new}
     return (citing.cite_log(*entry) for entry in new if _extract_phrase(entry[1]) not in old)
 

@@ -5,12 +5,14 @@ Other phase handlers also escalate; search this package for ``Phase.ESCALATED``.
 
 from __future__ import annotations
 
+from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import MAX_ROUNDS, Incident, Outcome, Phase, RoundDecision, StepOutcome
-from incident_commander.api.plan import Plan
+from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.consensus.digest import plan_digest
+from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.proposer import find_next_proposer, replace_proposer
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -19,7 +21,7 @@ from incident_commander.planning.tried import list_final_rounds, tried_runbooks
 
 
 def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *, outvoted: bool = False) -> Transition:
-    """Return to Planning, or escalate if the limits are reached or the next plan is an escalation.
+    """Plan or diagnose again, or escalate if the limits are reached or the next plan is an escalation.
 
     The plan, its certificate and its verification remain in the status until the next plan replaces them. A proposer
     that was ``outvoted`` is replaced.
@@ -32,12 +34,15 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
     attempts = len(status.execution.attempts)
     outdated = sum(past.decision is RoundDecision.OUTDATED for past in consensus.history)
     rounds = consensus.round - outdated
+    is_unblocked = reason is Reason.VERIFICATION_FAILED and _unblocks_rollout(status.plan)
     if rounds >= max_rounds or attempts >= max_attempts or consensus.round >= MAX_ROUNDS:
         used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
         if outdated:
             used += f", and {outdated} plans became outdated before a decision"
-        advice = _advise_on_diagnosis(draft) or "Investigate and fix the problem manually"
-        return escalate(draft, reason, f"{message}; {used}. {advice}")
+        advice = "Check the status and logs of the new pod" if is_unblocked else _advise_on_diagnosis(draft)
+        return escalate(draft, reason, f"{message}; {used}. {advice or 'Investigate and fix the problem manually'}")
+    if is_unblocked:
+        return reopen_incident(view, draft, "replacing the blocking pod did not help; diagnosing the new revision")
     tried = tried_runbooks(consensus.history, status.execution.attempts)
     runbook = status.plan.runbook if status.plan else ""
     # Retry the same Runbook only if its plan was outdated or the round had too few votes.
@@ -63,6 +68,11 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
     )
     draft.condition(ConditionType.PLANNED, False, reason, message)
     return draft.build(float(view.settings.planning_seconds))
+
+
+def _unblocks_rollout(plan: Plan | None) -> bool:
+    """Return True if the plan starts a revision that had no pod to diagnose, by deleting the pod that blocks it."""
+    return plan is not None and plan.cause is Cause.ROLLOUT_STUCK and plan.steps[0].action is ActionName.DELETE_POD
 
 
 def escalate(draft: Draft, reason: Reason, message: str) -> Transition:

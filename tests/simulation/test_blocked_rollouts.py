@@ -1,0 +1,70 @@
+"""A failing pod blocks an ordered StatefulSet, so its next revision starts only once that pod is deleted."""
+
+from incident_commander.api.incident import Phase
+from incident_rehearsal.behaviour import Behaviour
+from tests.simulation.app import App, crash
+
+MIGRATION = ("  Applying shop.0042_drop_title... OK",)
+
+
+async def release_blocked(first, hotfix=None, **options):
+    """Release ``first``, then the hotfix or a restart, and wait until the Incident ends or needs approval."""
+
+    def program(context):
+        return Behaviour() if context.tag == "1" else hotfix if "HOTFIX" in context.env else first(context)
+
+    app = await App(program, replicas=3, members="OrderedReady", **options).wait()
+    app.release()
+    await app.wait(20)
+    if hotfix:
+        app.edit(env=[{"name": "HOTFIX", "value": "on"}])
+    else:
+        app.restart()
+
+    def is_settled():
+        return any(i.status.phase.terminal or i.status.phase is Phase.AWAITING_APPROVAL for i in app.system.incidents())
+
+    assert await app.system.engine.run(seconds=2400, until=is_settled)
+    return app
+
+
+def list_runbooks(app):
+    return [attempt.runbook for attempt in app.status.execution.attempts]
+
+
+async def test_a_working_hotfix_is_unblocked():
+    app = await release_blocked(lambda _: crash(), Behaviour())
+    assert (app.status.phase, list_runbooks(app)) == (Phase.RESOLVED, ["replace-pod-of-old-revision"])
+
+
+async def test_a_failing_hotfix_is_diagnosed_and_its_rollback_offered():
+    app = await release_blocked(lambda _: crash(), crash("panic: index out of range"))
+    assert (app.status.phase, app.status.cause) == (Phase.AWAITING_APPROVAL, "CrashAfterRollout")
+    assert "index out of range" in app.status.plan.summary
+    assert "also discards revision 2" in app.status.timeline[-1].message
+    app.decide("Approve")
+    assert await app.system.engine.run(seconds=240, until=lambda: len(app.ready()) == 3)
+
+
+async def test_a_restarted_bad_release_is_rolled_back():
+    app = await release_blocked(lambda _: crash())
+    assert (app.status.phase, list_runbooks(app)[-1]) == (Phase.RESOLVED, "rollback-bad-statefulset-rollout")
+
+
+async def test_a_hotfix_that_migrated_escalates_with_its_own_advice():
+    app = await release_blocked(lambda _: crash(), crash(after=MIGRATION))
+    assert (app.status.phase, list_runbooks(app)) == (Phase.ESCALATED, ["replace-pod-of-old-revision"])
+    assert "roll forward" in app.status.message
+    assert "delete pod" not in app.status.message
+
+
+async def test_a_migration_that_only_the_blocking_pod_logged_forbids_the_rollback():
+    uids = []
+
+    def migrate_once(context):
+        uids.append(context.pod["metadata"]["uid"])
+        return crash(after=MIGRATION if uids[-1] == uids[0] else ())
+
+    app = await release_blocked(migrate_once)
+    assert app.status.phase is Phase.ESCALATED
+    assert not list_runbooks(app)
