@@ -131,3 +131,23 @@ async def test_a_second_edit_does_not_hide_a_new_endpoint(edit):
     await app.wait(15)
     app.edit(**edit)
     await app.expect_request("RollbackRollout", "new endpoint")
+
+
+@pytest.mark.parametrize("edit", [{"env": [{"name": "SCHEMA", "value": "v2"}]}, {"args": ["--schema=v2"]}])
+async def test_the_rollback_past_a_flag_that_may_have_started_a_migration_needs_approval(edit):
+    def program(context):
+        return crash() if edit.items() <= context.pod["spec"]["containers"][0].items() else Behaviour()
+
+    app = await App(program).wait()
+    app.edit(**edit)
+    await app.wait(20)
+    app.release("2x")
+    await app.expect_request("RollbackRollout", "also discards revision 2")
+
+
+async def test_a_request_names_the_credential_that_was_rotated_after_a_bad_release():
+    app = await App(lambda c: Behaviour() if c.tag == "1" else crash(), env={"DB_PASSWORD": "old"}).wait()
+    app.release()
+    await app.wait(15)
+    app.edit(env=[{"name": "DB_PASSWORD", "value": "rotated"}])
+    await app.expect_request("RollbackRollout", "new credential in DB_PASSWORD")

@@ -110,7 +110,7 @@ def _find_edited_variable(name: str, situation: Situation) -> str | None:
 def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     """Describe each possibly deliberate setting that a rollback would discard, such as a lower limit or new endpoint.
 
-    A revision that changed the image too is treated as a release, so only the edits before it count. A limit or
+    Yields nothing for a single revision that changed the image too: it is a release, not a user's edit. A limit or
     ``securityContext`` with which no pod was ever ready is a mistake, whereas an endpoint may only be unavailable.
     """
     known = list_revisions(situation.target, situation.related)
@@ -118,14 +118,11 @@ def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     restored = next(iter(chosen or merge_restart_revisions(known)[1:]), None)
     if restored is None:
         return
-    skipped = list_skipped_revisions(known, restored)
-    discarded = [fields.mapping(situation.target, "spec", "template"), *(revision.template for revision in skipped)]
     before = _index_containers(restored.template)
-    for edited in discarded:
-        pairs = [(before.get(name, {}), container) for name, container in _index_containers(edited).items()]
-        if all(old.get("image") == new.get("image") for old, new in pairs):
-            break
-    else:
+    after = _index_containers(fields.mapping(situation.target, "spec", "template"))
+    pairs = [(before.get(name, {}), container) for name, container in after.items()]
+    skipped = list_skipped_revisions(known, restored)
+    if not skipped and any(old.get("image") != new.get("image") for old, new in pairs):
         return
     has_new_command = any(old.get("command") != new.get("command") for old, new in pairs)
     services = situation.related.get(kinds.SERVICE.resource, ())
@@ -133,7 +130,7 @@ def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     # The arguments of different commands are not comparable.
     changes = [c for old, new in pairs for c in diff_container_settings(old, new) if c.key or not has_new_command]
     if step.action is ActionName.ROLLBACK_ROLLOUT:
-        specs = pod_spec(restored.template), pod_spec(edited)
+        specs = pod_spec(restored.template), pod_spec(situation.target)
         changes += _diff_switched_config(*specs, situation)
         is_unused = was_never_ready(situation.target, situation.related) and not skipped
         if not has_new_command and not is_unused:

@@ -38,7 +38,7 @@ def get_release_time(workload: Workload) -> datetime:
 
 
 def list_skipped_releases(workload: Workload) -> list[Revision]:
-    """Return the image upgrades between the last healthy revision and the newest one."""
+    """Return the revisions between the last healthy one and the newest that may have run a migration."""
     return list_skipped_upgrades(workload.revisions, workload.served) if workload.served is not None else []
 
 

@@ -106,8 +106,13 @@ def list_skipped_revisions(known: Sequence[Revision], restored: Revision) -> lis
 
 
 def list_skipped_upgrades(known: Sequence[Revision], restored: Revision) -> list[Revision]:
-    """Return the revisions with a new image that a rollback discards besides the newest, newest first."""
-    return [r for r in list_skipped_revisions(known, restored) if list_upgraded_containers(r, restored)]
+    """Return the skipped revisions with another image, command or environment, any of which can start a migration."""
+    return [r for r in list_skipped_revisions(known, restored) if _list_programs(r) != _list_programs(restored)]
+
+
+def _list_programs(revision: Revision) -> list[list[object]]:
+    containers = pods.all_containers(fields.mapping(revision.template, "spec"))
+    return [[c.get(key) or None for key in ("image", "command", "args", "env", "envFrom")] for c in containers]
 
 
 def list_upgraded_containers(revision: Revision, restored: Revision) -> set[str]:

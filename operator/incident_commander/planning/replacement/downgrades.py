@@ -35,7 +35,7 @@ def explain_downgrade(step: Step, situation: Situation) -> str | None:
             "check that the previous version can read it"
         )
     if skipped:
-        return f"the rollback also discards revision {skipped[0].number}, whose image may have migrated data"
+        return f"the rollback also discards revision {skipped[0].number}, which may have migrated data"
     return None
 
 
