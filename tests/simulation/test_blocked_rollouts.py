@@ -68,3 +68,17 @@ async def test_a_migration_that_only_the_blocking_pod_logged_forbids_the_rollbac
     app = await release_blocked(migrate_once)
     assert app.status.phase is Phase.ESCALATED
     assert not list_runbooks(app)
+
+
+async def test_an_expired_offer_keeps_its_warning_and_does_not_deny_the_deletion():
+    app = await release_blocked(lambda _: crash(), crash())
+    await app.wait(1000)
+    assert app.status.outcome == "Expired"
+    assert "may have migrated data" in app.status.message
+    assert "nothing was changed" not in app.status.message
+
+
+async def test_the_last_attempt_is_neither_called_undone_nor_advised_again():
+    app = await release_blocked(lambda _: crash(), limits={"maxAttempts": 1})
+    assert app.status.message.startswith("the plan did not help; ")
+    assert app.status.message.endswith("Check the status and logs of the new pod")

@@ -292,7 +292,7 @@ class TestActing:
         board = self.executing()
         board.step(now=later(600))
         assert board.status.phase is Phase.ESCALATED
-        assert "nothing was changed" in board.status.message
+        assert "the plan was not applied" in board.status.message
 
     def test_an_intent_without_an_outcome_is_said_to_be_unknown(self) -> None:
         board = self.executing()

@@ -50,6 +50,11 @@ def nothing_written(incident: Incident) -> bool:
     return not any(attempt.steps and may_have_written(attempt) for attempt in incident.status.execution.attempts)
 
 
+def is_reversible(incident: Incident) -> bool:
+    """Return False if the plan has nothing to undo, as when it only deletes a pod."""
+    return incident.status.plan is None or any(step.undo.possible for step in incident.status.plan.steps)
+
+
 def follow(view: View) -> Transition:
     """Advance an Executing Incident according to its attempt's outcome."""
     incident = view.incident
@@ -74,7 +79,7 @@ def follow(view: View) -> Transition:
         elif waiting is not None:
             message = f"the fix is still blocked by guard {waiting.guard}: {waiting.message}"
         else:
-            message = "the executor did not act in time; nothing was changed. Check that the executor is running"
+            message = "the executor did not act in time, so the plan was not applied. Check that it is running"
         draft.condition(ConditionType.EXECUTED, False, Reason.EXECUTION_TIMED_OUT, message)
         return escalate(draft, Reason.EXECUTION_TIMED_OUT, message)
     if attempt.outcome is StepOutcome.APPLIED:
@@ -226,7 +231,9 @@ def follow_undo(view: View) -> Transition:
     reached_verification = (
         incident.status.verification is not None and incident.status.verification.attempt_id == attempt.id
     )
-    message = f"the plan {'did not help' if reached_verification else 'was only partly applied'} and was undone"
+    message = f"the plan {'did not help' if reached_verification else 'was only partly applied'}"
+    if is_reversible(incident):
+        message += " and was undone"
     message = describe_external_revert(attempt) or message
     return replan_or_escalate(view, draft, Reason.VERIFICATION_FAILED, message)
 

@@ -42,7 +42,7 @@ def defer_vote(view: View, draft: Draft, plan: Plan, hold: Hold) -> Transition:
 def finish_blocked(draft: Draft, plan: Plan, reason: str, message: str) -> Transition:
     """Finish a blocked Incident: with a recommendation during a freeze window, otherwise with an escalation."""
     if reason == Reason.FREEZE_WINDOW:
-        recommendation = f"{message}; nothing was changed. Recommended: {plan.summary or plan.steps[0].summary}"
+        recommendation = f"{message}; the plan was not applied. Recommended: {plan.summary or plan.steps[0].summary}"
         draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.FREEZE_WINDOW, message)
         return draft.end(
             Phase.CLOSED, Outcome.RECOMMENDED, Reason.FREEZE_WINDOW, recommendation, resolved=False

@@ -9,7 +9,7 @@ from incident_commander.api.incident import Check, CheckResult, Outcome, Phase, 
 from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Diagnosis
-from incident_commander.coordinator.phases.execution import finish_verified, roll_back
+from incident_commander.coordinator.phases.execution import finish_verified, is_reversible, roll_back
 from incident_commander.coordinator.phases.outcome import escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -179,8 +179,9 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
         return escalate(draft, Reason.VERIFICATION_FAILED, message)
     claim, checks = view.incident.spec.claim, view.observation.checks if view.observation else ()
     if obstacle := describe_claim(claim) if claim is not None else explain_harmful_undo(view.incident, checks):
-        undo = f"To revert the change, run kubectl incident undo {view.incident.metadata.name}"
-        message = f"the fix did not help: {verdict.message}. The change was left in place because {obstacle}. {undo}"
+        message = f"the fix did not help: {verdict.message}. The change was left in place because {obstacle}"
+        if is_reversible(view.incident):
+            message += f". To revert the change, run kubectl incident undo {view.incident.metadata.name}"
         return escalate(draft, Reason.VERIFICATION_FAILED, message)
     # No Event here: the undo's result or timeout emits one.
     draft.record(Reason.VERIFICATION_FAILED, verdict.message, event=False)

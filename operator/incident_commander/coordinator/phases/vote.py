@@ -310,7 +310,9 @@ def await_approval(view: View) -> Transition:
             if decided is not None
             else "the plan was not approved"
         )
-        message = f"{problem} in time; nothing was changed. Review the plan and apply it manually if it is still needed"
+        message = f"{problem} in time, so it was not applied. Review it and apply it manually if it is still needed"
+        if status.plan is not None and status.plan.approval_reason:
+            message += f". Caution: {status.plan.approval_reason}"
         draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_EXPIRED, message)
         return draft.end(Phase.ESCALATED, Outcome.EXPIRED, Reason.APPROVAL_EXPIRED, message, resolved=False).build()
     if status.plan is not None and view.mode is Mode.OBSERVE:

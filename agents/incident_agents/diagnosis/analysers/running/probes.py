@@ -255,7 +255,7 @@ def _select_cause(verdict: ProbeVerdict) -> Cause:
 
 
 _WAIT_ADVICE = (
-    "Let it finish; a restart would lose its progress. If the rollout times out, raise progressDeadlineSeconds. If "
+    "Let it finish; a restart would lose its progress. If a Deployment times out, raise progressDeadlineSeconds. If "
     "the liveness probe kills it, add a startupProbe."
 )
 
