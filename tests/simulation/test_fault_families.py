@@ -192,7 +192,9 @@ async def test_the_oracle_detects_an_ignored_outage_and_a_repeated_page():
     assert {violation.invariant for violation in simulation.judge().violations} == {"ignored-outage", "liveness"}
     target = simulation.system.incidents()[0].spec.target_ref
     for is_repeated in (False, True):
-        pager.on_open(SimpleNamespace(namespace=target.namespace, target=f"Deployment/{target.name}", plan=""))
+        pager.on_open(
+            SimpleNamespace(namespace=target.namespace, target=f"Deployment/{target.name}", plan="", message="")
+        )
         assert any(v.invariant == "repeated-page" for v in simulation.judge().violations) == is_repeated
 
 
@@ -203,7 +205,13 @@ def test_a_missed_fix_names_what_withheld_it():
 
 
 @pytest.mark.parametrize(
-    ("seed", "event"), [(1601078, "EffectOfAnother"), (1602913, "closed without a merge")], ids=["caller", "rejected"]
+    ("seed", "event"),
+    [
+        (1601078, "EffectOfAnother"),
+        (1800651, "shop/search fails with Deployment/shop/reviews"),
+        (1602913, "closed without a merge"),
+    ],
+    ids=["caller-plan", "caller-cause", "rejected"],
 )
 def test_no_page_is_required_after_a_callers_page_or_an_early_rejection(seed, event):
     result = run_trial(generate_trial(seed, GENERATED), GENERATED, trace=True)

@@ -106,7 +106,8 @@ def _match_diagnoses(
         else:
             covers = fix is None and (cause is other_cause or cause in _UNSPECIFIC_CAUSES)
         if covers:
-            yield Effect(member, root, (Link(member.target, shared, Relation.FAILS_WITH, f"diagnosis: {cause}"),))
+            affected = root.target if shared == member.target else member.target
+            yield Effect(member, root, (Link(affected, shared, Relation.FAILS_WITH, f"diagnosis: {cause}"),))
 
 
 def _match_urgent_callers(

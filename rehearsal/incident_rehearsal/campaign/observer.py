@@ -55,7 +55,7 @@ class Observer:
         self.pages: defaultdict[str, list[float]] = defaultdict(list)
         """The times at which on-call was paged about each service."""
         self.mentions: defaultdict[str, list[float]] = defaultdict(list)
-        """The times of the pages whose plan changes each service, which may be a caller's pages."""
+        """The times of the pages whose plan or cause names each service, which may be a caller's pages."""
         self._world.api.store.watch(self._record_write)
         self._world.clock.every(TICK_SECONDS, self._sample)
 
@@ -67,7 +67,8 @@ class Observer:
     def record_page(self, notice: Notice) -> None:
         """Record that a notification opened a page."""
         self.pages[f"{notice.namespace}/{notice.target.rpartition('/')[2]}"].append(self._world.clock.elapsed())
-        for service in re.findall(r"\b[A-Z]\w+/([\w-]+/[\w-]+)", notice.plan):
+        cause = notice.message.partition("; impact:")[0]
+        for service in re.findall(r"\b[A-Z]\w+/([\w-]+/[\w-]+)", f"{notice.plan} {cause}"):
             self.mentions[service].append(self._world.clock.elapsed())
 
     def _record_write(self, event: WatchEvent) -> None:
