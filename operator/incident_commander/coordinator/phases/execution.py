@@ -79,7 +79,7 @@ def follow(view: View) -> Transition:
         elif waiting is not None:
             message = f"the fix is still blocked by guard {waiting.guard}: {waiting.message}"
         else:
-            message = "the executor did not act in time, so the plan was not applied. Check that it is running"
+            message = "the plan was not applied because the executor did not act in time. Check that it is running"
         draft.condition(ConditionType.EXECUTED, False, Reason.EXECUTION_TIMED_OUT, message)
         return escalate(draft, Reason.EXECUTION_TIMED_OUT, message)
     if attempt.outcome is StepOutcome.APPLIED:

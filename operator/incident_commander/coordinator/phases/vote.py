@@ -310,7 +310,7 @@ def await_approval(view: View) -> Transition:
             if decided is not None
             else "the plan was not approved"
         )
-        message = f"{problem} in time, so it was not applied. Review it and apply it manually if it is still needed"
+        message = f"{problem} in time. Review the plan and apply it manually if it is still needed"
         if status.plan is not None and status.plan.approval_reason:
             message += f". Caution: {status.plan.approval_reason}"
         draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_EXPIRED, message)
