@@ -1,6 +1,7 @@
 """Fault families against the real operator, and the oracle against a misbehaving one."""
 
 import os
+import re
 from dataclasses import replace
 from types import SimpleNamespace
 
@@ -208,7 +209,7 @@ def test_a_missed_fix_names_what_withheld_it():
     ("seed", "event"),
     [
         (1601078, "EffectOfAnother"),
-        (1800651, "shop/search fails with Deployment/shop/reviews"),
+        (1800651, "EffectOfAnother"),
         (1602913, "closed without a merge"),
     ],
     ids=["caller-plan", "caller-cause", "rejected"],
@@ -216,6 +217,7 @@ def test_a_missed_fix_names_what_withheld_it():
 def test_no_page_is_required_after_a_callers_page_or_an_early_rejection(seed, event):
     result = run_trial(generate_trial(seed, GENERATED), GENERATED, trace=True)
     assert event in "\n".join(result.trace)
+    assert not re.search(r" (\S+) fails with \1 ", "\n".join(result.trace))
     assert not result.violations
 
 
