@@ -21,7 +21,7 @@ from incident_commander.api.plan import ActionName, VerificationPlan
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator.phases.gitops import follow_request
 from incident_commander.coordinator.phases.hold import find_overdue_hold, finish_blocked
-from incident_commander.coordinator.phases.outcome import escalate, replan_or_escalate
+from incident_commander.coordinator.phases.outcome import continue_after_failed_fix, escalate, replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.guards.past_attempts import may_have_written
@@ -235,7 +235,7 @@ def follow_undo(view: View) -> Transition:
     if is_reversible(incident):
         message += " and was undone"
     message = describe_external_revert(attempt) or message
-    return replan_or_escalate(view, draft, Reason.VERIFICATION_FAILED, message)
+    return continue_after_failed_fix(view, draft, message)
 
 
 def is_undo_overdue(status: IncidentStatus) -> bool:

@@ -21,28 +21,16 @@ from incident_commander.planning.tried import list_final_rounds, tried_runbooks
 
 
 def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *, outvoted: bool = False) -> Transition:
-    """Plan or diagnose again, or escalate if the limits are reached or the next plan is an escalation.
+    """Return to Planning, or escalate if the limits are reached or the next plan is an escalation.
 
     The plan, its certificate and its verification remain in the status until the next plan replaces them. A proposer
     that was ``outvoted`` is replaced.
     """
     status = view.incident.status
     consensus = draft.fields.get("consensus", status.consensus)
-    policy = view.policy
-    max_rounds = policy.spec.consensus.max_rounds if policy else 3
-    max_attempts = _get_max_attempts(view)
-    attempts = len(status.execution.attempts)
-    outdated = sum(past.decision is RoundDecision.OUTDATED for past in consensus.history)
-    rounds = consensus.round - outdated
-    is_unblocked = reason is Reason.VERIFICATION_FAILED and _unblocks_rollout(status.plan)
-    if rounds >= max_rounds or attempts >= max_attempts or consensus.round >= MAX_ROUNDS:
-        used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
-        if outdated:
-            used += f", and {outdated} plans became outdated before a decision"
-        advice = "Check the status and logs of the new pod" if is_unblocked else _advise_on_diagnosis(draft)
-        return escalate(draft, reason, f"{message}; {used}. {advice or 'Investigate and fix the problem manually'}")
-    if is_unblocked:
-        return reopen_incident(view, draft, "replacing the blocking pod did not help; diagnosing the new revision")
+    if used := _describe_exhausted_limits(view, draft):
+        advice = _advise_on_diagnosis(draft) or "Investigate and fix the problem manually"
+        return escalate(draft, reason, f"{message}; {used}. {advice}")
     tried = tried_runbooks(consensus.history, status.execution.attempts)
     runbook = status.plan.runbook if status.plan else ""
     # Retry the same Runbook only if its plan was outdated or the round had too few votes.
@@ -68,6 +56,30 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
     )
     draft.condition(ConditionType.PLANNED, False, reason, message)
     return draft.build(float(view.settings.planning_seconds))
+
+
+def continue_after_failed_fix(view: View, draft: Draft, message: str) -> Transition:
+    """Request the next plan, or a new diagnosis if the fix started a revision that has none."""
+    if not _unblocks_rollout(view.incident.status.plan):
+        return replan_or_escalate(view, draft, Reason.VERIFICATION_FAILED, message)
+    if used := _describe_exhausted_limits(view, draft):
+        advice = "Check the status and logs of the new pod"
+        return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}; {used}. {advice}")
+    return reopen_incident(view, draft, "replacing the blocking pod did not help; diagnosing the new revision")
+
+
+def _describe_exhausted_limits(view: View, draft: Draft) -> str:
+    """Return the rounds and attempts used if either has reached its limit, otherwise an empty string."""
+    consensus = draft.fields.get("consensus", view.incident.status.consensus)
+    max_rounds = view.policy.spec.consensus.max_rounds if view.policy else 3
+    max_attempts = _get_max_attempts(view)
+    attempts = len(view.incident.status.execution.attempts)
+    outdated = sum(past.decision is RoundDecision.OUTDATED for past in consensus.history)
+    rounds = consensus.round - outdated
+    if rounds < max_rounds and attempts < max_attempts and consensus.round < MAX_ROUNDS:
+        return ""
+    used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
+    return f"{used}, and {outdated} plans became outdated before a decision" if outdated else used
 
 
 def _unblocks_rollout(plan: Plan | None) -> bool:
