@@ -12,7 +12,7 @@ from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.kube.revisions import has_same_template, list_revisions
+from incident_commander.evidence.kube.revisions import ends_with_restart, list_revisions
 from incident_commander.evidence.trim import iter_annotations
 from incident_commander.planning.blast_radius import RESTORES_RELEASE, StepImpact, compute_impact
 from incident_commander.planning.policy import get_bounds
@@ -45,7 +45,7 @@ def _repeats_failed_release(hypothesis: Hypothesis, workload: Situation | None) 
     """Return True if pods fail because of their release, and their replacements would run it unchanged."""
     if hypothesis.facts.get("reason") == "PodOfOldRevision" and workload is not None:
         history = list_revisions(workload.target, workload.related)
-        return len(history) > 1 and has_same_template(history[0], history[1])
+        return ends_with_restart(history)
     facts = hypothesis.facts
     return (
         hypothesis.cause is Cause.APP_NOT_ANSWERING and "servedRevision" in facts and "changedSinceStart" not in facts

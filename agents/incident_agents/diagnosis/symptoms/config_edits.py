@@ -16,7 +16,7 @@ from incident_commander.evidence.helm_upgrade import find_upgraded_release
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.authors import CREATION_WINDOW, Edit, get_tool_name, last_alteration, last_edit
 from incident_commander.evidence.kube.mounts import read_by
-from incident_commander.evidence.kube.revisions import has_same_template, merge_restart_revisions
+from incident_commander.evidence.kube.revisions import ends_with_restart, has_same_template, merge_restart_revisions
 from incident_commander.evidence.trim import applied_data
 from incident_commander.evidence.versions import list_versions
 from incident_commander.ports import Object
@@ -65,7 +65,7 @@ def find_config_edit(workload: Workload) -> ConfigEdit | None:
 def was_restarted_for_edit(workload: Workload) -> bool:
     """Return True if the newest revision only restarted the pods after a ConfigMap edit."""
     history = workload.revisions
-    return len(history) > 1 and has_same_template(history[0], history[1]) and find_config_edit(workload) is not None
+    return ends_with_restart(history) and find_config_edit(workload) is not None
 
 
 def describe_helm_upgrade(workload: Workload) -> dict[str, str]:

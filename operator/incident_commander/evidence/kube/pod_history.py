@@ -9,7 +9,11 @@ from incident_commander.api.onset import MIN_HEALTHY_RUN, sum_backoff_seconds
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, list_pods
-from incident_commander.evidence.kube.revisions import has_same_template, list_revisions, pods_of_revision
+from incident_commander.evidence.kube.revisions import (
+    ends_with_restart,
+    list_revisions,
+    pods_of_revision,
+)
 from incident_commander.ports import Object
 
 _FIRST_STATUS_DELAY = timedelta(seconds=5)
@@ -34,7 +38,7 @@ def was_never_ready(workload: Object, related: Objects) -> bool:
     Without a probe, a pod is ready for the moment before each OOM kill at startup. That readiness is ignored.
     """
     history = list_revisions(workload, related)
-    if len(history) < 2 or has_same_template(history[0], history[1]) or kinds.POD.resource not in related:
+    if len(history) < 2 or ends_with_restart(history) or kinds.POD.resource not in related:
         return False
     # A completed rollout had ready pods, even if all of them have since been replaced.
     is_complete = (

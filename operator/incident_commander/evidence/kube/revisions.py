@@ -88,6 +88,11 @@ def has_same_template(first: Revision, other: Revision, *, content: bool = False
     return normalise_template(first.template, content=content) == normalise_template(other.template, content=content)
 
 
+def ends_with_restart(known: Sequence[Revision]) -> bool:
+    """Return True if the newest revision differs from the previous one only by a restart or a config checksum."""
+    return len(known) > 1 and has_same_template(known[0], known[1])
+
+
 def merge_restart_revisions(known: Sequence[Revision]) -> list[Revision]:
     """Merge consecutive revisions that differ only by a restart into the newest, dated as the oldest."""
     merged: list[Revision] = []

@@ -21,7 +21,6 @@ from incident_agents.diagnosis.analysers.running.slow_starts import (
 )
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
-from incident_agents.diagnosis.symptoms import probe_details
 from incident_agents.diagnosis.symptoms.known_errors import match_known_error, prefilter_known_errors
 from incident_agents.diagnosis.symptoms.probe_details import (
     FailingProbe,
@@ -250,23 +249,20 @@ _BIND_ADDRESS_ADVICE = (
 _LOOPBACK = re.compile(r"127\.0\.0\.1|\blocalhost\b|\[::1\]")
 
 
+def _list_listening_lines(case: Case, failing: FailingProbe, port: int) -> list[str]:
+    listening = iter_listening_ports(case, failing.pod, failing.container.name)
+    return [line for open_port, _, line in listening if open_port == port]
+
+
 def _is_loopback_only(case: Case, failing: FailingProbe, port: int) -> bool:
     """Return True if the application listens only on loopback while the kubelet probes the pod IP."""
-    lines = [
-        line
-        for open_port, _, line in iter_listening_ports(case, failing.pod, failing.container.name)
-        if open_port == port
-    ]
+    lines = _list_listening_lines(case, failing, port)
     return not fields.text(get_handler(failing.spec), "host") and all(_LOOPBACK.search(line) for line in lines)
 
 
 def _has_ip_family_mismatch(case: Case, failing: FailingProbe, port: int) -> bool:
     """Return True if the probe uses IPv6, as for a primary IPv6 pod IP, but the application listens only on IPv4."""
-    lines = [
-        line
-        for open_port, _, line in iter_listening_ports(case, failing.pod, failing.container.name)
-        if open_port == port
-    ]
+    lines = _list_listening_lines(case, failing, port)
     probed_host = fields.text(get_handler(failing.spec), "host") or fields.text(failing.pod, "status", "podIP")
     return ":" in probed_host and all(f"0.0.0.0:{port}" in line for line in lines)
 
@@ -276,7 +272,7 @@ def _classify_timeout(failing: FailingProbe) -> ProbeVerdict:
         description = f"kills the container during startup, when it takes more than {failing.timeout} s to respond"
         return ProbeVerdict(estimate(confidence, gaps=1), description, "Timing")
     description = f"gets no response within {failing.timeout} s"
-    if failing.timeout <= _SHORT_TIMEOUT_SECONDS and probe_details.passed_before_kill(failing):
+    if failing.timeout <= _SHORT_TIMEOUT_SECONDS and passed_before_kill(failing):
         return ProbeVerdict(estimate(Basis.OBSERVED, alternatives=1), description, remedy=_TIMEOUT_ADVICE)
     return ProbeVerdict(estimate(Basis.OBSERVED, alternatives=1), description)
 
