@@ -98,6 +98,22 @@ async def test_a_forecast_and_a_threshold_alert_restart_only_once(for_seconds: i
     assert len(list_foreign_writes(trial.system)) == 1
 
 
+@pytest.mark.parametrize("resumed", [False, True], ids=["scrape-still-fails", "scrape-resumed"])
+async def test_a_failed_scrape_does_not_cancel_the_restart_for_a_threshold_alert(resumed: bool) -> None:
+    rules = [replace(r, for_seconds=60) for r in DEFAULT_RULES if r.alert == "ContainerMemoryNearLimit"]
+    trial = Trial("leak", 1, 2400, rules=rules)
+    prometheus, engine = trial.world.prometheus, trial.system.engine
+    assert await engine.run(seconds=2400, until=lambda: bool(trial.system.incidents()))
+    prometheus.down_jobs.add("kubelet")
+    prometheus._scrape()
+    prometheus._evaluate()
+    prometheus.down_jobs.clear()
+    if resumed:
+        prometheus._scrape()
+    await engine.run(seconds=45)
+    assert [incident.status.phase for incident in trial.system.incidents()] == [Phase.VERIFYING]
+
+
 async def test_one_policy_without_the_opt_in_leaves_only_a_report() -> None:
     trial = Trial("leak", 1, 600)
     trial.world.apply(

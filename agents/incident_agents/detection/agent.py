@@ -86,13 +86,13 @@ class DetectionAgent:
         """
         if self._metrics is None:
             return AlertView(alert, Presence.UNHEARD)
+        target = incident.spec.target_ref
         try:
-            view = summarise_alert(alert, await query_history(self._metrics, alert, incident.spec.target_ref, now), now)
+            history = await query_history(self._metrics, alert, target, now)
+            view = summarise_alert(alert, history, now)
             if view.presence is Presence.ACTIVE:
                 return view
-            return replace(
-                view, missing_source=await describe_lost_source(self._metrics, alert, incident.spec.target_ref, now)
-            )
+            return replace(view, missing_source=await describe_lost_source(self._metrics, alert, target, now, history))
         except MetricsUnavailable as error:
             return AlertView(alert, Presence.UNHEARD, missing_source=str(error))
 

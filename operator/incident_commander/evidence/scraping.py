@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import math
 import re
-from collections.abc import Iterable, Iterator
-from datetime import datetime, timedelta
+from collections.abc import Iterable, Iterator, Sequence
+from datetime import UTC, datetime, timedelta
 
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import Alert
@@ -12,9 +13,10 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.errors import QueryRefused
 from incident_commander.evidence import queries
 from incident_commander.evidence.alert_expression import get_expression
+from incident_commander.evidence.alert_history import STEP_SECONDS
 from incident_commander.evidence.lookback import measure_lookback
 from incident_commander.evidence.promql import Selector, parse_selectors
-from incident_commander.ports import Metrics, Query
+from incident_commander.ports import Metrics, Query, Series
 
 _MAX_SELECTORS = 6
 """Maximum selectors checked per alert expression."""
@@ -22,6 +24,10 @@ _MAX_RANGE = timedelta(days=1)
 """Bounds the cost of a query."""
 _LOOKBACK_DELTA = timedelta(minutes=5)
 """How old a sample Prometheus accepts for an instant, by default."""
+_RESUME_SCRAPES = 5
+"""Successful scrapes after which a rule, which may run less often, is assumed to have seen new data."""
+_RESUME_SECONDS = 120
+"""Caps that wait: one scrape and one rule evaluation, at Prometheus' default intervals."""
 _LABELS = ("job", "instance", "metrics_path")
 """Labels that identify a scrape target. Each kubelet metrics path is a separate target."""
 Source = tuple[str, ...]
@@ -29,11 +35,13 @@ Source = tuple[str, ...]
 _RECORDED: Source = ("", "", "")
 
 
-async def describe_lost_source(metrics: Metrics, alert: Alert, target: TargetRef | None, now: datetime) -> str:
+async def describe_lost_source(
+    metrics: Metrics, alert: Alert, target: TargetRef | None, now: datetime, history: Sequence[Series] = ()
+) -> str:
     """Describe an input of the alert that has disappeared since it fired; empty if all are still present.
 
-    Inputs come from the alert's expression. If that is unknown, every job that was up at the time is checked. Raises
-    ``MetricsUnavailable``.
+    Inputs come from the alert's expression. If that is unknown, every job that was up at the time is checked. With
+    the alert's ``history``, an input that has only just returned counts too. Raises ``MetricsUnavailable``.
     """
     if is_detected(alert):
         return ""
@@ -41,7 +49,8 @@ async def describe_lost_source(metrics: Metrics, alert: Alert, target: TargetRef
     if not up:
         return "Prometheus has no scrape target that is up"
     inputs: set[Source] = set()
-    for name, query in _build_input_queries(alert, target):
+    input_queries = list(_build_input_queries(alert, target))
+    for name, query in input_queries:
         before = await _query_sources(metrics, query, alert.starts_at)
         if _RECORDED in before and _RECORDED not in await _query_sources(metrics, query, now):
             return f"{name} is no longer recorded"
@@ -52,7 +61,30 @@ async def describe_lost_source(metrics: Metrics, alert: Alert, target: TargetRef
         return f"no target of scrape job {', '.join(lost[:3])} is up any more"
     if down := sorted(inputs & await _query_sources(metrics, _build_down_query(jobs), now)) if inputs else []:
         return f"scrape target {down[0][1]} of job {down[0][0]} is down"
-    return ""
+    last_active = max((series.points[-1][0] for series in history if series.points), default=None)
+    if last_active is None or all(name == "up" for name, _ in input_queries):  # a failed scrape still writes `up`
+        return ""
+    ended = max(datetime.fromtimestamp(last_active + STEP_SECONDS, UTC), alert.ends_at or alert.starts_at)
+    return await _describe_recent_gap(metrics, inputs, min(ended, now), now) if inputs else ""
+
+
+async def _describe_recent_gap(metrics: Metrics, inputs: set[Source], ended: datetime, now: datetime) -> str:
+    """Describe an input that failed when the alert ended, and that its rule may not have seen since."""
+    jobs = {source[0] for source in inputs}
+    failed = inputs & await _query_sources(metrics, _build_down_query(jobs, _RESUME_SECONDS), ended)
+    if not failed:
+        return ""
+    up = _select_up(jobs)
+    scrapes = Query("recent_scrapes", f"count_over_time({up}[{_RESUME_SECONDS}s]) and {up}", {}, "scrapes")
+    counts = {
+        _get_source(series): series.points[-1][1] for series in await metrics.query(scrapes, now) if series.points
+    }
+    if not (resumed := failed & counts.keys()):
+        return ""
+    interval = _RESUME_SECONDS / min(counts[source] for source in resumed)
+    window = min(math.ceil(_RESUME_SCRAPES * interval), _RESUME_SECONDS)
+    recent = sorted(resumed & await _query_sources(metrics, _build_down_query(jobs, window), now))
+    return f"scrape target {recent[0][1]} of job {recent[0][0]} was down in the last {window} s" if recent else ""
 
 
 async def _find_earlier_inputs(metrics: Metrics, alert: Alert, target: TargetRef | None) -> set[Source]:
@@ -74,13 +106,22 @@ async def _query_up_jobs(metrics: Metrics, at: datetime) -> set[str]:
 async def _query_sources(metrics: Metrics, query: Query, at: datetime) -> set[Source]:
     """Run an instant query and return the labels that identify each scrape target in the result."""
     result = await metrics.query(query, at)
-    return {tuple(series.labels.get(label, "") for label in _LABELS) for series in result if series.points}
+    return {_get_source(series) for series in result if series.points}
 
 
-def _build_down_query(jobs: Iterable[str]) -> Query:
-    """Build the query for these jobs' scrape targets that are down."""
+def _get_source(series: Series) -> Source:
+    return tuple(series.labels.get(label, "") for label in _LABELS)
+
+
+def _select_up(jobs: Iterable[str]) -> str:
     wanted = queries.matches("job", "|".join(re.escape(job) for job in sorted(jobs)))
-    return Query("targets_down", f"up{{{wanted}}} == 0", {}, "targets")
+    return f"up{{{wanted}}}"
+
+
+def _build_down_query(jobs: Iterable[str], seconds: int = 0) -> Query:
+    """Build the query for these jobs' scrape targets that are down, or that were in the last ``seconds``."""
+    up = f"min_over_time({_select_up(jobs)}[{seconds}s])" if seconds else _select_up(jobs)
+    return Query("targets_down", f"{up} == 0", {}, "targets")
 
 
 def _build_input_queries(

@@ -52,7 +52,11 @@ class Prometheus:
             "kube-state-metrics": KubeStateMetrics(store).scrape,
             "applications": lambda: export_applications(kubelet),
         }
+        self._targets = {"kubelet": {"metrics_path": "/metrics/cadvisor"}}
+        """The labels that a job's ``up`` shares with its other series."""
         if target_labels:
+            self._targets["kubelet"] |= stock.KUBELET_TARGET
+            self._targets["kube-state-metrics"] = stock.STATE_METRICS_TARGET
             self.exporters["kube-state-metrics"] = KubeStateMetrics(store, stock.STATE_METRICS_TARGET).scrape
             self.exporters["kubelet"] = lambda: add_target_labels(
                 (sample for sample in export_cadvisor(kubelet) if not sample[0].startswith(stock.DROPPED_PREFIX)),
@@ -80,7 +84,7 @@ class Prometheus:
         moment = self._clock.now().timestamp()
         for job, source in self.exporters.items():
             up = job not in self.down_jobs
-            self.tsdb.append(f"up/{job}", moment, [("up", {"job": job, "instance": f"{job}:8080"}, float(up))])
+            self.tsdb.append(f"up/{job}", moment, [("up", {"job": job, **self._targets.get(job, {})}, float(up))])
             self.tsdb.append(job, moment, source() if up else ())
 
     def _evaluate(self) -> None:
