@@ -159,6 +159,16 @@ async def test_the_rollback_of_an_unreachable_new_host_is_offered(members, error
     await app.expect_request("RollbackRollout", "new endpoint in MQ_HOST")
 
 
+async def test_the_request_names_the_settings_that_the_rollback_discards():
+    names = ("DB_HOST", "MQ_HOST")
+    app = App(
+        lambda c: crash() if "new" in c.env["MQ_HOST"] else Behaviour(), env=dict.fromkeys(names, "a.example.com")
+    )
+    await app.wait()
+    app.edit(env=[{"name": name, "value": "new.example.com"} for name in names])
+    await app.expect_request("RollbackRollout", "a new endpoint in DB_HOST, a new endpoint in MQ_HOST")
+
+
 async def test_the_revert_of_a_mistyped_host_in_a_config_map_is_offered():
     failing = crash("FATAL: dial tcp: lookup bleu.db.example.com: no such host")
     app = await App(lambda c: failing if "bleu" in c.env["DB_HOST"] else Behaviour()).wait()

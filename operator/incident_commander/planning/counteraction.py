@@ -15,6 +15,7 @@ from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.quantity import parse_quantity
+from incident_commander.evidence.collect.gaps import format_names
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import CREATION_WINDOW
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
@@ -32,6 +33,7 @@ from incident_commander.planning.config_values import ValueChange, diff_containe
 from incident_commander.planning.invalid_edits import was_oom_killed
 from incident_commander.ports import Object
 
+_MAX_SETTINGS = 4
 _TEMPLATE = "/spec/template"
 _UNLIMITED = Decimal("Infinity")
 
@@ -43,7 +45,7 @@ def find_counteracted_edit(step: Step, situation: Situation, now: datetime) -> s
     if step.action is ActionName.SET_ENV and "value" in step.parameters:
         return _find_edited_variable(step.parameters["name"], situation)
     if step.action in (ActionName.ROLLBACK_ROLLOUT, ActionName.SET_ENV):
-        return next(_list_tuned_settings(step, situation), None)
+        return format_names(list(dict.fromkeys(_list_tuned_settings(step, situation))), _MAX_SETTINGS) or None
     for operation in step.operations:
         if _reverses_last_change(situation, operation.path, decode(operation.value), now):
             return f"an edit of {'.'.join(operation.path.split('/')[-2:])}"
