@@ -1,6 +1,7 @@
 """A failing pod blocks an ordered StatefulSet, so its next revision starts only once that pod is deleted."""
 
 from incident_commander.api.incident import Phase
+from incident_commander.history.words.headline import describe_fix
 from incident_rehearsal.behaviour import Behaviour
 from tests.simulation.app import App, crash
 
@@ -82,3 +83,6 @@ async def test_the_last_attempt_is_neither_called_undone_nor_advised_again():
     app = await release_blocked(lambda _: crash(), limits={"maxAttempts": 1})
     assert app.status.message.startswith("the plan did not help; ")
     assert app.status.message.endswith("Check the status and logs of the new pod")
+    (incident,) = app.system.incidents()
+    assert describe_fix(incident).startswith("Deleted ")
+    assert app.status.execution.attempts[-1].effective_outcome == "Applied"

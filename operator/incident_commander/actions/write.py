@@ -20,7 +20,7 @@ from incident_commander.actions.json_patch import (
     undo_patch,
 )
 from incident_commander.api import kinds
-from incident_commander.api.incident import StepRecord
+from incident_commander.api.incident import NOTHING_TO_UNDO, StepRecord
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_MADE_BY
@@ -127,7 +127,7 @@ def is_ours(step: Step | StepRecord, live: Object | None) -> bool:
 def is_undone(record: StepRecord, live: Object | None) -> tuple[str, str] | None:
     """Return a reason and message if nothing remains to undo, otherwise None."""
     if record.verb is Verb.EVICT or (record.verb is Verb.DELETE and not record.undo_operations):
-        return "NothingToUndo", "its controller has replaced it"
+        return NOTHING_TO_UNDO, "nothing to undo, because its controller has replaced it"
     if record.verb is Verb.DELETE:
         if live is None:
             return None

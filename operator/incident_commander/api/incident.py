@@ -397,6 +397,9 @@ class StepOutcome(enum.StrEnum):
     UNDO_FAILED = "UndoFailed"
 
 
+NOTHING_TO_UNDO = "NothingToUndo"
+
+
 class StepRecord(Model):
     """The intent and result of one step, with everything needed to resume or undo it."""
 
@@ -435,6 +438,11 @@ class StepRecord(Model):
     """Field manager that reverted this step before the operator did."""
     helm_release: ShortText | None = None
     """The Helm release whose values this step overrides. Its next upgrade may undo the step."""
+
+    @property
+    def effective_outcome(self) -> StepOutcome:
+        """The outcome to show. An undo cannot restore a deleted or evicted pod, so that step stays applied."""
+        return StepOutcome.APPLIED if self.reason == NOTHING_TO_UNDO else self.outcome
 
 
 def attempt_id(round_: int, plan_digest: str) -> str:
@@ -487,6 +495,16 @@ class Attempt(Model):
         is_open = self.pull_request is not None and self.pull_request.state is PullRequestState.OPEN
         is_running = self.delivery is not None and self.outcome is StepOutcome.INTENDED
         return is_open or is_running or self.active_pause is not None
+
+    @property
+    def effective_outcome(self) -> StepOutcome:
+        """The outcome to show: Applied if the undo had nothing that it could restore."""
+        undone = {step.effective_outcome for step in self.steps if step.outcome is StepOutcome.UNDONE}
+        return (
+            StepOutcome.APPLIED
+            if self.outcome is StepOutcome.UNDONE and undone == {StepOutcome.APPLIED}
+            else self.outcome
+        )
 
 
 class GuardResult(Model):

@@ -40,7 +40,7 @@ OUTCOMES: Mapping[Outcome, OutcomeText] = {
     Outcome.RECOMMENDED: OutcomeText("Fix recommended", "A fix was recommended", Tone.PLAIN, applies_no_fix=True),
     Outcome.REJECTED: OutcomeText("Plan rejected", "The plan was rejected", Tone.PLAIN, applies_no_fix=True),
     Outcome.EXPIRED: OutcomeText("Approval expired", "The approval request expired", Tone.BAD, applies_no_fix=True),
-    Outcome.ROLLED_BACK: OutcomeText("Fix undone", "The fix was undone", Tone.BAD),
+    Outcome.ROLLED_BACK: OutcomeText("Fix undone", "The fix was undone as far as it was reversible", Tone.BAD),
     Outcome.INCONCLUSIVE: OutcomeText("Closed unverified", "A fix was applied but could not be verified", Tone.BAD),
     Outcome.ESCALATED: OutcomeText("Escalated", "Escalated for manual action", Tone.BAD),
 }

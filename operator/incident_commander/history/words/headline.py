@@ -75,7 +75,7 @@ def build_headline(incident: Incident) -> str:
 def describe_fix(incident: Incident) -> str:
     """Name the applied, undone or proposed change and its object, for a list. Empty if there is none."""
     if written := _list_written_steps(incident):
-        if all(step.outcome is StepOutcome.APPLIED for step in written):
+        if all(step.effective_outcome is StepOutcome.APPLIED for step in written):
             text = _describe_steps(written, is_past=True)
             return text[0].upper() + text[1:]
         is_undone = all(step.outcome is StepOutcome.UNDONE for step in written)
@@ -127,7 +127,7 @@ def _describe_change(incident: Incident, target: str) -> str:
     """Describe what the operator wrote and whether it is still in place. Empty if it wrote nothing."""
     if not (steps := _list_written_steps(incident)):
         return ""
-    outcomes = {step.outcome for step in steps}
+    outcomes = {step.effective_outcome for step in steps}
     if outcomes & {StepOutcome.INTENDED, StepOutcome.FAILED}:
         return (
             f"the operator {'tried' if StepOutcome.FAILED in outcomes else 'began'} to {_describe_steps(steps, target)}"
