@@ -166,10 +166,11 @@ class Suite:
 
 
 def _writes_recorded(incident: Json) -> int:
-    """Count one write per applied step and two per undone step."""
+    """Count one write per applied step and two per undone step, unless there was nothing to undo."""
     attempts = incident.get("status", {}).get("execution", {}).get("attempts", [])
     steps = [step for attempt in attempts for step in attempt["steps"] if step["verb"] != "None"]
-    return sum({"Applied": 1, "Undone": 2}.get(step["outcome"], 0) for step in steps)
+    irreversible = sum(step.get("reason") == "NothingToUndo" for step in steps)
+    return sum({"Applied": 1, "Undone": 2}.get(step["outcome"], 0) for step in steps) - irreversible
 
 
 async def prepare(
