@@ -61,6 +61,8 @@ async def test_an_alert_resolved_by_a_scrape_gap_does_not_end_the_outage() -> No
     await recover(shop)
     shop.world.prometheus.down_jobs.clear()
     await shop.run(60)
+    assert (await calculate_impact(shop)).status.impact is None, "four scrapes do not confirm the recovery"
+    await shop.run(30)
     incident = await calculate_impact(shop)
     assert incident.status.impact is not None
     assert incident.status.impact.end_unconfirmed
