@@ -1,6 +1,7 @@
 """A failing pod blocks an ordered StatefulSet, so its next revision starts only once that pod is deleted."""
 
 from incident_commander.api.incident import Phase
+from incident_commander.cli.render.incident import _build_plan_rows
 from incident_commander.history.words.headline import describe_fix
 from incident_rehearsal.behaviour import Behaviour
 from tests.simulation.app import App, crash
@@ -43,6 +44,7 @@ async def test_a_failing_hotfix_is_diagnosed_and_its_rollback_offered():
     assert (app.status.phase, app.status.cause) == (Phase.AWAITING_APPROVAL, "CrashAfterRollout")
     assert "index out of range" in app.status.plan.summary
     assert "also discards revision 2" in app.status.timeline[-1].message
+    assert "Fix" in dict(_build_plan_rows(app.status.plan, app.status.execution)), "only the earlier plan has run"
     app.decide("Approve")
     assert await app.system.engine.run(seconds=240, until=lambda: len(app.ready()) == 3)
 
