@@ -532,6 +532,10 @@ class Execution(Model):
     source: GitSource | None = None
     preparation: Preparation | None = None
 
+    def list_attempts(self, plan: Plan) -> list[Attempt]:
+        """Return the plan's attempts, oldest first."""
+        return [attempt for attempt in self.attempts if attempt.plan_digest == plan.digest]
+
 
 class CheckResult(enum.StrEnum):
     """Three-valued verification. Missing data is Inconclusive, never Pass."""

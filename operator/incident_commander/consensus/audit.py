@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from incident_commander.api.agent import Agent
-from incident_commander.api.incident import Attempt, Certificate, Incident, Outcome, Phase, RoundDecision
+from incident_commander.api.incident import Certificate, Incident, Outcome, Phase, RoundDecision
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import ConsensusPolicy, Mode
 from incident_commander.api.reasons import CertificateReason as Reason
@@ -239,7 +239,7 @@ def _check_round(certificate: Certificate, incident: Incident) -> Finding:
 
 def _check_approval(plan: Plan, incident: Incident) -> Iterator[Finding]:
     """Check that a user approved the plan, if it required approval and was executed."""
-    acted = [a for a in _list_plan_attempts(plan, incident) if a.steps]
+    acted = [a for a in incident.status.execution.list_attempts(plan) if a.steps]
     approval = incident.spec.approval
     if (incident.status.mode != Mode.APPROVE and plan.approval_reason is None) or not acted:
         return
@@ -269,7 +269,3 @@ def _check_execution(certificate: Certificate, plan: Plan, incident: Incident) -
         if not is_certified_attempt(attempt, certificate):
             detail = "not checked, because its plan is no longer stored in this Incident"
         yield Finding(_EXECUTION, True, f"attempt {attempt.id}: {detail}")
-
-
-def _list_plan_attempts(plan: Plan, incident: Incident) -> list[Attempt]:
-    return [a for a in incident.status.execution.attempts if a.plan_digest == plan.digest]

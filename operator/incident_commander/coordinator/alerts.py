@@ -29,21 +29,20 @@ async def check_alerts_resolved(
     distinct = _deduplicate(alerts)
     if metrics is None:
         return _check_alertmanager(distinct, "no Prometheus is configured")
-    unevaluated, inactive = [], []
+    inactive = []
     try:
         for alert in distinct:
             history = await query_history(metrics, alert, target, now)
             if active_series := list_active_instances(history, now):
                 states = {series.labels.get("alertstate", "") for series in active_series}
                 return alert_check(True, f"{alert.name} is still {'firing' if 'firing' in states else 'pending'}")
-            if get_presence(history, now) is Presence.UNHEARD:
-                unevaluated.append(alert)
             inactive.append((alert, history))
         for alert, history in inactive:
             if lost := await describe_lost_source(metrics, alert, target, now, history):
                 return alert_check(None, f"cannot confirm that {alert.name} resolved: {lost}")
     except MetricsUnavailable as error:
         return alert_check(None, f"cannot determine whether {_format_names(distinct)} is still firing: {error}")
+    unevaluated = [alert for alert, history in inactive if get_presence(history, now) is Presence.UNHEARD]
     return (
         _check_alertmanager(unevaluated, "this Prometheus does not evaluate it")
         if unevaluated

@@ -309,7 +309,7 @@ def _format_manual_fix(plan: Plan | None) -> str:
 def _describe_plan(incident: Incident, plan: Plan) -> str:
     """Describe the plan's steps and execution status. Return an empty string if it only escalates."""
     steps = "; ".join(describe_step(step) for step in plan.steps if step.action is not ActionName.ESCALATE)
-    attempts = [attempt for attempt in incident.status.execution.attempts if attempt.plan_digest == plan.digest]
+    attempts = incident.status.execution.list_attempts(plan)
     prefix = _ATTEMPT_PREFIXES.get(attempts[-1].effective_outcome, "") if attempts else ""
     return f"{prefix}{steps}" if steps else ""
 

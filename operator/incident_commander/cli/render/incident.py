@@ -264,7 +264,8 @@ def _build_detail_rows(incident: Incident) -> Iterator[Row]:
 def _build_plan_rows(plan: Plan, execution: Execution) -> Iterator[Row]:
     """Yield the plan's rows, labelled as proposed, applied or undone."""
     rows = [*plan_rows(plan)]
-    outcome = next((a.effective_outcome for a in reversed(execution.attempts) if a.plan_digest == plan.digest), None)
+    attempts = execution.list_attempts(plan)
+    outcome = attempts[-1].effective_outcome if attempts else None
     if done := {StepOutcome.APPLIED: "Applied", StepOutcome.UNDONE: "Undone"}.get(outcome) if outcome else None:
         rows = [(done if label == "Fix" else label, text) for label, text in rows if label != "Risk"]
     yield from rows
