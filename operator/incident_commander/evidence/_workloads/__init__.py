@@ -1,0 +1,1 @@
+"""One model of a workload, shared by diagnosis, planning, verification and the detector. Pure."""
