@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import ChangeHistory, Version
+from incident_commander.ports._revision_records import RevisionRecords, read_revision_records
 from incident_commander.ports.change_history import ObjectName, read_versions_except
 
 
@@ -39,3 +40,8 @@ class SerialHistory:
         """See ``ports.ChangeHistory``."""
         async with self._lock:
             return await self._history.findings(moment)
+
+    async def read_revisions(self, uids: Collection[str]) -> Mapping[str, RevisionRecords]:
+        """See ``RevisionSource``."""
+        async with self._lock:
+            return await read_revision_records(self._history, uids)

@@ -8,8 +8,10 @@ from dataclasses import dataclass, field
 from datetime import datetime
 
 from incident_commander.api.plan import ActionName, Step
+from incident_commander.evidence._workloads.revisions import RevisionHistory
 from incident_commander.evidence.dependants import Dependant
 from incident_commander.ports import Object, Version
+from incident_commander.ports._revision_records import RevisionRecords
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +53,13 @@ class Situation:
     """The change journal's versions of each of ``config_maps``, by name."""
     switched_config: Mapping[str, Mapping[str, str]] = field(default_factory=dict, repr=False)
     """Data of the ConfigMaps that only some of the target's revisions read, by name."""
+    revision_records: RevisionRecords = field(default_factory=dict)
+    """What the change journals observed about the target's revisions."""
+
+    @property
+    def revision_history(self) -> RevisionHistory:
+        """The target's revisions, with what is known about each."""
+        return RevisionHistory(self.target, self.related, self.revision_records)
 
 
 @dataclass(frozen=True, slots=True)

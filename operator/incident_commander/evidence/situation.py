@@ -29,6 +29,7 @@ from incident_commander.evidence.kube.revisions import list_revisions
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.evidence.rescalings import may_be_manually_scaled
 from incident_commander.ports import ChangeHistory, Cluster, Immediate, Object, Version
+from incident_commander.ports._revision_records import read_revision_records
 
 _HISTORY: dict[str, Kind] = {
     "Deployment": kinds.REPLICA_SET,
@@ -122,8 +123,11 @@ async def read_situation(
     versions = await _read_versions(changes, kind, obj) if changes is not None and revertible else None
     sources = [source for source in read_by(pod_spec(obj)) if source[1] != _CLUSTER_CA]
     config_maps = await _read_config_maps(cluster, namespace, sources) if with_config else []
+    uid = fields.text(obj, "metadata", "uid")
+    records = await read_revision_records(changes, [uid]) if history is not None else {}
     return Situation(
         target=obj,
+        revision_records=records.get(uid, {}),
         related=related,
         resize_offered=resize,
         versions=versions,
