@@ -1,0 +1,145 @@
+"""The timeline groups the edits that were applied together and dates their effect."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.meta import format_time
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.evidence._workloads.changes import ChangeKind, list_changes
+from incident_commander.evidence.evidence import Evidence
+from incident_commander.ports import Version
+
+START, LONG_AGO = datetime(2026, 1, 5, tzinfo=UTC), -200_000
+HELM = {"annotations": {"meta.helm.sh/release-name": "store"}}
+WEB = "Deployment/shop/web"
+
+
+def at(seconds):
+    return START + timedelta(seconds=seconds)
+
+
+class Namespace:
+    def __init__(self, *, mounted=False):
+        self.objects, self.versions, self.mounted = {}, [], mounted
+        self.deployments = {name: self.add(kinds.DEPLOYMENT, name, LONG_AGO, HELM) for name in ("web", "api")}
+        for name in self.deployments:
+            self.roll_out(name, LONG_AGO, "1")
+            self.add(kinds.SERVICE, name, LONG_AGO, {}, spec={"selector": {"app": name}})
+
+    def add(self, kind, name, seconds, metadata, **body):
+        identity = {"name": name, "namespace": "shop", "uid": name, "creationTimestamp": format_time(at(seconds))}
+        self.objects.setdefault(kind.resource, []).append(kind.body(metadata=identity | metadata, **body))
+        return self.objects[kind.resource][-1]
+
+    def roll_out(self, name, seconds, tag, by="kubectl-set", pods=()):
+        container = {"name": name, "image": f"{name}:{tag}"}
+        spec = {"containers": [container]}
+        if self.mounted:
+            container["volumeMounts"] = [{"name": "config", "mountPath": "/config"}]
+            spec["volumes"] = [{"name": "config", "configMap": {"name": name}}]
+        else:
+            container["envFrom"] = [{"configMapRef": {"name": name}}]
+        deployment = self.deployments[name]
+        deployment["spec"] = {"template": {"metadata": {"labels": {"app": name}}, "spec": spec}}
+        writes = deployment["metadata"].setdefault("managedFields", [])
+        writes.append({"manager": by, "time": format_time(at(seconds))})
+        metadata = owned_by(deployment) | {"annotations": {"deployment.kubernetes.io/revision": str(len(writes))}}
+        replica_set = self.add(kinds.REPLICA_SET, f"{name}-{len(writes)}", seconds, metadata, spec=deployment["spec"])
+        for created in pods:
+            ready = {"type": "Ready", "status": "True", "lastTransitionTime": format_time(at(created + 20))}
+            status = {"phase": "Running", "conditions": [ready]}
+            self.add(kinds.POD, f"{name}-{created}", created, owned_by(replica_set), spec=spec, status=status)
+
+    def edit(self, kind, before, after, by="kubectl-edit"):
+        for seconds, content in ((0, after), (LONG_AGO, before)):
+            self.versions.append(Version(kind, "shop", "web", "web", at(seconds), by, content, "d" if content else ""))
+
+    def edit_config(self):
+        self.edit(kinds.CONFIG_MAP, {"data": {"WORKERS": "8"}}, {"data": {"WORKERS": "1"}})
+
+    @property
+    def evidence(self):
+        return Evidence(None, at(900), self.objects, versions=self.versions)
+
+
+def owned_by(obj):
+    name = obj["metadata"]["name"]
+    owner = {"apiVersion": "apps/v1", "kind": obj["kind"], "name": name, "uid": name, "controller": True}
+    return {"ownerReferences": [owner]}
+
+
+def test_release_lasts_until_its_last_pod_is_ready_and_ignores_later_replacements():
+    shop = Namespace()
+    shop.roll_out("web", 0, "2", pods=(0, 20, 600))
+    (change,) = list_changes(shop.evidence)
+    assert (change.kind, change.author, change.effective) == (ChangeKind.RELEASE, "kubectl set", ((at(0), at(40)),))
+    assert "web:1 → web:2" in change.description
+
+
+@pytest.mark.parametrize(("manager", "count"), [("kubectl-set", 2), ("helm", 1)])
+def test_simultaneous_releases_are_one_change_only_within_a_helm_release(manager, count):
+    shop = Namespace()
+    shop.roll_out("web", 0, "2", manager)
+    shop.roll_out("api", 1, "2", manager)
+    assert len(list_changes(shop.evidence)) == count
+
+
+@pytest.mark.parametrize(("mounted", "effective"), [(False, ()), (True, ((at(0), at(120)),))])
+def test_config_edit_without_a_restart_takes_effect_only_through_a_volume(mounted, effective):
+    shop = Namespace(mounted=mounted)
+    shop.edit_config()
+    assert [change.effective for change in list_changes(shop.evidence)] == [effective]
+
+
+def test_config_edit_includes_only_the_restart_that_loads_it():
+    shop = Namespace()
+    shop.edit_config()
+    shop.roll_out("web", 300, "1")
+    shop.roll_out("web", 700, "1")
+    edit, restart = list_changes(shop.evidence)
+    assert (edit.kind, len(edit.edits), edit.effective[0].start) == (ChangeKind.CONFIG, 2, at(300))
+    assert restart.kind is ChangeKind.RESTART
+
+
+@pytest.mark.parametrize(
+    ("seconds", "manager", "count"), [(2, "kubectl-set", 1), (200, "kubectl-set", 2), (2, "argocd-controller", 2)]
+)
+def test_config_edit_and_release_are_one_change_if_applied_together(seconds, manager, count):
+    shop = Namespace()
+    shop.edit_config()
+    shop.roll_out("web", seconds, "2", manager)
+    assert len(list_changes(shop.evidence)) == count
+
+
+def test_own_write_is_separate_and_supersedes_the_release():
+    shop = Namespace()
+    shop.roll_out("web", 0, "2")
+    shop.roll_out("web", 5, "3", FIELD_MANAGER_EXECUTOR)
+    assert [(c.is_own, c.is_current) for c in list_changes(shop.evidence)] == [(False, False), (True, True)]
+
+
+@pytest.mark.parametrize(
+    ("kind", "before", "after", "expected"),
+    [
+        (kinds.DEPLOYMENT, {"replicas": 4}, {"replicas": 1}, ChangeKind.SCALING),
+        (kinds.SERVICE, {"selector": {"app": "web"}}, {"selector": {"app": "none"}}, ChangeKind.SERVICE),
+        (kinds.INGRESS, {"defaultBackend": {"service": {"name": "web"}}}, None, ChangeKind.ROUTE),
+        (kinds.HTTP_ROUTE, {"rules": [{"backendRefs": [{"name": "web"}]}]}, {"rules": []}, ChangeKind.ROUTE),
+        (kinds.NETWORK_POLICY, {"podSelector": {"matchLabels": {"app": "web"}}}, None, ChangeKind.NETWORK_POLICY),
+    ],
+)
+def test_edit_affects_the_workload_that_it_cut_off(kind, before, after, expected):
+    shop = Namespace()
+    shop.edit(kind, {"spec": before}, after and {"spec": after})
+    assert [(change.kind, change.workloads) for change in list_changes(shop.evidence)] == [(expected, {WEB})]
+
+
+def test_labels_and_autoscaling_are_not_changes():
+    shop = Namespace()
+    shop.edit(kinds.CONFIG_MAP, {"metadata": {}}, {"metadata": {"labels": {"team": "a"}}})
+    shop.edit(kinds.DEPLOYMENT, {"spec": {"replicas": 2}}, {"spec": {"replicas": 4}}, "kube-controller-manager")
+    assert not list_changes(shop.evidence)
