@@ -393,6 +393,11 @@ spec:
                   type: string
                   enum: [RequireApproval, Override]
                   default: RequireApproval
+                revertHarmfulEdits:
+                  description: >-
+                    Lets mode Auto revert a valid edit whose harm the agents measured. Edits of credentials, database or external
+                    addresses, access control and maintenance switches, and scaling to zero, still need approval.
+                  type: boolean
                 networkPolicies:
                   description: >-
                     Whether the network plugin enforces NetworkPolicies, which cannot be detected through the API.

@@ -6,6 +6,7 @@ metadata:
   labels: {incidentcommander.io/e2e: "true"}
 spec:
   mode: Auto
+  revertHarmfulEdits: true
   match:
     namespaces: ["team-*"]
   actions: [RollbackRollout, RestartRollout, DeletePod, EvictPod, RevertChange, PatchHPA, SetResources, ScaleWorkload, SetEnv, DeleteJob, RunJob, SuspendJob]

@@ -242,6 +242,10 @@ class RemediationPolicySpec(Model):
     consensus: ConsensusPolicy = ConsensusPolicy()
     git_ops: GitOps = GitOps.PROPOSE
     user_edits: UserEdits = UserEdits.REQUIRE_APPROVAL
+    revert_harmful_edits: bool = False
+    """Lets mode Auto revert a valid edit whose harm the agents measured. Edits of credentials, database or external
+    addresses, access control and maintenance switches, and scaling to zero, still need approval.
+    """
     network_policies: NetworkPolicies = NetworkPolicies.UNKNOWN
     detection: Detection = Detection.ALERTS
 

@@ -161,6 +161,7 @@ def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> R
         detection=left.detection if left.detection is right.detection else Detection.ALERTS,
         git_ops=min(left.git_ops, right.git_ops, key=list(GitOps).index),
         user_edits=left.user_edits if left.user_edits is right.user_edits else UserEdits.REQUIRE_APPROVAL,
+        revert_harmful_edits=left.revert_harmful_edits and right.revert_harmful_edits,
     )
 
 

@@ -43,6 +43,7 @@ specs = st.builds(
     consensus=st.builds(ConsensusPolicy, min_quorum=st.none() | st.integers(3, 6)),
     git_ops=st.sampled_from(list(GitOps)),
     user_edits=st.sampled_from(list(UserEdits)),
+    revert_harmful_edits=st.booleans(),
     detection=st.sampled_from(list(Detection)),
 )
 
@@ -72,6 +73,7 @@ def test_adding_a_policy_never_allows_more(found: list[RemediationPolicySpec], a
     assert not (before.spec.git_ops is GitOps.PROPOSE and after.spec.git_ops is GitOps.PATCH)
     assert before.spec.detection is Detection.WATCH or after.spec.detection is Detection.ALERTS
     assert before.spec.user_edits is UserEdits.OVERRIDE or after.spec.user_edits is UserEdits.REQUIRE_APPROVAL
+    assert before.spec.revert_harmful_edits or not after.spec.revert_harmful_edits
 
 
 @given(st.permutations(["a", "b", "c"]), st.lists(specs, min_size=3, max_size=3))
@@ -157,6 +159,7 @@ EVERY_FIELD = RemediationPolicySpec(
     consensus=ConsensusPolicy(min_quorum=5, required_roles=[Role.DIAGNOSIS], round_seconds=77, max_rounds=4),
     git_ops=GitOps.PATCH,
     user_edits=UserEdits.OVERRIDE,
+    revert_harmful_edits=True,
     detection=Detection.WATCH,
     network_policies=NetworkPolicies.ENFORCED,
 )
