@@ -77,6 +77,14 @@ class Behaviour:
     """Rate at which the container fills its persistent volume."""
     has_steady_cpu: bool = False
     """Whether demand above the limit throttles every period. Bursty demand leaves some periods unthrottled."""
+    error_ratio: float = 0.0
+    """The fraction of requests that fail. Probes are not affected."""
+    delay_seconds: float = 0.0
+    """Latency that is added to each request, and to those of the callers. Probes are not affected."""
+    request_path: str = "/api"
+    """The path of the requests that the container generates."""
+    failing_paths: tuple[str, ...] = ()
+    """Paths on which every request fails."""
 
 
 @dataclass(frozen=True, slots=True)

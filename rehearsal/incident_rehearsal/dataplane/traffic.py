@@ -5,9 +5,9 @@ from __future__ import annotations
 import random
 from collections import defaultdict
 from collections.abc import Iterator
-from dataclasses import dataclass
 from statistics import fmean
 
+from incident_rehearsal.dataplane._monitoring import RequestCounters, RequestMonitoring
 from incident_rehearsal.dataplane.databases import Databases
 from incident_rehearsal.dataplane.network import Network, Process
 from incident_rehearsal.objects import dig, kube_time
@@ -21,22 +21,24 @@ _MAX_UTILISATION = 0.98
 """Bounds the queueing delay: a saturated server sheds load instead of queueing it forever."""
 
 
-@dataclass(slots=True)
-class _Counters:
-    succeeded: float = 0.0
-    failed: float = 0.0
-    seconds: float = 0.0
-
-
 class Traffic:
-    """Adds requests and database sessions to a world, with their CPU usage, logs and metrics."""
+    """Adds requests and database sessions to a world, with their CPU usage, logs and metrics.
 
-    def __init__(self, world: World) -> None:
+    ``monitoring`` replaces the conventional ``http_*`` metrics, and adds its rules to Prometheus.
+    """
+
+    def __init__(self, world: World, monitoring: RequestMonitoring | None = None) -> None:
+        self._monitoring = monitoring
+        world.prometheus.add_rules(monitoring.build_rules() if monitoring else ())
         self._clock = world.clock
         self._rng = random.Random(f"traffic/{world.seed}")
         self._network = Network(world)
         self._databases = Databases(self._network)
-        self._counters: dict[Process, _Counters] = {}
+        self._counters: dict[Process, RequestCounters] = {}
+        self._proxied: defaultdict[tuple[str, str], RequestCounters] = defaultdict(RequestCounters)
+        """By namespace and Service. Unlike the servers' counters, these include requests that found no endpoint."""
+        self._services: dict[Process, str] = {}
+        self._delays: dict[Process, float] = {}
         self._rates: dict[Process, defaultdict[Process, float]] = {}
         """Requests per second in the current interval, by server and client."""
         self._success_ratios: dict[Process, float] = {}
@@ -48,6 +50,8 @@ class Traffic:
         processes = self._network.refresh()
         self._counters = {process: self._counters[process] for process in processes if process in self._counters}
         self._rates = {process: defaultdict(float) for process in processes}
+        self._services = {process: self._services[process] for process in self._counters}
+        self._delays = {}
         for client in processes:
             for service, rate in client.container.behaviour.requests_per_second.items():
                 self._send((client,), service, rate * (1 + self._rng.uniform(-1, 1) * _LOAD_JITTER_RATIO))
@@ -62,7 +66,12 @@ class Traffic:
     def _send(self, callers: tuple[Process, ...], service: str, rate: float) -> None:
         """Spread requests over a Service's endpoints and on to their upstreams, without following cycles."""
         servers = [server for server in self._network.find_endpoints(callers[-1], service) if server not in callers]
+        if not servers:
+            client = callers[-1]
+            counters = self._proxied[client.metric_labels["namespace"], service]
+            counters.add(client.container.behaviour.request_path, rate * _INTERVAL_SECONDS, 0.0, 0.0)
         for server in servers:
+            self._services[server] = service
             self._rates[server][callers[-1]] += rate / len(servers)
             for upstream in server.container.behaviour.upstreams:
                 self._send((*callers, server), upstream, rate / len(servers))
@@ -73,6 +82,7 @@ class Traffic:
             return self._success_ratios[server]
         container = server.container
         self._success_ratios[server] = 0.0 if container.is_disk_full else 1 / max(1.0, _get_utilisation(server))
+        self._success_ratios[server] *= 1 - container.behaviour.error_ratio
         for upstream in container.behaviour.upstreams:
             ratios = [self._compute_success_ratio(end) for end in self._network.find_endpoints(server, upstream)]
             ratio = fmean(ratios or [0.0])
@@ -82,26 +92,49 @@ class Traffic:
             self._success_ratios[server] *= ratio
         return self._success_ratios[server]
 
+    def _compute_delay(self, server: Process) -> float:
+        """Return the seconds that a server and its upstreams add to each request."""
+        if server not in self._delays:
+            self._delays[server] = server.container.behaviour.delay_seconds
+            for upstream in server.container.behaviour.upstreams:
+                delays = [self._compute_delay(end) for end in self._network.find_endpoints(server, upstream)]
+                self._delays[server] += fmean(delays or [0.0])
+        return self._delays[server]
+
     def _serve(self, server: Process) -> None:
         """Add one interval to a server's request counters and sampled access log. Latency grows with CPU load."""
-        rates, success_ratio = self._rates[server], self._compute_success_ratio(server)
-        requests = sum(rates.values()) * _INTERVAL_SECONDS
-        latency = server.container.behaviour.answer_seconds / (1 - min(_get_utilisation(server), _MAX_UTILISATION))
-        counters = self._counters.setdefault(server, _Counters())
-        counters.succeeded += requests * success_ratio
-        counters.failed += requests * (1 - success_ratio)
-        counters.seconds += requests * latency
+        rates, behaviour = self._rates[server], server.container.behaviour
+        latency = behaviour.answer_seconds / (1 - min(_get_utilisation(server), _MAX_UTILISATION))
+        latency += self._compute_delay(server)
+        paths = {client: client.container.behaviour.request_path for client in rates}
+        ratios = {
+            p: 0.0 if p in behaviour.failing_paths else self._compute_success_ratio(server) for p in paths.values()
+        }
+        proxied = self._proxied[server.metric_labels["namespace"], self._services[server]]
+        for counters in (self._counters.setdefault(server, RequestCounters()), proxied):
+            for client, path in paths.items():
+                counters.add(path, rates[client] * _INTERVAL_SECONDS, ratios[path], latency)
         timestamp = f"{self._clock.now():%d/%b/%Y:%H:%M:%S %z}"
-        for client in self._rng.choices(list(rates), list(rates.values()), k=round(requests * _LOG_SAMPLE_RATIO)):
-            address, status = dig(client.pod, "status", "podIP"), 200 if self._rng.random() < success_ratio else 503
-            server.container.write_log(f'{address} - - [{timestamp}] "GET /api HTTP/1.1" {status} 612')
+        lines = round(sum(rates.values()) * _INTERVAL_SECONDS * _LOG_SAMPLE_RATIO)
+        for client in self._rng.choices(list(rates), list(rates.values()), k=lines):
+            address, path = dig(client.pod, "status", "podIP"), paths[client]
+            status = 200 if self._rng.random() < ratios[path] else 503
+            server.container.write_log(f'{address} - - [{timestamp}] "GET {path} HTTP/1.1" {status} 612')
 
     def _scrape(self) -> Iterator[Scraped]:
+        if self._monitoring and self._monitoring.is_proxy:
+            for (namespace, service), counters in self._proxied.items():
+                yield from self._monitoring.export({"namespace": namespace, "service": service}, counters)
+            return
         for server, counters in self._counters.items():
             labels = server.metric_labels
-            yield "http_requests_total", labels | {"code": "200"}, counters.succeeded
-            yield "http_requests_total", labels | {"code": "503"}, counters.failed
-            yield "http_request_duration_seconds_count", labels, counters.succeeded + counters.failed
+            if self._monitoring:
+                yield from self._monitoring.export(labels | {"service": self._services[server]}, counters)
+                continue
+            for code in ("200", "503"):
+                total = sum(count for (_, status), count in counters.requests.items() if status == code)
+                yield "http_requests_total", labels | {"code": code}, total
+            yield "http_request_duration_seconds_count", labels, counters.buckets["+Inf"]
             yield "http_request_duration_seconds_sum", labels, counters.seconds
 
 

@@ -119,8 +119,8 @@ class Evaluator:
                 if any(times for _, (times, _), _, _ in ranged)
                 else [Sample(_get_equality_labels(arguments[0]), 1.0, at)]
             )
-        if name == "label_replace":
-            return self._label_replace(arguments, at)
+        if name in ("label_replace", "histogram_quantile"):
+            return (self._label_replace if name == "label_replace" else self._histogram_quantile)(arguments, at)
         if name in ("scalar", "absent"):
             vector = self.vector(arguments[0], at)
             if name == "scalar":
@@ -170,6 +170,15 @@ class Evaluator:
                 labels[target] = match.expand(re.sub(r"\$\{?(\d+)\}?", r"\\\1", template))
             samples.append(Sample(LabelSet((k, v) for k, v in labels.items() if v), sample.value, sample.at))
         return samples
+
+    def _histogram_quantile(self, arguments: tuple[Node, ...], at: float) -> Vector:
+        q = self._evaluate_scalar(arguments[0], at)
+        groups: dict[Labels, tuple[LabelSet, list[tuple[float, float]]]] = {}
+        for sample in self.vector(arguments[1], at):
+            if "le" in sample.labels:
+                labels = sample.labels.part(("le",), on=False)
+                groups.setdefault(labels.pairs, (labels, []))[1].append((float(sample.labels["le"]), sample.value))
+        return [Sample(labels, functions.interpolate_buckets(q, sorted(b)), at) for labels, b in groups.values()]
 
     def _evaluate_scalar(self, node: Node, at: float) -> float:
         value = self._evaluate(node, at)

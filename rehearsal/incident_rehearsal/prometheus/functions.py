@@ -60,6 +60,19 @@ def quantile(q: float, values: Sequence[float]) -> float:
     return ordered[low] + (ordered[high] - ordered[low]) * (rank - low)
 
 
+def interpolate_buckets(q: float, buckets: Sequence[tuple[float, float]]) -> float:
+    """Return the q-quantile of a histogram, given its upper bounds in order with their cumulative counts."""
+    if q < 0 or q > 1:
+        return math.copysign(math.inf, q)
+    if len(buckets) < 2 or buckets[-1][0] != math.inf or not buckets[-1][1] > 0:
+        return math.nan
+    rank = q * buckets[-1][1]
+    for (low, below), (high, count) in pairwise([(min(0.0, buckets[0][0]), 0.0), *buckets[:-1]]):
+        if count >= rank:
+            return low + (high - low) * apply_arithmetic("/", rank - below, count - below)
+    return buckets[-2][0]
+
+
 def _count_transitions(points: Points, predicate: Callable[[float, float], bool]) -> float:
     return float(sum(predicate(a, b) for (_, a), (_, b) in pairwise(points)))
 

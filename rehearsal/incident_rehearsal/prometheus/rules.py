@@ -1,4 +1,4 @@
-"""Alerting rules and their evaluation."""
+"""Alerting and recording rules, and the evaluation of alerts."""
 
 from __future__ import annotations
 
@@ -25,6 +25,14 @@ class Rule:
     severity: str = "warning"
     summary: str = ""
     runbook_url: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class RecordingRule:
+    """A rule that stores its result as the metric ``record``."""
+
+    record: str
+    expression: str
 
 
 @dataclass(frozen=True, slots=True)

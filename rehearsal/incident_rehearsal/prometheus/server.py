@@ -23,7 +23,7 @@ from incident_rehearsal.prometheus.exporters import (
     export_cadvisor,
 )
 from incident_rehearsal.prometheus.labels import Labels
-from incident_rehearsal.prometheus.rules import Rule, RuleState
+from incident_rehearsal.prometheus.rules import RecordingRule, Rule, RuleState
 from incident_rehearsal.prometheus.syntax import PromQLError, parse
 from incident_rehearsal.prometheus.tsdb import Scraped, Tsdb
 from incident_rehearsal.store import Store
@@ -65,6 +65,7 @@ class Prometheus:
         self._alertmanager = alertmanager
         self._interval = interval_seconds
         self._rules: list[RuleState] = []
+        self._recording_rules: list[RecordingRule] = []
         self.tsdb = Tsdb()
         self._evaluator = Evaluator(self.tsdb)
         self.down_jobs: set[str] = set()
@@ -75,8 +76,21 @@ class Prometheus:
         self._rules = [RuleState.of(rule) for rule in rules]
         self._clock.after(self._interval, self._tick)
 
+    def add_rules(self, rules: Iterable[Rule | RecordingRule]) -> None:
+        """Load more rules. Recording rules are evaluated in order, before all alerting rules."""
+        for rule in rules:
+            if isinstance(rule, RecordingRule):
+                self._recording_rules.append(rule)
+            else:
+                self._rules.append(RuleState.of(rule))
+
+    def list_rules(self) -> list[Rule | RecordingRule]:
+        """Return the loaded rules."""
+        return [*self._recording_rules, *(state.rule for state in self._rules)]
+
     def _tick(self) -> None:
         self._scrape()
+        self._record()
         self._evaluate()
         self._clock.after(self._interval, self._tick)
 
@@ -86,6 +100,12 @@ class Prometheus:
             up = job not in self.down_jobs
             self.tsdb.append(f"up/{job}", moment, [("up", {"job": job, **self._targets.get(job, {})}, float(up))])
             self.tsdb.append(job, moment, source() if up else ())
+
+    def _record(self) -> None:
+        now = self._clock.now()
+        for index, rule in enumerate(self._recording_rules):
+            samples = [(rule.record, s.labels.unnamed, s.value) for s in self.evaluate(rule.expression, now)]
+            self.tsdb.append(f"rules/{index}", now.timestamp(), samples)
 
     def _evaluate(self) -> None:
         """Evaluate the alerting rules, store the ALERTS series, and send firing and resolved alerts to Alertmanager."""

@@ -199,8 +199,8 @@ class TestFunctions:
         assert ask(tsdb, promql)[0][0]["name"] == "pod-a"
 
     def test_what_is_not_known_is_refused_by_name(self, tsdb: Tsdb) -> None:
-        with pytest.raises(PromQLError, match="histogram_quantile"):
-            ask(tsdb, "histogram_quantile(0.9, memory_bytes)")
+        with pytest.raises(PromQLError, match="histogram_count"):
+            ask(tsdb, "histogram_count(memory_bytes)")
 
     @pytest.mark.parametrize("text", ["sum(", "a{b=}", "rate(a)", "1 +", "a[5x]", "a b", "sum(a, b)"])
     def test_what_is_no_promql_is_refused(self, tsdb: Tsdb, text: str) -> None:
