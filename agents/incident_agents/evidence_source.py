@@ -242,6 +242,7 @@ class EvidenceSource:
             namespace=namespace or self._operator_namespace,
             scope=scope,
             alert_labels=labels,
+            measured_alerts=incident.spec.alerts,
             traces=self._traces,
             log_store=self._log_store,
             alerted_at=min((alert.starts_at for alert in incident.spec.alerts), default=None),

@@ -9,9 +9,9 @@ import pytest
 
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import queries
+from incident_commander.evidence._promql_syntax import parse
 from incident_commander.evidence.namespace_queries import MAX_QUERIED_NODES, build_namespace_queries
 from incident_commander.ports import Query
-from incident_rehearsal.prometheus.syntax import parse
 from tests.rules import promtool
 from tests.unit.diagnosis.builders import NS, merged, node
 

@@ -8,9 +8,13 @@ from datetime import datetime
 from incident_commander.api.kinds import Kind
 from incident_commander.bundles.read_only import ReadOnly
 from incident_commander.errors import NotFound
+from incident_commander.evidence._symptoms.gather import SYMPTOM_QUERY
+from incident_commander.evidence._symptoms.recording import encode_symptoms
+from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence.kube import fields as read
 from incident_commander.ports import Cluster, Extended, LogRef, Metrics, Object, Query, Series
 from incident_commander.ports.cluster import read_timed_log
+from incident_commander.ports.metrics import Rule, RuleSource
 
 Objects = list[Object]
 """An alias, because the ``list`` method shadows the builtin."""
@@ -94,6 +98,15 @@ class RecordingMetrics:
     async def query_range(self, query: Query, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
         """Run and record a range query."""
         return self._record(query, await self._metrics.query_range(query, start, end, step_seconds))
+
+    async def list_rules(self) -> Sequence[Rule]:
+        """Return the wrapped client's rules without recording them, since they cover all namespaces."""
+        return await self._metrics.list_rules() if isinstance(self._metrics, RuleSource) else ()
+
+    def record_symptoms(self, symptoms: Sequence[Symptom]) -> None:
+        """Replace the responses from which symptoms were measured by the symptoms."""
+        if self.responses.pop(SYMPTOM_QUERY, None) and symptoms:
+            self.responses[SYMPTOM_QUERY] = list(encode_symptoms(symptoms))
 
     def _record(self, query: Query, series: list[Series]) -> list[Series]:
         """Store a query's series for the bundle, skipping label sets already stored, and return them all."""

@@ -36,6 +36,7 @@ def filter_evidence_since(evidence: Evidence, moment: datetime) -> Evidence:
         evidence,
         objects=objects,
         baseline_logs=(),
+        symptoms=(),
         spans=[span for span in evidence.spans if span.start >= moment.timestamp()],
         logs=[recent for log in evidence.logs if (recent := _trim_log(evidence, log, moment)) is not None],
         metrics={name: _trim_samples(measured, moment) for name, measured in evidence.metrics.items()},

@@ -11,6 +11,7 @@ from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import NAMESPACE, Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
+from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.ports import Object, Query, Series, Span, Version
 
 
@@ -112,6 +113,8 @@ class Evidence:
     """Contiguous log windows from before the onset, possibly of deleted pods. They are only used for comparison."""
     spans: Sequence[Span] = ()
     """The spans of sampled traces from before and after the onset."""
+    symptoms: Sequence[Symptom] = ()
+    """The measured series behind application alerts."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

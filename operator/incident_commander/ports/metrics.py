@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Protocol
+from typing import Protocol, runtime_checkable
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,4 +39,23 @@ class Metrics(Protocol):
 
     async def query_range(self, query: Query, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
         """Run a range query."""
+        ...
+
+
+@dataclass(frozen=True, slots=True)
+class Rule:
+    """An alerting or recording rule. ``labels`` are the ones that it adds to its results."""
+
+    name: str
+    expression: str
+    is_alert: bool
+    labels: Mapping[str, str] = field(default_factory=dict)
+
+
+@runtime_checkable
+class RuleSource(Protocol):
+    """A ``Metrics`` client that also serves the rules API."""
+
+    async def list_rules(self) -> Sequence[Rule]:
+        """Return the loaded rules. May raise MetricsUnavailable."""
         ...

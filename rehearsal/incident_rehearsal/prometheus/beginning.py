@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from incident_rehearsal.prometheus.syntax import Aggregate, Binary, Call, Node, Selector, Subquery
+from incident_commander.evidence._promql_syntax import Aggregate, Binary, Call, Node, Selector, Subquery
 from incident_rehearsal.prometheus.tsdb import Tsdb
 
 _FUNCTIONS_WITHOUT_INPUT_DATA = frozenset({"time", "vector", "scalar", "absent", "absent_over_time"})

@@ -7,9 +7,7 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from incident_rehearsal.prometheus import functions
-from incident_rehearsal.prometheus.labels import Labels, LabelSet
-from incident_rehearsal.prometheus.syntax import (
+from incident_commander.evidence._promql_syntax import (
     Aggregate,
     Binary,
     Call,
@@ -21,6 +19,8 @@ from incident_rehearsal.prometheus.syntax import (
     Subquery,
     Text,
 )
+from incident_rehearsal.prometheus import functions
+from incident_rehearsal.prometheus.labels import Labels, LabelSet
 from incident_rehearsal.prometheus.tsdb import Tsdb
 
 

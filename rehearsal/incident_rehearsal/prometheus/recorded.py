@@ -8,9 +8,9 @@ from datetime import datetime
 from functools import cached_property
 
 from incident_commander.errors import QueryRefused
+from incident_commander.evidence._promql_syntax import PromQLError, parse
 from incident_commander.ports import Query, Series
 from incident_rehearsal.prometheus.evaluator import Evaluator
-from incident_rehearsal.prometheus.syntax import PromQLError, parse
 from incident_rehearsal.prometheus.tsdb import Tsdb
 
 

@@ -9,8 +9,8 @@ from datetime import UTC, datetime
 from functools import lru_cache
 
 from incident_commander.consensus.canonical import compute_digest
+from incident_commander.evidence._promql_syntax import Node, parse
 from incident_rehearsal.prometheus.evaluator import Evaluator, Sample
-from incident_rehearsal.prometheus.syntax import Node, parse
 
 _PLACEHOLDER = re.compile(r"\{\{\s*(?:\$labels\.(\w+)|\$value)\s*\}\}")
 

@@ -8,6 +8,7 @@ from datetime import datetime
 from functools import lru_cache
 
 from incident_commander import errors
+from incident_commander.evidence._promql_syntax import PromQLError, parse
 from incident_commander.ports import Query, Series
 from incident_rehearsal.clock import VirtualClock
 from incident_rehearsal.faults import Call, Faults
@@ -24,7 +25,6 @@ from incident_rehearsal.prometheus.exporters import (
 )
 from incident_rehearsal.prometheus.labels import Labels
 from incident_rehearsal.prometheus.rules import RecordingRule, Rule, RuleState
-from incident_rehearsal.prometheus.syntax import PromQLError, parse
 from incident_rehearsal.prometheus.tsdb import Scraped, Tsdb
 from incident_rehearsal.store import Store
 

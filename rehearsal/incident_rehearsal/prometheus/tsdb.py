@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import bisect
-import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import lru_cache
-from typing import NamedTuple
 
+from incident_commander.evidence._promql_syntax import Matcher as Matcher
 from incident_rehearsal.prometheus.labels import Labels, LabelSet
 
 Scraped = tuple[str, Mapping[str, str], float]
@@ -19,26 +17,6 @@ LOOKBACK_SECONDS = 300.0
 def label_set(name: str, labels: Mapping[str, str]) -> Labels:
     """Return the sorted labels that identify a series, omitting empty ones."""
     return tuple(sorted([("__name__", name), *((k, v) for k, v in labels.items() if v)]))
-
-
-class Matcher(NamedTuple):
-    """``label OPERATOR "value"``."""
-
-    label: str
-    operator: str
-    value: str
-
-    def matches(self, labels: Mapping[str, str]) -> bool:
-        """Return True if the labels match. An absent label is treated as an empty string."""
-        actual = labels.get(self.label, "")
-        if self.operator in ("=", "!="):
-            return (actual == self.value) == (self.operator == "=")
-        return bool(_compile_pattern(self.value).fullmatch(actual)) == (self.operator == "=~")
-
-
-@lru_cache(maxsize=512)
-def _compile_pattern(pattern: str) -> re.Pattern[str]:
-    return re.compile(pattern)
 
 
 @dataclass(slots=True)

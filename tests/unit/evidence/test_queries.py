@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import queries
+from incident_commander.evidence._promql_syntax import parse
 from incident_commander.ports import Query
-from incident_rehearsal.prometheus.syntax import parse
 
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")
 

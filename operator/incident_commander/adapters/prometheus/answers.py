@@ -9,6 +9,7 @@ from typing import Any
 
 from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.ports import Series
+from incident_commander.ports.metrics import Rule
 
 _INVALID_QUERY = "bad_data"
 """``errorType`` of a query that cannot be parsed; our other parameters are always right."""
@@ -61,6 +62,15 @@ def parse_result(data: Mapping[str, Any]) -> list[Series]:
         raise ValueError(f"resultType {kind!r}")
     series = (Series(labels=labels, points=tuple(_points(points))) for labels, points in rows)
     return [item for item in series if item.points]
+
+
+def parse_rules(data: Mapping[str, Any]) -> list[Rule]:
+    """Parse the ``data`` of the rules API. Raises KeyError, TypeError or ValueError if it is malformed."""
+    return [
+        Rule(str(rule["name"]), str(rule["query"]), rule["type"] == "alerting", dict(rule.get("labels") or {}))
+        for group in data["groups"] or ()
+        for rule in group["rules"] or ()
+    ]
 
 
 def _points(points: list[Any]) -> list[tuple[float, float]]:

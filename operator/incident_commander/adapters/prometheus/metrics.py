@@ -3,20 +3,28 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
 import aiohttp
 import structlog
 
+from incident_commander.adapters.clock import SystemClock
 from incident_commander.adapters.prometheus.access import PrometheusAccess
-from incident_commander.adapters.prometheus.answers import DENY_PARTIAL_RESPONSE, parse_response, parse_result
+from incident_commander.adapters.prometheus.answers import (
+    DENY_PARTIAL_RESPONSE,
+    parse_response,
+    parse_result,
+    parse_rules,
+)
 from incident_commander.adapters.prometheus.transport import PrometheusHttp
 from incident_commander.adapters.telemetry.tracing import trace_call
 from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.ports import Query, Series
+from incident_commander.ports.cache import LoadingCache
+from incident_commander.ports.metrics import Rule
 from incident_commander.settings import PREFIX, Settings
 
 _MAX_RESPONSE_BYTES = 16 * 1024 * 1024
@@ -25,6 +33,7 @@ _PAUSE_SECONDS = 0.3
 _TRANSIENT_STATUSES = frozenset({502, 503, 504})
 """Statuses from a proxy or a starting Prometheus, which are retried once."""
 _SHOWN_VALUES = 5
+_RULES_TTL_SECONDS = 60
 
 _log = structlog.get_logger("incident_commander.adapters.prometheus")
 
@@ -51,6 +60,7 @@ class PrometheusMetrics:
         self._timeout = timeout_seconds
         self._observe = observe
         self._slots = asyncio.Semaphore(_MAX_CONCURRENT_QUERIES)
+        self._rules: LoadingCache[None, Sequence[Rule]] = LoadingCache(SystemClock(), 1, lambda _: _RULES_TTL_SECONDS)
         self._labels_verified = not self._labels
         """Whether the cluster labels matched any series. Until then, an empty result may be a misconfiguration."""
 
@@ -74,6 +84,17 @@ class PrometheusMetrics:
         """Run a range query."""
         times = {"start": f"{start.timestamp():.3f}", "end": f"{end.timestamp():.3f}", "step": str(step_seconds)}
         return await self._run_timed_query(query, "query_range", times)
+
+    async def list_rules(self) -> Sequence[Rule]:
+        """Return the alerting and recording rules, cached for a minute."""
+        return await self._rules.get(None, self._read_rules)
+
+    async def _read_rules(self) -> Sequence[Rule]:
+        response = await self._send("rules", "api/v1/rules?exclude_alerts=true")
+        try:
+            return parse_rules(response["data"])
+        except (KeyError, TypeError, ValueError) as error:
+            raise MetricsUnavailable(f"{self._http.base}: rules: malformed response ({error!r})") from error
 
     async def _run_timed_query(self, query: Query, endpoint: str, times: Mapping[str, str]) -> list[Series]:
         clock = asyncio.get_running_loop().time

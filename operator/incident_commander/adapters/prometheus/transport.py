@@ -53,7 +53,8 @@ class PrometheusHttp:
         secrets = await asyncio.to_thread(self._access.read_headers)
         if self._login is not None:
             secrets.setdefault("Authorization", self._login)
-        url, proxy = self.base / path, self._proxy
+        path, _, query = path.partition("?")
+        url, proxy = (self.base / path).update_query(query), self._proxy
         body = None if form is None else urlencode(form).encode()
         for _ in range(_MAX_REDIRECTS + 1):
             if region := self._access.sigv4_region:

@@ -107,6 +107,8 @@ async def _capture(
             )
             for namespace in namespaces
         ]
+    if metrics is not None:
+        metrics.record_symptoms([symptom for evidence in captures for symptom in evidence.symptoms])
     record = build_record(
         cluster,
         metrics,

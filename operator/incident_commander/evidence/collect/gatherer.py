@@ -14,6 +14,10 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.errors import NotFound, NotRecorded, Throttled, Unavailable
+from incident_commander.evidence._symptoms.gather import SYMPTOM_QUERY, measure_symptoms
+from incident_commander.evidence._symptoms.recording import decode_symptoms
+from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenant
 from incident_commander.evidence.alert_expression import build_gauge_queries
 from incident_commander.evidence.bookkeeping import is_own
 from incident_commander.evidence.collect import ingress_controllers, narrowing
@@ -92,6 +96,7 @@ async def gather(
     traces: Traces | None = None,
     log_store: LogStore | None = None,
     alerted_at: datetime | None = None,
+    measured_alerts: Sequence[Alert] = (),
 ) -> Evidence:
     """Collect evidence about ``target`` and its ``namespace``. Failed requests become gaps, not exceptions.
 
@@ -102,6 +107,7 @@ async def gather(
     ``history``: the change journal; None if there is none or it is part of the recording.
     ``traces``, ``log_store``: the trace store and the log store, if any.
     ``alerted_at``: when the first alert began; by default, the earliest of ``alerts`` in the namespace.
+    ``measured_alerts``: the alerts whose series are measured; by default, ``alerts``.
     ``recording``: the recording behind the ports, if any. All of its logs, series and notes are read.
     """
     gathering = _Gathering(cluster, metrics, clock, namespace, target, limits, alerts)
@@ -109,6 +115,8 @@ async def gather(
     reads: list[Awaitable[None]] = [gathering.read_custom()] if scope.custom else []
     if recording is not None:
         gathering.take(recording)
+    elif scope.metrics and scope.cluster_context:
+        reads.append(gathering.read_symptoms(measured_alerts or alerts))
     if scope.logs:
         reads.append(gathering.read_logs(recording))
     if history is not None:
@@ -193,6 +201,7 @@ class _Gathering:
         self._notes: list[Note] = []
         self._alerts = tuple(alerts)
         self._versions: tuple[Version, ...] = ()
+        self._symptoms: Sequence[Symptom] = ()
 
     def evidence(self) -> Evidence:
         """Return the collected evidence, timestamped with the start of the run."""
@@ -208,6 +217,7 @@ class _Gathering:
             notes=tuple(self._notes),
             alerts=self._alerts,
             versions=self._versions,
+            symptoms=tuple(self._symptoms),
             gaps=tuple(self._gaps.format_messages(self._limits.gaps)),
             unanswered=tuple(dict.fromkeys([*(kind.resource for kind in self._unanswered), *self._unmeasured])),
             partial=tuple(dict.fromkeys(kind.resource for kind in self._partial)),
@@ -217,7 +227,8 @@ class _Gathering:
     def take(self, recording: Recording) -> None:
         """Load a recording's series, notes, alerts, versions and warnings."""
         self._recorded = True
-        self._series = recording.series()
+        self._series = series = dict(recording.series())
+        self._symptoms = decode_symptoms(series.pop(SYMPTOM_QUERY, ()))
         lines = self._limits.log_lines
         for name, text in recording.notes().items():
             self._notes.append(Note(clean_line(name)[:253], clean_lines(text, lines)))
@@ -502,6 +513,19 @@ class _Gathering:
             *(self._run_query(key, query, ranged=True) for key, query in ranges.items()),
             *(self._run_query(key, query, ranged=False) for key, query in instants.items()),
         )
+
+    async def read_symptoms(self, alerts: Sequence[Alert]) -> None:
+        """Measure the series behind the alerts."""
+        if self._metrics is None or self._namespace is None or not alerts:
+            return
+        addressed = (obj for kind in ADDRESSED_KINDS for obj in self._objects.get(kind.resource, ()))
+        tenant, source = Tenant.of(self._namespace, addressed), "the alert's series"
+        measure = partial(measure_symptoms, self._metrics, alerts, tenant, self._calls.started)
+        self._symptoms, gaps = await self._calls.run(source, measure) or ((), ())
+        if not self._symptoms and self._calls.late:
+            self._unmeasured = ["metrics"]
+        for gap in gaps:
+            self._gaps.add(gap, source)
 
     def _nodes_in_use(self, namespace: str) -> list[Object]:
         """Return the nodes of the target's pods, then those of the namespace's other pods."""

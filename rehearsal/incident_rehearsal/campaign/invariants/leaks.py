@@ -12,9 +12,9 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import EVENT_COMPONENT, OPERATOR_NAMESPACE
 from incident_commander.api.statement import CitationKind
+from incident_commander.evidence._promql_syntax import PromQLError
 from incident_rehearsal.campaign.invariants.paging import list_pagers
 from incident_rehearsal.campaign.model import Violation
-from incident_rehearsal.prometheus.syntax import PromQLError
 from incident_rehearsal.system import RehearsedSystem
 
 _SOURCES = (kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.POD, kinds.CRON_JOB, kinds.CONFIG_MAP)

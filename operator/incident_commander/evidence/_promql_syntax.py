@@ -3,13 +3,42 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import lru_cache
+from typing import NamedTuple
 
-from incident_rehearsal.prometheus.tsdb import Matcher
+import re2
 
 
 class PromQLError(ValueError):
-    """The expression is invalid or uses a feature that the simulator does not support."""
+    """The expression is invalid or uses a feature that is not supported."""
+
+
+class Matcher(NamedTuple):
+    """``label OPERATOR "value"``."""
+
+    label: str
+    operator: str
+    value: str
+
+    def matches(self, labels: Mapping[str, str]) -> bool:
+        """Return True if the labels match. An absent label is treated as an empty string."""
+        actual = labels.get(self.label, "")
+        if self.operator in ("=", "!="):
+            return (actual == self.value) == (self.operator == "=")
+        return _matches_pattern(self.value, actual) == (self.operator == "=~")
+
+
+@lru_cache(maxsize=4096)
+def _matches_pattern(pattern: str, text: str) -> bool:
+    """Match with RE2, as Prometheus does. A pattern can come from a user."""
+    options = re2.Options()
+    options.log_errors = False
+    try:
+        return re2.fullmatch(pattern, text, options) is not None
+    except re2.error as error:
+        raise PromQLError(f"{pattern!r} is not a regular expression") from error
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +120,7 @@ _WITH_PARAMETER = frozenset({"quantile", "topk", "bottomk"})
 _PRECEDENCE = {"or": 1, "and": 2, "unless": 2, "==": 3, "!=": 3, "<": 3, "<=": 3, ">": 3, ">=": 3}
 _PRECEDENCE |= {"+": 4, "-": 4, "*": 5, "/": 5, "%": 5, "^": 6}
 _TOKEN = re.compile(
-    r"""\s*(?:\#[^\n]*\n)?\s*(?P<token>
+    r"""\s*(?:\#[^\n]*\n\s*)*(?P<token>
         "(?:[^"\\]|\\.)*" | '(?:[^'\\]|\\.)*' | `[^`]*`
       | (?:\d+(?:\.\d+)?(?:ms|[smhdwy]))+(?![\w.])
       | \d+\.?\d*(?:[eE][+-]?\d+)? | \.\d+

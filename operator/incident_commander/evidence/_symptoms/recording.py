@@ -1,0 +1,60 @@
+"""Store symptoms in a bundle as labelled series, so that a replay needs neither rules nor PromQL. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+
+from incident_commander.evidence._symptoms.steps import Points
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.ports import Series
+
+_INDEX, _PART = "symptom", "symptom_part"
+_FIELDS = ("fingerprint", "metric", "promql", "quantity", "sign", "threshold", "scrape_seconds", "window_seconds")
+
+
+def encode_symptoms(symptoms: Iterable[Symptom]) -> Iterator[Series]:
+    """Yield the series that ``decode_symptoms`` reads."""
+    for index, symptom in enumerate(symptoms):
+        settings = {name: str(value) for name in _FIELDS if (value := getattr(symptom, name)) is not None}
+        parts = [("value", Series(settings, symptom.points)), *(("peer", peer) for peer in symptom.peers)]
+        parts += [("traffic", Series({}, symptom.traffic))] if symptom.traffic else []
+        for label, groups in symptom.splits.items():
+            parts += [("split", Series({label: name}, points)) for name, points in groups.items()]
+        yield from (Series({**s.labels, _INDEX: str(index), _PART: part}, s.points) for part, s in parts)
+
+
+def decode_symptoms(recorded: Sequence[Series]) -> list[Symptom]:
+    """Return the recorded symptoms, skipping malformed ones."""
+    by_index: dict[str, dict[str, list[Series]]] = {}
+    for series in (series for series in recorded if series.points):
+        labels = dict(series.labels)
+        part = by_index.setdefault(labels.pop(_INDEX, ""), {}).setdefault(labels.pop(_PART, ""), [])
+        part.append(Series(labels, tuple(series.points)))
+    symptoms = []
+    for parts in by_index.values():
+        with suppress(KeyError, ValueError):
+            symptoms.append(_decode(parts))
+    return symptoms
+
+
+def _decode(parts: dict[str, list[Series]]) -> Symptom:
+    settings = parts["value"][0].labels
+    splits: dict[str, dict[str, Points]] = {}
+    for series in parts.get("split", ()):
+        for label, name in series.labels.items():
+            splits.setdefault(label, {})[name] = series.points
+    return Symptom(
+        fingerprint=settings["fingerprint"],
+        metric=settings["metric"],
+        promql=settings["promql"],
+        quantity=Quantity(settings["quantity"]),
+        sign=int(settings["sign"]),
+        threshold=float(settings["threshold"]) if "threshold" in settings else None,
+        scrape_seconds=float(settings["scrape_seconds"]),
+        window_seconds=float(settings["window_seconds"]),
+        points=parts["value"][0].points,
+        traffic=next((series.points for series in parts.get("traffic", ())), None),
+        splits=splits,
+        peers=parts.get("peer", []),
+    )

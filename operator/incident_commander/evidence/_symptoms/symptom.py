@@ -1,0 +1,103 @@
+"""A measured symptom, and its description in words and units. Pure."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from functools import cached_property
+from statistics import median
+
+from incident_commander.evidence._symptoms.steps import Points, Step, find_step
+from incident_commander.ports import Series
+
+_BASELINE_SECONDS = 300
+
+
+class Quantity(enum.StrEnum):
+    """The kinds of value, with the ones that describe the service best first."""
+
+    ERROR_RATIO = "ErrorRatio"
+    SLOW_RATIO = "SlowRatio"
+    LATENCY = "Latency"
+    PER_REQUEST = "PerRequest"
+    """A mean or quantile in an unknown unit."""
+    AVAILABILITY = "Availability"
+    """The result of a check, from 1 to 0."""
+    RATE = "Rate"
+    GAUGE = "Gauge"
+
+    @property
+    def is_service_level(self) -> bool:
+        """Whether the value shows how well requests are served. Others also vary with demand or by design."""
+        return self not in (Quantity.RATE, Quantity.GAUGE)
+
+    @property
+    def is_ratio(self) -> bool:
+        """Whether the value is a fraction of requests or checks."""
+        return self in (Quantity.ERROR_RATIO, Quantity.SLOW_RATIO, Quantity.AVAILABILITY)
+
+
+_NOUNS = {
+    Quantity.ERROR_RATIO: "the error ratio",
+    Quantity.SLOW_RATIO: "the ratio of slow requests",
+    Quantity.LATENCY: "latency",
+    Quantity.AVAILABILITY: "availability",
+}
+
+
+@dataclass(frozen=True)
+class Symptom:
+    """The series behind one alert. ``sign`` is 1 if higher is worse and -1 if lower is."""
+
+    fingerprint: str
+    metric: str
+    promql: str
+    quantity: Quantity
+    sign: int
+    threshold: float | None
+    scrape_seconds: float
+    window_seconds: float
+    """How long a sample still reflects an earlier state."""
+    points: Points
+    traffic: Points | None = None
+    """Requests per second. None if the expression does not count requests."""
+    splits: Mapping[str, Mapping[str, Points]] = field(default_factory=dict)
+    """The value by label and label value, for the labels that the rule aggregates away."""
+    peers: Sequence[Series] = ()
+    """The same value for the namespace's other services."""
+
+    @cached_property
+    def step(self) -> Step | None:
+        """The deterioration that the alert reports, if the series shows its start."""
+        return find_step(self.points, self.sign, self.threshold)
+
+    def format_value(self, value: float) -> str:
+        """Format a value with its unit."""
+        if self.quantity.is_ratio:
+            return f"{round(100 * value, 0 if value >= 0.1 else 2):g}%"
+        if self.quantity is Quantity.LATENCY:
+            return f"{value:.3g} s" if value >= 0.9995 else f"{1000 * value:.3g} ms"
+        return f"{value:,.0f}" if abs(value) >= 100 else f"{value:.3g}"
+
+    @property
+    def noun(self) -> str:
+        """The name of the value in a sentence."""
+        if self.quantity is Quantity.LATENCY and self.traffic is None:
+            return self.metric
+        return _NOUNS.get(self.quantity) or ("the rate of " if self.quantity is Quantity.RATE else "") + self.metric
+
+    def describe(self) -> str:
+        """State the step, or else the current value."""
+        if self.step is None:
+            return f"{self.noun} is {self.format_value(self.points[-1][1])}"
+        before, after = self.format_value(self.step.before), self.format_value(self.step.after)
+        at = datetime.fromtimestamp(self.step.first_bad_at, UTC)
+        return f"{self.noun} {'rose' if self.sign > 0 else 'fell'} from {before} to {after} at {at:%H:%M}Z"
+
+
+def get_baseline(points: Points, step: Step) -> float | None:
+    """Return a series' median in the minutes before a step."""
+    values = [value for at, value in points if 0 <= step.last_normal_at - at <= _BASELINE_SECONDS]
+    return median(values) if values else None

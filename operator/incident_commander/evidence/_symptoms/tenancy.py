@@ -1,0 +1,61 @@
+"""Confine an alert's expression to the series of one namespace, including those that a shared proxy exports. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
+
+from incident_commander.api import kinds
+from incident_commander.evidence._promql_syntax import Call, Matcher, Node
+from incident_commander.evidence._symptoms import tree
+from incident_commander.evidence.kube import fields
+from incident_commander.ports import Object
+
+ADDRESSED_KINDS = (kinds.SERVICE, kinds.INGRESS, kinds.HTTP_ROUTE)
+
+_HOST = re.compile(r"(?:\w+://)?([\w.-]+)(?:[:/].*)?")
+_CLUSTER_SUFFIX = re.compile(r"\.svc(?:\..*)?$")
+
+
+@dataclass(frozen=True, slots=True)
+class Tenant:
+    """A namespace, and the names by which proxies and probes refer to its Services and routes."""
+
+    namespace: str
+    names: frozenset[str] = frozenset()
+    hosts: frozenset[str] = frozenset()
+
+    @classmethod
+    def of(cls, namespace: str, objects: Iterable[Object]) -> Tenant:
+        """Read the names and hosts of the namespace's Services, Ingresses and HTTPRoutes."""
+        own = [obj for obj in objects if fields.namespace(obj) == namespace]
+        hosts = {fields.text(rule, "host") for obj in own for rule in fields.items(obj, "spec", "rules")}
+        hosts |= {str(host) for obj in own for host in fields.mapping(obj, "spec").get("hostnames") or ()}
+        names = frozenset(map(fields.name, own))
+        return cls(namespace, names, frozenset(hosts - {""} | {f"{name}.{namespace}" for name in names}))
+
+    def owns(self, matcher: Matcher) -> bool:
+        """Return True if the matcher admits only series about this namespace."""
+        if matcher.operator not in ("=", "=~") or (matcher.operator == "=~" and "|" in matcher.value):
+            return False
+        if "namespace" in matcher.label:
+            return matcher.value == self.namespace
+        if (address := _HOST.fullmatch(matcher.value)) and _CLUSTER_SUFFIX.sub("", address[1]) in self.hosts:
+            return True
+        backend = re.fullmatch(rf"(?:httproute/)?{re.escape(self.namespace)}([-_/])(.*)", matcher.value)
+        return backend is not None and any(backend[2].startswith(name + backend[1]) for name in self.names)
+
+
+def iter_confined(node: Node, tenant: Tenant, labels: Mapping[str, str]) -> Iterator[Node]:
+    """Yield the readings of an expression in which every selector is confined, the likeliest first."""
+    if any(isinstance(n, Call) and n.function == "info" for n in tree.walk(node)):
+        return  # info() reads series that no selector names
+    anchors = [Matcher(name, "=", value) for name, value in sorted(labels.items()) if tree.NAME.fullmatch(name)]
+    anchors.sort(key=lambda anchor: "namespace" not in anchor.label)
+    anchors += [Matcher(name, "=", tenant.namespace) for name in ("namespace", "exported_namespace")]
+    yield from dict.fromkeys(_confine(node, tenant, anchor) for anchor in anchors if tenant.owns(anchor))
+
+
+def _confine(node: Node, tenant: Tenant, anchor: Matcher) -> Node:
+    return tree.rewrite_matchers(node, lambda own: own if any(map(tenant.owns, own)) else (*own, anchor))
