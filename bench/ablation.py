@@ -31,6 +31,7 @@ from incident_agents.diagnosis.report.report import report_of
 from incident_commander.bundles.bundle import Bundle
 from incident_commander.bundles.pasted.paste import build_bundle
 from incident_commander.cli.diagnose.work import diagnose_bundle
+from release.archives import extract_tar
 
 _PACKAGE = "incident_agents.diagnosis."
 _MAX_LOST_CASES = 5
@@ -168,7 +169,7 @@ def main(arguments: Sequence[str]) -> int:
             with tempfile.TemporaryDirectory() as scratch:
                 if source.is_file() and tarfile.is_tarfile(source):
                     with tarfile.open(source) as archive:
-                        archive.extractall(scratch, filter="data")
+                        extract_tar(archive, scratch)
                 inputs, errors = cases_in(source if source.is_dir() else Path(scratch))
                 if not inputs:
                     parser.error(f"{source}: no cases found; expected a directory or tar archive of cases")

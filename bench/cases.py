@@ -36,6 +36,7 @@ from incident_commander.bundles.pasted.paste import build_bundle
 from incident_commander.cli.diagnose.terminal import find_log_quote
 from incident_commander.cli.diagnose.work import diagnose_bundle
 from incident_commander.errors import BundleError
+from release.archives import extract_tar
 
 _WORKERS = 2
 _CONFIDENCE_BANDS = ((90, 100), (80, 89), (70, 79), (50, 69))
@@ -66,7 +67,7 @@ def main(arguments: Sequence[str]) -> int:
         if folder.is_file():
             try:
                 with tarfile.open(folder) as archive:
-                    archive.extractall(scratch, filter="data")
+                    extract_tar(archive, scratch)
             except tarfile.TarError as error:
                 parser.error(f"{options.cases}: cannot read the archive ({error})")
             folder = Path(scratch)

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from incident_commander.cli.investigate.scopes import load_bundle, open_bundle_scope
 from incident_rehearsal.demo.investigation import RECORDING
+from release.archives import extract_tar
 from tests.unit.investigation.harness import ScriptedModel, claim, run
 
 _ARCHIVE = Path(__file__).parents[1] / "bench/data/reference-stack.tar.xz"
@@ -49,5 +50,5 @@ async def record(bundle: Path) -> str:
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as folder, tarfile.open(_ARCHIVE) as archive:
-        archive.extractall(folder, [member for member in archive if _CASE in member.name], filter="data")
+        extract_tar(archive, folder, [member for member in archive if _CASE in member.name])
         RECORDING.write_text(asyncio.run(record(Path(folder, _CASE, "bundle"))), encoding="utf-8")

@@ -10,6 +10,7 @@ import pytest
 from hatchling.builders.sdist import SdistBuilder
 from hatchling.builders.wheel import WheelBuilder
 
+from release.archives import extract_tar
 from release.npm_sbom import add_npm_packages
 from release.pages import PAGES, REQUIRE_PAGES
 from release.source import ROOT
@@ -54,7 +55,7 @@ def test_wheel_has_current_pages_and_development_packages_survive(project: Path)
 def test_sdist_installs_without_node(project: Path, tmp_path: Path) -> None:
     (sdist,) = SdistBuilder(str(project)).build()
     with tarfile.open(sdist) as archive:
-        archive.extractall(tmp_path / "sdist", filter="data")
+        extract_tar(archive, tmp_path / "sdist")
     (extracted,) = (tmp_path / "sdist").iterdir()
     project.with_name("node").unlink()
     assert not (extracted / "console/node_modules").exists()
