@@ -411,6 +411,13 @@ spec:
                   type: string
                   enum: [Alerts, Watch]
                   default: Alerts
+                releaseGraceSeconds:
+                  description: >-
+                    Seconds after a release during which mode Auto does not roll it back, as long as all old pods still serve.
+                  type: integer
+                  minimum: 0
+                  maximum: 900
+                  default: 180
             status:
               description: Whether the policy is valid and effective.
               type: object

@@ -5,6 +5,7 @@ metadata:
   name: ${NAMESPACE}
 spec:
   mode: Auto
+  releaseGraceSeconds: 0
   match:
     namespaces: ["${NAMESPACE}"]
   actions: [RollbackRollout, RestartRollout, DeletePod, EvictPod, RevertChange, PatchHPA, SetResources, ScaleWorkload, SetEnv, DeleteJob, RunJob, SuspendJob]

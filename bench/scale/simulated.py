@@ -13,7 +13,7 @@ from incident_rehearsal.world import World
 async def count_calls(seed: int = 1) -> dict[str, int]:
     """Return the number of calls from the alert to the patch, and to the end of verification."""
     world = World(seed)
-    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO, release_grace_seconds=0)])
     SCENARIOS["bad-image"].prepare(world)
     await system.engine.run(seconds=3600, until=system.settled)
     calls = [entry.call for entry in world.audit.entries if entry.call.user.startswith(service_account(""))]

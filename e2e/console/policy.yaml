@@ -4,6 +4,7 @@ metadata:
   name: ${NAMESPACE}
 spec:
   mode: Approve
+  releaseGraceSeconds: 0
   match:
     namespaces: ["${NAMESPACE}"]
   actions: [RollbackRollout]

@@ -5,6 +5,7 @@ metadata:
 spec:
   mode: Auto
   gitOps: ${GITOPS}
+  releaseGraceSeconds: 0
   match:
     namespaces: ["${NAMESPACE}"]
   actions: [RollbackRollout, RevertChange, RestartRollout, SetResources, DeletePod]

@@ -66,8 +66,9 @@ class Stage(Workbench):
         """Apply the scenario's policy, if there is one; ``deploy`` does it, too."""
         policy = self.scenario.folder / "policy.yaml"
         documents = read(policy, self.variables) if policy.exists() else []
-        for document in documents:
-            if self.recorder is not None and document["kind"] == "RemediationPolicy":
+        for document in (document for document in documents if document["kind"] == "RemediationPolicy"):
+            document["spec"].setdefault("releaseGraceSeconds", 0)  # The default would only add minutes of waiting.
+            if self.recorder is not None:
                 document["spec"]["mode"] = "Observe"
         await self._apply(documents)
 

@@ -38,7 +38,12 @@ class Outage:
         (workload,) = read(ROOT / "e2e" / "workloads" / "web.yaml", variables)
         # The previous version stores env values in its plans; the current one withholds them.
         workload["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "GREETING", "value": "hello there"}]
-        await context.api.apply([self._build_policy(), workload])
+        policy = self._build_policy()
+        await context.api.apply([policy, workload])
+        stored = await context.api.get(f"/apis/{API_VERSION}/remediationpolicies/{self.namespace}")
+        if "releaseGraceSeconds" in stored["spec"]:  # The previous version's CRD may lack the field.
+            policy["spec"]["releaseGraceSeconds"] = 0
+            await context.api.apply([policy])
         path = deployment(self.namespace, "web")
 
         async def poll() -> None:

@@ -1,4 +1,4 @@
-# Mode Auto with the default limits and verification windows.
+# Mode Auto with the default limits and verification windows, but without a grace period for releases.
 apiVersion: incidentcommander.io/v1alpha1
 kind: RemediationPolicy
 metadata:
@@ -7,6 +7,7 @@ metadata:
 spec:
   mode: Auto
   revertHarmfulEdits: true
+  releaseGraceSeconds: 0
   match:
     namespaces: ["team-*"]
   actions: [RollbackRollout, RestartRollout, DeletePod, EvictPod, RevertChange, PatchHPA, SetResources, ScaleWorkload, SetEnv, DeleteJob, RunJob, SuspendJob]

@@ -5,13 +5,15 @@ They bypass the API server, so that they affect neither the timing nor the rando
 
 from __future__ import annotations
 
-from collections.abc import Coroutine
+from collections.abc import Coroutine, Sequence
+from contextlib import suppress
 from typing import Any
 
 from incident_commander.api.kinds import CONFIG_MAP, Kind
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.role import Role
 from incident_commander.errors import NotFound
+from incident_commander.history.changes._revision_recorder import REVISION_KINDS, SYNC_INTERVAL, RevisionRecorder
 from incident_commander.history.changes.journal import Journal
 from incident_commander.history.changes.store import Store
 from incident_commander.history.changes.watched import WATCHED, WRITERS
@@ -35,14 +37,47 @@ class RehearsedJournal:
         self._journal = Journal()
         self._store = Store(ConfigMaps(etcd), OPERATOR_NAMESPACE, writer)  # type: ignore[arg-type]
         self._write_heartbeat()
+        self._is_sync_scheduled = False
+        self.restart_recorder()
         for kind in WATCHED:
             for obj in etcd.scan(kind):
                 self._journal.record_object(kind, obj, clock.now(), listed=True)
         etcd.watch(self._handle_event)
+        etcd.watch(self._record_revision)
 
     def lie(self, version: Version) -> None:
         """Add a false version of an object to the change history, as a compromised agent would."""
         _run_synchronously(self._store.append([version], self._clock.now()))
+
+    def restart_recorder(self) -> None:
+        """Discard the revision recorder's memory, as a restart of the agent does."""
+        _run_synchronously(self._store.load())
+        self._revisions = RevisionRecorder(ConfigMaps(self._etcd), self._store)  # type: ignore[arg-type]
+        for kind in REVISION_KINDS:
+            for obj in self._etcd.scan(kind):
+                self._revisions.record_object(kind, obj, self._clock.now())
+        self._schedule_sync()
+
+    def _record_revision(self, event: WatchEvent) -> None:
+        if self.away:
+            self._revisions.interrupt(event.kind)
+        elif event.type is WatchType.DELETED:
+            self._revisions.record_deletion(event.object)
+        else:
+            self._revisions.record_object(event.kind, event.object, self._clock.now())
+        self._schedule_sync()
+
+    def _schedule_sync(self) -> None:
+        if not self._is_sync_scheduled and not self._revisions.is_idle:
+            self._is_sync_scheduled = True
+            self._clock.after(SYNC_INTERVAL.total_seconds(), self._sync_revisions)
+
+    def _sync_revisions(self) -> None:
+        if not self.away:
+            with suppress(NotFound):  # The next heartbeat recreates a deleted journal.
+                _run_synchronously(self._revisions.sync(self._clock.now()))
+        self._is_sync_scheduled = False
+        self._schedule_sync()
 
     def _write_heartbeat(self) -> None:
         if not self.away:
@@ -81,7 +116,7 @@ def _run_synchronously(work: Coroutine[Any, Any, Any]) -> None:
 
 
 class ConfigMaps:
-    """The subset of ``Cluster`` that a journal's store needs."""
+    """The subset of ``Cluster`` that a journal needs."""
 
     def __init__(self, etcd: Etcd) -> None:
         self._etcd = etcd
@@ -92,6 +127,10 @@ class ConfigMaps:
         if stored is None:
             raise NotFound(name)
         return stored
+
+    async def list(self, kind: Kind, namespace: str | None, **_: Any) -> Sequence[Object]:
+        """List a namespace without applying selectors. The recorder filters by owner."""
+        return tuple(self._etcd.scan(kind, namespace))
 
     async def create(self, kind: Kind, namespace: str | None, body: Object) -> Object:
         """See ``Cluster``."""

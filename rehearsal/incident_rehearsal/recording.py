@@ -91,7 +91,9 @@ async def record(scenario: Scenario, seed: int, mode: Mode = Mode.AUTO) -> Recor
     world = World(seed)
     stage = scenario.prepare(world)
     phone = Phone(world.clock)
-    system = RehearsedSystem(world, policies=[build_policy(mode)], destinations={"on-call": phone})
+    system = RehearsedSystem(
+        world, policies=[build_policy(mode, release_grace_seconds=0)], destinations={"on-call": phone}
+    )
     recording = Recording(scenario, system, stage, phone)
     system.engine.receiver = recording.take
     world.api.store.watch(recording.notice)

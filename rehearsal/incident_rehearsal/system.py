@@ -32,7 +32,7 @@ from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.coordinator.reconciler import Coordinator
 from incident_commander.evidence.collect.scope import DEFAULT_LIMITS
 from incident_commander.executor.gitops.context import GitOpsSettings
-from incident_commander.executor.reconciler import Executor, ExecutorSettings
+from incident_commander.executor.reconciler import LEDGER_SAVE_SECONDS, Executor, ExecutorSettings
 from incident_commander.gateway.alerts.receiver import Receiver
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.gateway.settings import GatewaySettings
@@ -58,9 +58,11 @@ from incident_rehearsal.gitops import SimulatedGitOps
 from incident_rehearsal.identities import agent_account, service_account
 from incident_rehearsal.journals import start_journals
 from incident_rehearsal.objects import dig, namespace_of
+from incident_rehearsal.store import WatchEvent
 from incident_rehearsal.world import World
 
 COORDINATOR, EXECUTOR, GATEWAY, NOTIFIER = "coordinator", "executor", "gateway", "notifier"
+_LEDGER_KEY = ("", "ledger")
 
 
 def build_policy(mode: Mode, *, name: str = "rehearsal", **spec: Any) -> RemediationPolicy:
@@ -81,6 +83,16 @@ class _PeriodicGitWork:
     async def reconcile(self, namespace: str, name: str) -> float:
         await self._executor.delivery.pauses.sweep()
         return await self._executor.sources.healthy.record()
+
+
+class _LedgerSavingExecutor(Executor):
+    """Saves the attempt history as a work item, so that a crash during that write stops the whole process."""
+
+    async def reconcile(self, namespace: str, name: str) -> float | None:
+        if (namespace, name) != _LEDGER_KEY:
+            return await super().reconcile(namespace, name)
+        await self.sync_ledger()
+        return None
 
 
 class RehearsedSystem:
@@ -221,14 +233,25 @@ class RehearsedSystem:
         cluster = self.world.cluster(service_account(EXECUTOR))
         clock, component = self.clocks[EXECUTOR], self.engine.components[EXECUTOR]
         history = Memory(cluster, clock.now, OPERATOR_NAMESPACE)
-        self._executor = executor = Executor(
+        self._executor = executor = _LedgerSavingExecutor(
             cluster=cluster, clock=clock, settings=settings, history=history, term=lambda: component.starts
         )
         for stored in self.world.api.store.scan(INCIDENT):
             executor.claims.saw(None, stored)
-        self.world.api.store.watch(
-            lambda event: executor.claims.saw(event.type, event.object) if event.kind is INCIDENT else None
-        )
+
+        def schedule_save() -> None:
+            """Replace production's timer, which finds nothing to save unless an Incident has changed."""
+            component.planned.setdefault(_LEDGER_KEY, self.world.clock.now() + timedelta(seconds=LEDGER_SAVE_SECONDS))
+
+        def handle_event(event: WatchEvent) -> None:
+            if event.kind is INCIDENT:
+                executor.claims.saw(event.type, event.object)
+                executor.ledger.saw(event.type, event.object)
+                if component.process is executor:
+                    schedule_save()
+
+        self.world.api.store.watch(handle_event)
+        schedule_save()
         return executor
 
     def _build_receiver(self) -> Receiver:

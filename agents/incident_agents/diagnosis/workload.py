@@ -14,6 +14,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import queries
+from incident_commander.evidence._workloads.revisions import RevisionHistory
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
 from incident_commander.evidence.kube import fields, pods
@@ -21,9 +22,7 @@ from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.revisions import (
     Revision,
     has_same_template,
-    has_served_traffic,
     is_in_newest_revision,
-    list_revisions,
     merge_restart_revisions,
 )
 from incident_commander.ports import Object, Series
@@ -104,9 +103,15 @@ class Workload:
         return assess_workload_health(self.target, self.objects)
 
     @cached_property
+    def history(self) -> RevisionHistory:
+        """What is known about each revision."""
+        records = self.evidence.revision_records.get(fields.text(self.object, "metadata", "uid"), {})
+        return RevisionHistory(self.object, self.objects, records, self.pods)
+
+    @cached_property
     def revisions(self) -> tuple[Revision, ...]:
         """The revisions, newest first."""
-        return tuple(list_revisions(self.object, self.objects))
+        return tuple(self.history.revisions)
 
     @cached_property
     def active_pods(self) -> tuple[Object, ...]:
@@ -207,9 +212,8 @@ class Workload:
         )
 
     def _get_revision_health(self, revision: Revision) -> str:
-        """Return whether a revision was healthy (``true``, ``false`` or ``unknown``), by status or else by metrics."""
-        from_status = has_served_traffic(revision, self.object, self.revisions, self.pods)
-        healthy = self._was_healthy_by_metrics(revision) if from_status is None else from_status
+        """Return whether a revision was healthy: ``true``, ``false`` or ``unknown``."""
+        healthy = self.history.has_served(revision, measured=self._was_healthy_by_metrics(revision))
         return "unknown" if healthy is None else _format_bool(healthy)
 
     def _was_healthy_by_metrics(self, revision: Revision) -> bool | None:

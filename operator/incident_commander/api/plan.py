@@ -184,6 +184,12 @@ class Step(Model):
         return self.verb is Verb.PATCH and any(op.path.startswith("/spec/template") for op in self.operations)
 
     @property
+    def restores_revision(self) -> bool:
+        """Whether the step returns a workload to an earlier revision, or to that revision's environment."""
+        restores_variables = self.action is ActionName.SET_ENV and "value" not in self.parameters
+        return restores_variables or self.action in (ActionName.ROLLBACK_ROLLOUT, ActionName.ABORT_ROLLOUT)
+
+    @property
     def replaces_stuck_pod(self) -> bool:
         """Whether the planner added the step to deliver the fix to a failing pod. The executor may skip it."""
         return self.action is ActionName.DELETE_POD and self.name == name_replacement_step(self.target)

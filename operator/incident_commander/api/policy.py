@@ -248,6 +248,11 @@ class RemediationPolicySpec(Model):
     """
     network_policies: NetworkPolicies = NetworkPolicies.UNKNOWN
     detection: Detection = Detection.ALERTS
+    release_grace_seconds: Annotated[int, Field(ge=0, le=900)] = 180
+    """Seconds after a release during which mode Auto does not roll it back, as long as all old pods still serve.
+
+    Lost capacity or measured harm ends the wait. 0 disables it.
+    """
 
 
 class RemediationPolicyStatus(Model):

@@ -85,6 +85,7 @@ class Reason(enum.StrEnum):
     ACTION_DISABLED = "ActionDisabled"
     COOLDOWN = "Cooldown"
     HOURLY_BUDGET_SPENT = "HourlyBudgetSpent"
+    RELEASE_GRACE_PERIOD = "ReleaseGracePeriod"
     TARGET_LOCKED = "TargetLocked"
     TOO_MANY_AT_ONCE = "TooManyAtOnce"
     OUTSIDE_CATALOGUE = "OutsideCatalogue"

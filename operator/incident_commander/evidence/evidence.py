@@ -13,6 +13,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.ports import Object, Query, Series, Span, Version
+from incident_commander.ports._revision_records import RevisionRecords
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,6 +116,8 @@ class Evidence:
     """The spans of sampled traces from before and after the onset."""
     symptoms: Sequence[Symptom] = ()
     """The measured series behind application alerts."""
+    revision_records: Mapping[str, RevisionRecords] = field(default_factory=dict)
+    """What the change journals observed about each workload's revisions, by UID."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

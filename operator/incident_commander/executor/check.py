@@ -144,6 +144,7 @@ def evaluate_guards(
             namespace=surroundings.namespace,
             related=surroundings.situation.related,
             versions=surroundings.situation.versions,
+            revision_records=surroundings.situation.revision_records,
             history=[past for past in history if (past.incident_uid, past.attempt.id) != (uid, attempt_id)],
             taken_over=taken_over,
             impact=compute_impact(plan, reading.step, surroundings.situation),

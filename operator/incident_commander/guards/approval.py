@@ -7,6 +7,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.guards.rejections import explain_rejection
+from incident_commander.planning._rollbacks import explain_unfit_revision
 from incident_commander.planning.intent import find_step_conflict
 
 
@@ -17,10 +18,13 @@ def check_approval(inputs: GuardInput) -> GuardVerdict:
     """
     if inputs.policy is None:
         return deny("NoPolicy", "no RemediationPolicy matches the target, so the plan cannot be approved")
-    situation = Situation(inputs.target, inputs.related, versions=inputs.versions)
+    situation = Situation(
+        inputs.target, inputs.related, versions=inputs.versions, revision_records=inputs.revision_records
+    )
     reason = inputs.plan.approval_reason or find_step_conflict(
         inputs.step, situation, inputs.policy, inputs.plan.issued_at
     )
+    reason = reason or explain_unfit_revision(inputs.step, situation, inputs.now)
     reason = reason or explain_rejection(inputs.plan, inputs.step, situation, inputs.history, inputs.now)
     reason = reason or next(iter(inputs.impact.differences), None)
     if inputs.policy.spec.mode is Mode.AUTO and reason is None:

@@ -8,6 +8,7 @@ from datetime import datetime
 
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
+from incident_commander.guards._release_grace import check_release_grace
 from incident_commander.guards.approval import check_approval
 from incident_commander.guards.attempts import check_max_attempts
 from incident_commander.guards.blast_radius import check_blast_radius
@@ -42,6 +43,7 @@ CHAIN: tuple[tuple[str, Guard], ...] = (
     ("undone", check_user_undo),
     ("target-lock", check_target_lock),
     ("cooldown", check_cooldown),
+    ("release-grace", check_release_grace),
     ("attempts", check_max_attempts),
     ("concurrency", check_concurrency),
     ("hourly-budget", check_hourly_budget),
@@ -58,7 +60,14 @@ CHAIN: tuple[tuple[str, Guard], ...] = (
 
 
 TEMPORARY_REASONS = frozenset(
-    {Reason.FREEZE_WINDOW, Reason.COOLDOWN, Reason.TARGET_LOCKED, Reason.TOO_MANY_AT_ONCE, Reason.HOURLY_BUDGET_SPENT}
+    {
+        Reason.FREEZE_WINDOW,
+        Reason.COOLDOWN,
+        Reason.TARGET_LOCKED,
+        Reason.TOO_MANY_AT_ONCE,
+        Reason.HOURLY_BUDGET_SPENT,
+        Reason.RELEASE_GRACE_PERIOD,
+    }
 )
 """Denial reasons that expire with time and do not indicate a problem with the plan."""
 BEFORE_APPROVAL: tuple[tuple[str, Guard], ...] = tuple(

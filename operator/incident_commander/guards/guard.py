@@ -13,6 +13,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.planning.blast_radius import StepImpact
 from incident_commander.planning.policy import select_policy
 from incident_commander.ports import Object, Version
+from incident_commander.ports._revision_records import RevisionRecords
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +84,8 @@ class GuardInput:
     """The step's blast radius, computed from the same reads."""
     policies: Sequence[RemediationPolicy] = ()
     """All policies of the cluster, for the step's dependants."""
+    revision_records: RevisionRecords = field(default_factory=dict)
+    """What the change journals observed about the target's revisions."""
 
     def policy_for(self, obj: Object) -> RemediationPolicy | None:
         """Return the effective policy of another object in the blast radius."""

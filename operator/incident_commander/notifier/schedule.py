@@ -10,9 +10,11 @@ from typing import Any
 
 from pydantic import ValidationError
 
+from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import AlertStatus, DestinationStatus, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.names import LABEL_MUTED
 from incident_commander.api.notification_policy import (
+    ACTIONABLE_EVENTS,
     Digest,
     NotificationMatch,
     NotificationPolicy,
@@ -389,12 +391,22 @@ def _iter_new_events(
         if outcomes and entry.outcome is not None and entry.outcome not in outcomes:
             continue
         event = next((event for event in events if event in notify.events), None)
+        if Event.ACTING in events and {*ACTIONABLE_EVENTS} <= {*notify.events} and _is_automatic_rollback(incident):
+            event = Event.ACTING  # The owners would otherwise assume that their release is running.
         redundant = state.page is PageState.RESOLVED and entry.outcome is Outcome.SELF_HEALED
         if event is None and notify.follow_up and was_notified and Event.ENDED in events and not redundant:
             event = Event.ENDED
         if event is not None:
             was_notified = True
             yield entry, event
+
+
+def _is_automatic_rollback(incident: Incident) -> bool:
+    """Return True if the plan rolls back a release without an approval or a merge."""
+    plan, approval = incident.status.plan, incident.spec.approval
+    if plan is None or plan.delivery is Delivery.PULL_REQUEST or (approval and approval.plan_digest == plan.digest):
+        return False
+    return any(step.restores_revision for step in plan.steps)
 
 
 def _iter_failovers(

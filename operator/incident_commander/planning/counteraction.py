@@ -20,7 +20,6 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import CREATION_WINDOW
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
 from incident_commander.evidence.kube.owners import list_pods
-from incident_commander.evidence.kube.pod_history import was_never_ready
 from incident_commander.evidence.kube.pods import all_containers
 from incident_commander.evidence.kube.revisions import (
     list_revisions,
@@ -134,7 +133,7 @@ def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     if step.action is ActionName.ROLLBACK_ROLLOUT:
         specs = pod_spec(restored.template), pod_spec(situation.target)
         changes += _diff_switched_config(*specs, situation)
-        is_unused = was_never_ready(situation.target, situation.related) and not skipped
+        is_unused = situation.revision_history.is_unused and not skipped
         if not has_new_command and not is_unused:
             yield from _list_restrictions([specs, *pairs])
     for change in changes:

@@ -34,6 +34,7 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning import template
+from incident_commander.planning._rollbacks import explain_unsafe_rollback
 from incident_commander.planning.data import require_data_kept
 from incident_commander.planning.delivery import choose_delivery, unwrap_proposal
 from incident_commander.planning.intent import find_intent_conflict, is_substitute, reverts_invalid_edit
@@ -332,6 +333,7 @@ def derive(
     plan, replacement_reasons = check_replacement(plan, runbook, hypothesis, situations, policy)
     reasons = [
         check_prevention(incident, plan, policy, (situation.target for situation in situations.values())),
+        explain_unsafe_rollback(plan, hypothesis, situations),
         *replacement_reasons,
         explain_low_confidence(plan, hypothesis, situations),
         find_onset_conflict(plan, hypothesis, situations),

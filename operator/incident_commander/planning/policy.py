@@ -159,6 +159,7 @@ def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> R
         if NetworkPolicies.UNKNOWN in (left.network_policies, right.network_policies)
         else NetworkPolicies.ENFORCED,
         detection=left.detection if left.detection is right.detection else Detection.ALERTS,
+        release_grace_seconds=max(left.release_grace_seconds, right.release_grace_seconds),
         git_ops=min(left.git_ops, right.git_ops, key=list(GitOps).index),
         user_edits=left.user_edits if left.user_edits is right.user_edits else UserEdits.REQUIRE_APPROVAL,
         revert_harmful_edits=left.revert_harmful_edits and right.revert_harmful_edits,

@@ -14,9 +14,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import find_controller, list_pods
-from incident_commander.evidence.kube.pod_history import was_never_ready
 from incident_commander.evidence.kube.pods import containers
-from incident_commander.evidence.kube.revisions import has_served_traffic, list_revisions
 from incident_commander.evidence.kube.storage import local_data
 
 _Check = Callable[[Hypothesis, Situation], object]
@@ -31,8 +29,7 @@ def _require_previous_healthy(hypothesis: Hypothesis, situation: Situation) -> N
     """Require evidence that the previous revision was healthy, from the diagnosis or from the live objects."""
     _, previous = select_revisions(situation)
     diagnosed, target = hypothesis.facts.get("previousHealthy", "unknown"), situation.target
-    history = list_revisions(target, situation.related)
-    observed = has_served_traffic(previous, target, history, list_pods(target, situation.related))
+    observed = situation.revision_history.has_served(previous)
     if diagnosed == "false" or observed is False:
         raise Refusal("PreviousRevisionUnhealthy", f"revision {previous.number} of {reference(target)} was unhealthy")
     if diagnosed != "true" and not observed:
@@ -63,7 +60,7 @@ def _require_recent_rollout(hypothesis: Hypothesis, situation: Situation) -> Non
 def _require_never_ready(hypothesis: Hypothesis, situation: Situation) -> None:
     """Require that the newest revision has never served."""
     target = situation.target
-    if not was_never_ready(target, situation.related):
+    if not situation.revision_history.is_unused:
         raise Refusal("RevisionMayHaveWritten", f"pods of the latest revision of {reference(target)} may have served")
 
 

@@ -15,7 +15,6 @@ from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.pod_history import was_never_ready
 from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.planning.replacement.downgrades import explain_downgrade
 from incident_commander.ports import Object
@@ -108,7 +107,7 @@ def explain_low_confidence(plan: Plan, hypothesis: Hypothesis, situations: Mappi
     if not OTHER.min_confidence <= hypothesis.confidence < STATE.min_confidence:
         return None
     rollbacks = [(s, situations[str(s.target)]) for s in plan.steps if s.action is ActionName.ROLLBACK_ROLLOUT]
-    never_ready = any(_is_stateful(s.target) and was_never_ready(s.target, s.related) for _, s in rollbacks)
+    never_ready = any(_is_stateful(s.target) and s.revision_history.is_unused for _, s in rollbacks)
     if not never_ready or any(explain_downgrade(step, situation) for step, situation in rollbacks):
         return None
     return (

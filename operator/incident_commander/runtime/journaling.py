@@ -9,15 +9,19 @@ import asyncio
 import contextlib
 from collections.abc import Callable, Sequence
 from datetime import datetime, timedelta
+from http import HTTPStatus
 
 import structlog
 
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.adapters.kubernetes.following import WatchEventType
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
-from incident_commander.api.kinds import SECRET, Kind
+from incident_commander.api.incident import Phase
+from incident_commander.api.kinds import INCIDENT, SECRET, Kind
+from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.role import Role
 from incident_commander.errors import ClusterError, Forbidden, NotFound
+from incident_commander.history.changes._revision_recorder import SYNC_INTERVAL, RevisionRecorder
 from incident_commander.history.changes.journal import Journal, Key, key_of_object
 from incident_commander.history.changes.store import Store
 from incident_commander.history.changes.watched import LABEL, WATCHED
@@ -58,6 +62,7 @@ class Journaling:
         self._resources = resources
         self._journal = Journal()
         self._store = Store(cluster, namespace, writer)
+        self._revisions = RevisionRecorder(cluster, self._store)
         self._dropped = 0
 
     async def run(self, stop: asyncio.Event) -> None:
@@ -77,10 +82,12 @@ class Journaling:
         """Watch cluster objects and write their changes to the journal in batches while this process is leader."""
         await self._store.load()
         self._journal.resume(self._store.known, self._store.until)
+        self._revisions = RevisionRecorder(self._cluster, self._store)
         await self._store.alive(self._clock.now())
         self._update_metrics(0)
-        kinds: list[Kind | str] = [*WATCHED, *self._resources]
+        kinds: list[Kind | str] = [*WATCHED, INCIDENT, *self._resources]
         watches = {asyncio.create_task(self._watch_with_retry(kind)): kind for kind in kinds}
+        recording = asyncio.create_task(self._record_revisions())
         try:
             pending_since: datetime | None = None
             next_write_at = self._clock.now() - WRITE_BURST * SUSTAINED_WRITE_INTERVAL
@@ -105,10 +112,20 @@ class Journaling:
                     await self._store.alive(now)
             if stop.is_set():
                 await self._flush_changes(self._clock.now())
+                await self._revisions.save()
         finally:
-            for task in watches:
+            for task in (*watches, recording):
                 task.cancel()
-            await asyncio.gather(*watches, return_exceptions=True)
+            await asyncio.gather(*watches, recording, return_exceptions=True)
+
+    async def _record_revisions(self) -> None:
+        """Run the recorder separately, so that a slow list of pods does not delay the journal's writes."""
+        while True:
+            await asyncio.sleep(SYNC_INTERVAL.total_seconds())
+            try:
+                await self._revisions.sync(self._clock.now())
+            except ClusterError as error:
+                _log.warning("Cannot store revision records; retrying", error=str(error))
 
     async def _flush_changes(self, now: datetime) -> None:
         """Append the pending changes to the stored journal, requeueing them if the write fails."""
@@ -137,20 +154,38 @@ class Journaling:
         while True:
             try:
                 kind = resource if isinstance(resource, Kind) else await self._cluster.kind_of(resource)
-                await self._watch_kind(kind)
+                await (self._watch_escalations() if kind == INCIDENT else self._watch_kind(kind))
             except (NotFound, Forbidden) as error:
                 if not warned and not (isinstance(error, NotFound) and isinstance(resource, Kind)):
                     _log.warning("Changes of this kind are not recorded", kind=str(resource), reason=str(error))
                 warned = True
                 await asyncio.sleep(_REFUSED_SECONDS)
             except ClusterError as error:
+                if isinstance(resource, Kind):
+                    self._revisions.interrupt(resource)
                 _log.warning("Change watch failed; retrying", kind=str(resource), error=str(error))
                 await asyncio.sleep(_RETRY_SECONDS)
+
+    async def _watch_escalations(self) -> None:
+        """Pass escalated Incidents to the recorder. Kubernetes 1.30 rejects the field selector."""
+        for selector in (f"status.phase={Phase.ESCALATED}", ""):
+            try:
+                async for _, incidents in self._cluster.follow(INCIDENT, labels=NOT_ARCHIVED, fields=selector):
+                    for incident in incidents:
+                        self._revisions.record_object(INCIDENT, incident, self._clock.now())
+            except ClusterError as error:
+                if not selector or error.status != HTTPStatus.BAD_REQUEST:
+                    raise
 
     async def _watch_kind(self, kind: Kind) -> None:
         listed: set[Key] = set()
         async for event_type, objects in self._cluster.follow(kind, labels=f"!{LABEL}", metadata_only=kind == SECRET):
             now = self._clock.now()
+            for obj in objects:
+                if event_type is WatchEventType.DELETED:
+                    self._revisions.record_deletion(obj)
+                else:
+                    self._revisions.record_object(kind, obj, now)
             match event_type:
                 case WatchEventType.LISTED:
                     listed.update(key_of_object(kind, obj) for obj in objects)

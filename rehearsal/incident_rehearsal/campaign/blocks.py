@@ -27,6 +27,7 @@ _SOURCES = {
     "DisruptionBudgetSpent": ("disruption-budget", ""),
     "TargetLocked": ("target-lock", ""),
     "Cooldown": ("cooldown", "spec.limits.cooldownSeconds"),
+    "ReleaseGracePeriod": ("release-grace", "spec.releaseGraceSeconds"),
     "AttemptsExhausted": ("attempts", "spec.limits.maxAttempts"),
     "TooManyAtOnce": ("concurrency", "spec.limits.maxConcurrent"),
     "HourlyBudgetSpent": ("hourly-budget", "spec.limits.maxPerHour"),

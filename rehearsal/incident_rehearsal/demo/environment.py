@@ -62,6 +62,7 @@ _SEARCH_RUNBOOK = {
 """Names the client, so that voters without logs can also confirm it."""
 _POLICY_FIELDS = {
     "prevention": Mode.APPROVE,
+    "release_grace_seconds": 0,
     "network_policies": "Enforced",
     "limits": {"maxVolume": "100Gi", "maxConcurrent": 10, "maxPerHour": 100},
     "verification": {"windowSeconds": 240, "pollSeconds": 30},

@@ -27,7 +27,6 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.pod_history import has_run
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import Phrases
@@ -76,7 +75,7 @@ def flag_migration(case: Case, finding: Finding) -> Finding:
 @cached_per_case
 def _find_migration(case: Case, workload: Workload) -> Citation | None:
     """Find evidence of a migration in the workload's logs or annotations, a completed pod, or a dependency."""
-    started = _has_started(workload)
+    started = workload.history.has_started() is not False or bool(list_skipped_releases(workload))
     citations = chain(
         _search_pod_logs(case, workload),
         _search_schema_errors(case, workload) if started else (),
@@ -94,14 +93,6 @@ def _explain_doubt(case: Case, workload: Workload) -> str:
     if any(_search_related_logs(case, workload)):
         return "a Job that may belong to this release ran a migration"
     return "pods of the previous revision log schema errors" if any(_search_schema_errors(case, workload)) else ""
-
-
-def _has_started(workload: Workload) -> bool:
-    """Return False only if the release's pods show that none of their containers has run."""
-    released = list_release_pods(workload)
-    if not released or list_skipped_releases(workload):
-        return True
-    return any(has_run(container) for pod in released for container in pods.containers(pod))
 
 
 def _search_schema_errors(case: Case, workload: Workload) -> Iterator[Citation]:

@@ -191,17 +191,6 @@ def passed_before_kill(failing: FailingProbe) -> bool:
     return since is not None and until is not None and until - since > timedelta(seconds=max_seconds)
 
 
-def was_ready(failing: FailingProbe) -> bool:
-    """Return True if the running container was ready earlier, that is, its pod became unready after it started.
-
-    https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-conditions
-    """
-    started = fields.moment(failing.container.status, "state", "running", "startedAt")
-    ready = fields.condition(failing.pod, "Ready")
-    until = fields.moment(ready, "lastTransitionTime") if ready.get("status") == "False" else None
-    return started is not None and until is not None and until - started > _MIN_READY_TIME
-
-
 def was_available(workload: Workload) -> bool:
     """Return True if the Deployment was available before a restart that did not otherwise change its template."""
     available = fields.condition(workload.object, "Available")
@@ -216,7 +205,6 @@ def was_available(workload: Workload) -> bool:
 
 
 _MIN_READY_TIME = timedelta(minutes=1)
-"""The kubelet may record the previous container's termination shortly after the new one starts."""
 
 
 def premature_kill_confidence(failing: FailingProbe) -> int:

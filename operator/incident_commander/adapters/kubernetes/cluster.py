@@ -130,9 +130,11 @@ class KubernetesCluster:
                     raise
         raise errors.Unavailable(f"GET {path}: the list changed faster than it could be read", reason="Expired")
 
-    def follow(self, kind: Kind, *, labels: str = "", metadata_only: bool = False) -> AsyncIterator[WatchEvent]:
+    def follow(
+        self, kind: Kind, *, labels: str = "", fields: str = "", metadata_only: bool = False
+    ) -> AsyncIterator[WatchEvent]:
         """List the objects and then watch them for changes."""
-        return follow(self._transport, self._identity, kind, labels=labels, metadata_only=metadata_only)
+        return follow(self._transport, self._identity, kind, labels=labels, fields=fields, metadata_only=metadata_only)
 
     async def kind_of(self, resource: str) -> Kind:
         """Resolve ``plural.group`` to a kind in the server's preferred version. Raises ``NotFound``."""

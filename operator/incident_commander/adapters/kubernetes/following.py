@@ -48,6 +48,7 @@ async def follow(
     kind: Kind,
     *,
     labels: str = "",
+    fields: str = "",
     metadata_only: bool = False,
     namespace: str | None = None,
     on_connection: Callable[[bool], None] = lambda _: None,
@@ -59,7 +60,7 @@ async def follow(
     path = kind.path(namespace)
     lists = replace(identity, accept=METADATA_ONLY.format("List")) if metadata_only else identity
     watches = replace(identity, accept=METADATA_ONLY.format("")) if metadata_only else identity
-    selector = {"labelSelector": labels} if labels else {}
+    selector = {key: value for key, value in (("labelSelector", labels), ("fieldSelector", fields)) if value}
     while True:
         token, since = "", ""
         try:

@@ -1,6 +1,6 @@
 """Whether each revision of a workload started, served, failed, migrated data or was rolled back. Pure.
 
-Live pods take precedence over the journals' records, which take precedence over inference from other objects.
+Live pods take precedence over the journals' records. Without records, the answers are inferred from the objects.
 """
 
 from __future__ import annotations
@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from functools import cached_property
+from functools import cached_property, partial
 
+from incident_commander.api import kinds
 from incident_commander.api.onset import MIN_HEALTHY_RUN
 from incident_commander.evidence._workloads.revisions_order import (
     TemplateId,
@@ -20,8 +21,22 @@ from incident_commander.evidence._workloads.revisions_order import (
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, list_pods
-from incident_commander.evidence.kube.pod_history import has_crashed_recently
-from incident_commander.evidence.kube.revisions import Revision, has_served_traffic, list_revisions, pods_of_revision
+from incident_commander.evidence.kube.pod_history import (
+    has_crashed_recently,
+    has_lost_readiness,
+    has_only_crashed,
+    has_run,
+    may_have_served,
+)
+from incident_commander.evidence.kube.revisions import (
+    Revision,
+    ends_with_restart,
+    has_same_template,
+    has_served_traffic,
+    is_in_newest_revision,
+    list_revisions,
+    pods_of_revision,
+)
 from incident_commander.ports import Object
 from incident_commander.ports._revision_records import Observed, RevisionRecords
 
@@ -36,6 +51,8 @@ class RevisionHistory:
     workload: Object
     objects: Objects
     records: RevisionRecords = field(default_factory=dict)
+    owned_pods: Sequence[Object] | None = None
+    """The workload's pods, if the caller has already selected them."""
 
     @cached_property
     def revisions(self) -> Sequence[Revision]:
@@ -47,13 +64,62 @@ class RevisionHistory:
         """The pods that are neither finished nor terminating."""
         return [pod for pod in self._all_pods if not pods.is_finished(pod) and not pods.is_terminating(pod)]
 
-    def has_served(self, revision: Revision) -> bool | None:
-        """Return whether an earlier revision was healthy when it last ran, or None if that is unknown."""
+    @cached_property
+    def release_pods(self) -> Sequence[Object]:
+        """The pods that are not known to run an earlier release. A restart is not a release."""
+        return self._exclude_earlier(self.pods)
+
+    @cached_property
+    def is_unused(self) -> bool:
+        """Whether no pod has been ready since the template was last edited. A plain restart is not an edit.
+
+        Without a probe, a pod is ready for the moment before each OOM kill at startup. That readiness is ignored.
+        """
+        if len(self.revisions) < 2 or ends_with_restart(self.revisions) or kinds.POD.resource not in self.objects:
+            return False
+        newest = self.revisions[0]
+        if Observed.SERVED in self._get_record(newest.template):
+            return False
+        once_ready = list(filter(may_have_served, pods_of_revision(newest, self._all_pods)))
+        if not once_ready:
+            # A completed rollout had ready pods, even if all of them have since been replaced.
+            return (
+                fields.condition(self.workload, "Progressing").get("reason") != "NewReplicaSetAvailable"
+                and fields.text(self.workload, "status", "currentRevision") != newest.name
+            )
+        # A later pod may have replaced one that served.
+        has_first_pod = newest.since is not None and any(
+            abs(created - newest.since) < MIN_HEALTHY_RUN for created in filter(None, map(fields.created, once_ready))
+        )
+        return has_first_pod and all(any(has_only_crashed(pod, c) for c in pods.containers(pod)) for pod in once_ready)
+
+    def has_started(self, container: str | None = None) -> bool | None:
+        """Return whether the newest release ran this container, or any. None if it has no pod to show that."""
+        if self.revisions and Observed.SERVED in self._get_record(self.revisions[0].template):
+            return True
+        released = self._exclude_earlier(self._all_pods)
+        selected = (c for pod in released for c in pods.containers(pod) if container in (None, c.name))
+        return any(map(has_run, selected)) if released else None
+
+    def is_stuck_starting(self, failing: Sequence[tuple[Object, pods.Container]]) -> bool:
+        """Return True if these containers have not been ready since they started, and neither is any new pod.
+
+        They must all belong to the newest revision.
+        """
+        is_new = partial(is_in_newest_revision, workload=self.workload, known=self.revisions)
+        are_starting = all(is_new(pod) and not has_lost_readiness(pod, container) for pod, container in failing)
+        return are_starting and not any(is_new(pod) for pod in self.pods if pods.is_ready(pod))
+
+    def has_served(self, revision: Revision, *, measured: bool | None = None) -> bool | None:
+        """Return whether an earlier revision was healthy when it last ran, or None if that is unknown.
+
+        ``measured`` is the result of readiness metrics, which also reveal intermittent failures.
+        """
         inferred = has_served_traffic(revision, self.workload, self.revisions, self._all_pods)
-        if inferred is not None and pods_of_revision(revision, self.pods):
-            return inferred
         record = self._get_record(revision.template)
-        return False if Observed.FAILED in record else Observed.SERVED in record or inferred
+        if Observed.FAILED in record and not (inferred and pods_of_revision(revision, self.pods)):
+            return False
+        return next((known for known in (inferred, measured) if known is not None), Observed.SERVED in record or None)
 
     def has_failed(self, template: Object, now: datetime) -> bool:
         """Return True if the template's pods fail or were last seen failing, and none of them serves now."""
@@ -95,11 +161,16 @@ class RevisionHistory:
 
     @cached_property
     def _all_pods(self) -> Sequence[Object]:
-        return list_pods(self.workload, self.objects)
+        return list_pods(self.workload, self.objects) if self.owned_pods is None else self.owned_pods
 
     @cached_property
     def _ids(self) -> dict[str, TemplateId]:
         return {revision.name: identify_template(revision.template) for revision in self.revisions}
+
+    def _exclude_earlier(self, members: Sequence[Object]) -> list[Object]:
+        earlier = (revision for revision in self.revisions[1:] if not has_same_template(self.revisions[0], revision))
+        old = {fields.name(pod) for revision in earlier for pod in pods_of_revision(revision, members)}
+        return [pod for pod in members if fields.name(pod) not in old]
 
     def _find(self, template: Object) -> list[Revision]:
         wanted = identify_template(template)

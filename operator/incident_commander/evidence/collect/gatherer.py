@@ -39,6 +39,7 @@ from incident_commander.evidence.collect.request_budget import RequestBudget
 from incident_commander.evidence.collect.scope import BASELINE_LEAD, DEFAULT_LIMITS, FULL, Limits, Scope
 from incident_commander.evidence.collect.stored_logs import read_stored_logs
 from incident_commander.evidence.collect.trace_reader import read_traces
+from incident_commander.evidence.dependants import WORKLOAD_KINDS
 from incident_commander.evidence.evidence import Evidence, Log, Note, QueryResult
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import custom_owner, list_pods
@@ -64,6 +65,7 @@ from incident_commander.ports import (
     Traces,
     Version,
 )
+from incident_commander.ports._revision_records import RevisionRecords, read_revision_records
 from incident_commander.ports.change_history import ObjectName, read_versions_except
 from incident_commander.ports.log_store import LogStore
 
@@ -201,6 +203,7 @@ class _Gathering:
         self._notes: list[Note] = []
         self._alerts = tuple(alerts)
         self._versions: tuple[Version, ...] = ()
+        self._revision_records: Mapping[str, RevisionRecords] = {}
         self._symptoms: Sequence[Symptom] = ()
 
     def evidence(self) -> Evidence:
@@ -217,6 +220,7 @@ class _Gathering:
             notes=tuple(self._notes),
             alerts=self._alerts,
             versions=self._versions,
+            revision_records=self._revision_records,
             symptoms=tuple(self._symptoms),
             gaps=tuple(self._gaps.format_messages(self._limits.gaps)),
             unanswered=tuple(dict.fromkeys([*(kind.resource for kind in self._unanswered), *self._unmeasured])),
@@ -451,6 +455,10 @@ class _Gathering:
         self._versions = limit_versions(await self._calls.run(source, read) or (), self._limits.versions)
         for finding in await self._calls.run(source, lambda: history.findings(now)) or () if self._versions else ():
             self._gaps.add(finding, source)
+        workloads = (obj for kind in WORKLOAD_KINDS for obj in self._objects.get(kind.resource, ()))
+        uids = [fields.text(obj, "metadata", "uid") for obj in workloads]
+        if self._versions:  # Without a recent change, there is no release to roll back.
+            self._revision_records = await self._calls.run(source, partial(read_revision_records, history, uids)) or {}
 
     async def read_logs(self, recording: Recording | None) -> None:
         """Read all logs of a recording, or the most relevant current and previous logs of a live cluster."""

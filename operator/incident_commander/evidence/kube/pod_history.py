@@ -4,16 +4,9 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from incident_commander.api import kinds
 from incident_commander.api.onset import MIN_HEALTHY_RUN, sum_backoff_seconds
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.owners import Objects, list_pods
-from incident_commander.evidence.kube.revisions import (
-    ends_with_restart,
-    list_revisions,
-    pods_of_revision,
-)
 from incident_commander.ports import Object
 
 _FIRST_STATUS_DELAY = timedelta(seconds=5)
@@ -32,31 +25,17 @@ def may_have_served(pod: Object) -> bool:
     return changed - started > _FIRST_STATUS_DELAY
 
 
-def was_never_ready(workload: Object, related: Objects) -> bool:
-    """Return True if no pod has been ready since the template was last edited. A plain restart is not an edit.
+def has_lost_readiness(pod: Object, container: pods.Container) -> bool:
+    """Return True if the pod became unready well after the running container started.
 
-    Without a probe, a pod is ready for the moment before each OOM kill at startup. That readiness is ignored.
+    The kubelet may record the previous container's termination shortly after the new one starts.
     """
-    history = list_revisions(workload, related)
-    if len(history) < 2 or ends_with_restart(history) or kinds.POD.resource not in related:
-        return False
-    # A completed rollout had ready pods, even if all of them have since been replaced.
-    is_complete = (
-        fields.condition(workload, "Progressing").get("reason") == "NewReplicaSetAvailable"
-        or fields.text(workload, "status", "currentRevision") == history[0].name
-    )
-    newest = pods_of_revision(history[0], list_pods(workload, related))
-    once_ready, since = list(filter(may_have_served, newest)), history[0].since
-    if not once_ready:
-        return not is_complete
-    # A later pod may have replaced one that served.
-    has_first_pod = since is not None and any(
-        abs(created - since) < MIN_HEALTHY_RUN for created in filter(None, map(fields.created, once_ready))
-    )
-    return has_first_pod and all(any(_has_only_crashed(pod, c) for c in pods.containers(pod)) for pod in once_ready)
+    started, ready = fields.moment(container.status, "state", "running", "startedAt"), fields.condition(pod, "Ready")
+    until = fields.moment(ready, "lastTransitionTime") if ready.get("status") == "False" else None
+    return started is not None and until is not None and until - started > _MIN_STABLE_UPTIME
 
 
-def _has_only_crashed(pod: Object, container: pods.Container) -> bool:
+def has_only_crashed(pod: Object, container: pods.Container) -> bool:
     """Return True if an unprobed container is down, and OOM kills at startup and backoff fill its pod's lifetime."""
     _, last = container.termination() or ("", {})
     started, finished = fields.moment(last, "startedAt"), fields.moment(last, "finishedAt")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -12,13 +12,17 @@ from functools import cache
 from incident_commander.api.kinds import CONFIG_MAP, Kind
 from incident_commander.api.meta import format_time
 from incident_commander.api.role import Role
+from incident_commander.errors import NotFound
 from incident_commander.evidence.bookkeeping import is_store
+from incident_commander.evidence.kube import fields
 from incident_commander.evidence.versions import select_round_robin
+from incident_commander.history.changes._revision_log import find_common_records
 from incident_commander.history.changes.journal import Key
 from incident_commander.history.changes.packing import Entry, Named, iter_entries
 from incident_commander.history.changes.store import Part, get_key, read_parts
-from incident_commander.history.changes.watched import WRITERS
+from incident_commander.history.changes.watched import WRITERS, store_names
 from incident_commander.ports import Cluster, Version
+from incident_commander.ports._revision_records import RevisionRecords
 from incident_commander.ports.freshness import may_reuse, stamp_read
 
 STALE_AFTER = timedelta(minutes=12)
@@ -99,6 +103,20 @@ class Memory:
                     f"the change journal may be incomplete before {_format_to_second(since)}", []
                 ).append(writer.value)
         return [f"{' and '.join(names)}: {problem}" for problem, names in problems.items()]
+
+    async def read_revisions(self, uids: Collection[str]) -> Mapping[str, RevisionRecords]:
+        """Return the observations of the workloads' revisions on which both journals agree."""
+        first, second = [await self._read_revision_logs(writer) for writer in WRITERS]
+        return {uid: find_common_records(first[uid], second[uid]) for uid in uids if uid in first and uid in second}
+
+    async def _read_revision_logs(self, writer: Role) -> Mapping[str, str]:
+        """Read a writer's first ConfigMap, unless the whole journal is cached."""
+        cached = self._parts.get(writer)
+        if cached is not None and may_reuse(cached[1], expired=self._now() - cached[0] > _CACHE_TTL):
+            return cached[2][0].revisions if cached[2] else {}
+        with suppress(NotFound):
+            return fields.strings(await self._cluster.get(CONFIG_MAP, self._namespace, store_names(writer)[0]), "data")
+        return {}
 
     async def _read(self, writer: Role) -> list[Part]:
         """Return the parsed ConfigMaps of one writer's change journal, cached briefly."""

@@ -38,6 +38,8 @@ class Part:
     packs: dict[str, bytes] = field(default_factory=dict)
     until: datetime | None = None
     complete_since: datetime | None = None
+    revisions: dict[str, str] = field(default_factory=dict)
+    """Serialised revision records by workload UID. Only the first ConfigMap has them."""
 
     @classmethod
     def of(cls, obj: Object) -> Part:
@@ -52,6 +54,7 @@ class Part:
             dict(sorted(decoded.items())),
             fields.moment(obj, "metadata", "annotations", UNTIL),
             fields.moment(obj, "metadata", "annotations", COMPLETE_SINCE),
+            fields.strings(obj, "data"),
         )
 
     def versions(
@@ -79,6 +82,7 @@ class Store:
         """The time after which no version was discarded."""
         self.known: dict[Key, Known] = {}
         self.until: datetime | None = None
+        self.revisions: dict[str, str] = {}
 
     @property
     def stored_bytes(self) -> int:
@@ -90,6 +94,7 @@ class Store:
         self.known, self.until, self.complete_since, self._next = {}, None, None, 0
         stored = await read_parts(self._cluster, self._namespace, self._writer)
         parts = [*stored, *(Part() for _ in range(PARTS - len(stored)))]
+        self.revisions = parts[0].revisions
         self._sizes = [sum(map(len, part.packs.values())) for part in parts]
         newest = [max(map(_parse_serial, part.packs), default=-1) for part in parts]
         self._active = newest.index(max(newest))
@@ -117,6 +122,14 @@ class Store:
     async def alive(self, now: datetime) -> None:
         """Write a heartbeat to show that the journal is current."""
         await self._write({}, now)
+
+    async def write_revisions(self, revisions: dict[str, str]) -> None:
+        """Replace the revision records, sending only the differences. Call ``alive`` first. Raises ``ClusterError``."""
+        uids = sorted(revisions.keys() | self.revisions.keys())
+        if data := {uid: revisions.get(uid) for uid in uids if revisions.get(uid) != self.revisions.get(uid)}:
+            body: Object = {"data": data}
+            await self._cluster.patch(CONFIG_MAP, self._namespace, self._names[0], body, patch_type=PatchType.MERGE)
+        self.revisions = revisions
 
     async def _rotate(self, now: datetime) -> None:
         """Reuse the journal's oldest ConfigMap for new writes, carrying over the versions that are still needed."""

@@ -40,7 +40,6 @@ from incident_agents.diagnosis.symptoms.probe_details import (
     passed_before_kill,
     resolve_port,
     was_available,
-    was_ready,
 )
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.external_hosts import is_external_host
@@ -49,6 +48,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.pod_history import has_lost_readiness
 from incident_commander.ports import Object
 from incident_commander.ports.recording import UNNAMED
 
@@ -199,7 +199,8 @@ def _build_finding(case: Case, group: list[FailingProbe], verdict: ProbeVerdict)
     is_down = cause is Cause.APP_NOT_ANSWERING and not workload.ready
     # An application that reports itself unhealthy may be waiting for something that the old pods already have.
     is_silent = cause is Cause.APP_NOT_ANSWERING and not verdict.quote
-    only_release_fails = is_silent and workload.recent_rollout and bool(workload.ready) and _was_never_ready(group)
+    is_stuck = workload.history.is_stuck_starting([(probe.pod, probe.container) for probe in group])
+    only_release_fails = is_silent and workload.recent_rollout and bool(workload.ready) and is_stuck
     finding = build_workload_finding(
         cause,
         workload,
@@ -220,18 +221,9 @@ def _build_finding(case: Case, group: list[FailingProbe], verdict: ProbeVerdict)
     )
     finding = replace(finding, quote=verdict.quote)
     migrates = verdict.start is not None and verdict.start.migrates
-    if not migrates and (
-        finding.cause is not Cause.APP_NOT_ANSWERING or _was_never_ready(group) or _hung_soon_after_release(group)
-    ):
+    if not migrates and (finding.cause is not Cause.APP_NOT_ANSWERING or is_stuck or _hung_soon_after_release(group)):
         return finding
     return replace(finding, facts={fact: value for fact, value in finding.facts.items() if fact != "servedRevision"})
-
-
-def _was_never_ready(group: list[FailingProbe]) -> bool:
-    """Return True if no pod of the newest revision has been ready, so a restart would not help."""
-    workload = group[0].workload
-    newest = workload.only_newest([failing.pod for failing in group])
-    return newest and not any(map(was_ready, group)) and not any(workload.only_newest([p]) for p in workload.ready)
 
 
 def _hung_soon_after_release(group: list[FailingProbe]) -> bool:
@@ -299,7 +291,9 @@ def _adjust_for_slow_start(case: Case, failing: FailingProbe, verdict: ProbeVerd
 
 def _adjust_for_earlier_success(failing: FailingProbe, verdict: ProbeVerdict) -> ProbeVerdict:
     """Rule out a misconfigured readiness probe if this container, or for a path an earlier pod, has passed it."""
-    passed = was_ready(failing) or (verdict.problem == "Path" and was_available(failing.workload))
+    passed = has_lost_readiness(failing.pod, failing.container) or (
+        verdict.problem == "Path" and was_available(failing.workload)
+    )
     if failing.probe != "readiness" or not verdict.problem or not passed:
         return verdict
     status = HTTP_STATUS.search(failing.message)

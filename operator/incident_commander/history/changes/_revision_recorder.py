@@ -1,0 +1,191 @@
+"""Record what happens to each revision while its pods still exist.
+
+Workload events show template changes and readiness. Pods are listed only while the current revision may have no
+ready pod.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from enum import Enum, auto
+
+from incident_commander.actions.rollouts import desired_pods, ready_pods
+from incident_commander.api import kinds
+from incident_commander.api.incident import Phase
+from incident_commander.errors import ClusterError
+from incident_commander.evidence._workloads.revisions import RevisionHistory
+from incident_commander.evidence._workloads.revisions_order import find_user_template_edit, identify_template
+from incident_commander.evidence.collect.listing import format_selector
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.authors import last_edit
+from incident_commander.history.changes._revision_log import RevisionLog, parse_log
+from incident_commander.history.changes.journal import MAX_OBJECTS
+from incident_commander.history.changes.store import Store
+from incident_commander.ports import Cluster, Object
+from incident_commander.ports._revision_records import Observed
+
+REVISION_KINDS = {
+    kinds.DEPLOYMENT: kinds.REPLICA_SET,
+    kinds.STATEFUL_SET: kinds.CONTROLLER_REVISION,
+    kinds.DAEMON_SET: kinds.CONTROLLER_REVISION,
+}
+SYNC_INTERVAL = timedelta(seconds=5)
+MIN_SERVING_TIME = timedelta(minutes=2)
+MAX_STORED_BYTES = 256 * 1024
+"""Fits beside ``PART_BYTES`` in one ConfigMap. The workloads with the oldest releases are evicted first."""
+_MAX_CHECK_INTERVAL = timedelta(minutes=10)
+_MAX_CHECKS_PER_SYNC, _MAX_CHECKED_REPLICAS = 5, 500
+
+
+class _Readiness(Enum):
+    """How many pods of the current template are ready, according to the workload's status."""
+
+    UNKNOWN = auto()
+    POSSIBLY_NONE = auto()
+    SOME = auto()
+    ALL = auto()
+
+
+@dataclass(slots=True)
+class _PendingCheck:
+    kind: kinds.Kind
+    workload: Object | None
+    """Retained only if its pods must be listed."""
+    readiness: _Readiness
+    since: datetime
+    due: datetime
+
+
+class RevisionRecorder:
+    """One journal's observations of revisions. Only ``sync`` and ``save`` perform I/O."""
+
+    def __init__(self, cluster: Cluster, store: Store) -> None:
+        """Resume from a loaded store."""
+        self._cluster, self._store = cluster, store
+        self._logs = {uid: log for uid, text in store.revisions.items() if (log := parse_log(text))}
+        self._pending: dict[str, _PendingCheck] = {}
+        self._changed: set[str] = set()
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether ``sync`` has nothing to do until the next event."""
+        return not self._pending and not self._changed
+
+    def record_object(self, kind: kinds.Kind, obj: Object, now: datetime) -> None:
+        """Handle a listed or changed workload or Incident. Other kinds are ignored."""
+        if kind == kinds.INCIDENT:
+            self._record_migration(obj)
+        elif kind in REVISION_KINDS:
+            self._record_workload(kind, kind.body(**obj), now)
+
+    def record_deletion(self, obj: Object) -> None:
+        """Discard the records of a deleted workload."""
+        uid = fields.text(obj, "metadata", "uid")
+        self._pending.pop(uid, None)
+        if self._logs.pop(uid, None):
+            self._changed.add(uid)
+
+    def interrupt(self, kind: kinds.Kind) -> None:
+        """Stop timing readiness because the kind's watch failed. Its next list starts the timers again."""
+        self._pending = {uid: check for uid, check in self._pending.items() if check.kind != kind}
+
+    async def sync(self, now: datetime) -> None:
+        """Run the due checks and store the changed records. After a ``ClusterError``, the next call retries."""
+        due = sorted(((uid, c) for uid, c in self._pending.items() if c.due <= now), key=lambda pair: pair[1].due)
+        for uid, check in due:
+            if check.workload is None:
+                served = Observed.SERVED if check.readiness is _Readiness.ALL else Observed.NOTHING
+                self._update(uid, add=served, remove=Observed.FAILED)
+                del self._pending[uid]
+        for uid, check, workload in [(uid, c, c.workload) for uid, c in due if c.workload][:_MAX_CHECKS_PER_SYNC]:
+            check.due = now + min((now - check.since) / 2, _MAX_CHECK_INTERVAL)
+            with suppress(ClusterError):
+                # An event may replace the check during the read.
+                if await self._has_failed(check.kind, workload, now) and self._pending.get(uid) is check:
+                    self._update(uid, add=Observed.FAILED)
+                    del self._pending[uid]
+        await self.save()
+
+    def _record_workload(self, kind: kinds.Kind, workload: Object, now: datetime) -> None:
+        uid = fields.text(workload, "metadata", "uid")
+        if uid not in self._logs and len(self._logs) >= MAX_OBJECTS:
+            return
+        template = identify_template(fields.mapping(workload, "spec", "template"))
+        if (log := self._logs.get(uid)) is None:
+            log = self._logs[uid] = RevisionLog(template, edit.at if (edit := last_edit(workload)) else now)
+        previous = self._pending.pop(uid, None)
+        if template != log.current:
+            edited_at, previous = find_user_template_edit(workload), None
+            log.switch(template, now, by_user=edited_at is not None and edited_at > log.since)
+            self._changed.add(uid)
+        readiness, known = _assess_readiness(workload), log.templates[template]
+        if previous is not None and previous.readiness is readiness:
+            self._pending[uid] = previous
+        elif readiness is _Readiness.POSSIBLY_NONE:
+            if Observed.FAILED not in known and desired_pods(workload) <= _MAX_CHECKED_REPLICAS:
+                self._pending[uid] = _PendingCheck(kind, workload, readiness, now, now + SYNC_INTERVAL)
+        elif readiness is not _Readiness.UNKNOWN and (Observed.FAILED in known or Observed.SERVED not in known):
+            self._pending[uid] = _PendingCheck(kind, None, readiness, now, now + MIN_SERVING_TIME)
+
+    def _record_migration(self, incident: Object) -> None:
+        """Retain the finding for which an Incident was escalated, because the migration's log does not last."""
+        status, created = fields.mapping(incident, "status"), fields.created(incident)
+        refusals = {fields.text(plan, "reason") for plan in fields.items(status, "rejectedPlans")}
+        if status.get("phase") != Phase.ESCALATED or "DataMigrated" not in refusals or created is None:
+            return
+        started = fields.moment(status, "startedAt") or created
+        for hypothesis in fields.items(status, "hypotheses"):
+            uid = fields.text(hypothesis, "object", "uid")
+            if fields.text(hypothesis, "facts", "migrated") and uid in self._logs and self._logs[uid].since <= started:
+                self._update(uid, add=Observed.MIGRATED)
+
+    def _update(self, uid: str, *, add: Observed, remove: Observed = Observed.NOTHING) -> None:
+        """Update the record of a workload's current template."""
+        log = self._logs[uid]
+        log.templates[log.current] = log.templates[log.current] & ~remove | add
+        self._changed.add(uid)
+
+    async def _has_failed(self, kind: kinds.Kind, workload: Object, now: datetime) -> bool:
+        namespace, selector = fields.namespace(workload), format_selector(workload)
+        objects = {
+            owned.resource: [owned.body(**obj) for obj in await self._cluster.list(owned, namespace, labels=selector)]
+            for owned in (kinds.POD, REVISION_KINDS[kind])
+        }
+        return RevisionHistory(workload, objects).has_failed(fields.mapping(workload, "spec", "template"), now)
+
+    async def save(self) -> None:
+        """Store the changed records. Raises ``ClusterError``."""
+        if not self._changed:
+            return
+        changed, self._changed = self._changed, set()
+        texts = {uid: text for uid, text in self._store.revisions.items() if uid in self._logs}
+        texts |= {uid: self._logs[uid].serialise() for uid in changed & self._logs.keys()}
+        try:
+            await self._store.write_revisions(_select_newest(texts))
+        except ClusterError:
+            self._changed |= changed
+            raise
+
+
+def _select_newest(texts: Mapping[str, str]) -> dict[str, str]:
+    selected, size = {}, 0
+    for uid, text in sorted(texts.items(), key=lambda item: item[1], reverse=True):
+        if (size := size + len(uid) + len(text)) > MAX_STORED_BYTES:
+            break
+        selected[uid] = text
+    return selected
+
+
+def _assess_readiness(workload: Object) -> _Readiness:
+    status = fields.mapping(workload, "status")
+    total = fields.integer(status, "replicas") or fields.integer(status, "currentNumberScheduled") or 0
+    updated = fields.integer(status, "updatedReplicas") or fields.integer(status, "updatedNumberScheduled") or 0
+    if not updated or status.get("observedGeneration") != fields.integer(workload, "metadata", "generation"):
+        return _Readiness.UNKNOWN
+    ready = ready_pods(workload)
+    if total - ready >= updated:
+        return _Readiness.POSSIBLY_NONE
+    return _Readiness.ALL if ready == updated == total >= desired_pods(workload) else _Readiness.SOME
