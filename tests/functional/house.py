@@ -93,7 +93,10 @@ class House:
         """A policy for one namespace; Auto with every action unless said otherwise."""
         fields = {"mode": "Auto", "actions": [a.value for a in ActionName], "match": {"namespaces": [namespace]}}
         verification = {"windowSeconds": 12, "settleSeconds": 5, "pollSeconds": 2}
-        body = {"metadata": {"name": name}, "spec": {**fields, "verification": verification, **spec}}
+        body = {
+            "metadata": {"name": name},
+            "spec": {**fields, "verification": verification, "releaseGraceSeconds": 0, **spec},
+        }
         self._make(kinds.REMEDIATION_POLICY, None, body)
 
     def namespace(self, name: str) -> None:
