@@ -78,17 +78,18 @@ spec:
                         enum: [QuotaExceeded, ServiceAccountMissing, PodSecurityRefused, AdmissionRefused, NamespaceTerminating,
                           UnschedulableResources, UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, VolumeClaimPending,
                           NodeCordoned, ImageNotFound, ImagePullUnauthorized, ImageRegistryUnreachable, ConfigMissing, VolumeMountFailed,
-                          PodSandboxFailed, BadCommand, CrashAfterRollout, CrashLoop, ConfigurationChanged, RolloutStuck,
-                          WorkInProgress, MemoryLimitTooLow, MemoryLeak, ProbeMisconfigured, AppNotAnswering, ApplicationError,
-                          PortConflict, VolumePermissionDenied, VolumeFull, ResourceLimitReached, RBACForbidden, ScaledToZero,
-                          ReplicasChanged, RemovedByController, TargetGone, ServiceSelectsNothing, ServiceWrongPort, ServiceProtocolMismatch,
-                          DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure, TLSCertificateInvalid, NetworkPolicyBlocks,
-                          DependencyDown, FaultInjected, DatabaseConnectionsExhausted, DatabaseCredentialsInvalid, DatabaseReadOnly,
-                          DatabaseLockContention, ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog, CPUThrottled,
-                          CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum,
-                          HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty,
-                          KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown,
-                          ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted, Unknown]
+                          PodSandboxFailed, BadCommand, CrashAfterRollout, CrashLoop, ConfigurationChanged, HarmfulChange,
+                          RolloutStuck, WorkInProgress, MemoryLimitTooLow, MemoryLeak, ProbeMisconfigured, AppNotAnswering,
+                          ApplicationError, PortConflict, VolumePermissionDenied, VolumeFull, ResourceLimitReached, RBACForbidden,
+                          ScaledToZero, ReplicasChanged, RemovedByController, TargetGone, ServiceSelectsNothing, ServiceWrongPort,
+                          ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure, TLSCertificateInvalid,
+                          NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted, DatabaseCredentialsInvalid,
+                          DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog,
+                          CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow,
+                          HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure,
+                          NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
+                          SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted,
+                          Unknown]
                     kinds:
                       description: Kinds of the target.
                       type: array
@@ -158,9 +159,10 @@ spec:
                       actOn:
                         description: >-
                           The object to act on: the Incident's Target, the Object in the hypothesis, the affected Pod, the
-                          recently changed ConfigMap, or the Deployment that blocks a drain.
+                          recently changed ConfigMap, or the Deployment that blocks a drain. Change repeats the step for each
+                          object of a HarmfulChange that the action takes back, which may be none.
                         type: string
-                        enum: [Target, Object, Pod, ConfigMap, Deployment]
+                        enum: [Target, Object, Pod, ConfigMap, Deployment, Change]
                         default: Target
                 verification:
                   description: How the fix is verified.

@@ -249,6 +249,8 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
         raise Refusal("Differs", "the plan's verification or proposalOnly setting differs")
     if (plan.delivery, plan.repository_change) != (expected.delivery, expected.repository_change):
         raise Refusal("Differs", "the plan's delivery or repository change differs")
+    if plan.cause is Cause.HARMFUL_CHANGE and expected.cause is not plan.cause and not plan.approval_reason:
+        raise Refusal("Differs", "this agent's own measurements do not show the harm")
     if expected.reverts_invalid_edit and not plan.reverts_invalid_edit:
         raise Refusal("Differs", "the plan would let an undo restore an invalid edit")
     recorded, derived = plan.blast_radius or BlastRadius(), expected.blast_radius or BlastRadius()

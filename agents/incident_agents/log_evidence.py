@@ -70,6 +70,8 @@ def drop_explained_hangs(hypotheses: Sequence[Hypothesis], reported: Hypothesis)
 
 def find_logged_hypothesis(plan: Plan, reported: Diagnosis | None) -> Hypothesis | None:
     """Return the diagnosis agent's hypothesis behind a plan that writes, if the hypothesis cites a log."""
+    if plan.cause is Cause.HARMFUL_CHANGE:
+        return None  # Every voter measures the harm and reads the change itself.
     for hypothesis in reported.hypotheses if reported is not None and not plan.only_asks else ():
         if hypothesis.cause is plan.cause and hypothesis.object and same_object(hypothesis.object, plan.object):
             return hypothesis if any(cited.kind is CitationKind.LOG for cited in hypothesis.evidence) else None

@@ -261,7 +261,11 @@ class RulebookReader:
         """Derive candidate plans as of ``issued_at`` from the live objects, and return them with the guard inputs."""
         # While RevertChange is disabled, agents lack permission to read its targets and cannot plan it.
         unreadable = {ActionName.REVERT_CHANGE} & self._disabled
-        disabled = [runbook for runbook in runbooks if unreadable & {step.action for step in runbook.spec.steps}]
+        disabled = [
+            runbook
+            for runbook in runbooks
+            if unreadable & {step.action for step in runbook.spec.steps if step.on != "Change"}
+        ]
         runbooks = [runbook for runbook in runbooks if runbook not in disabled]
         refs = list_targets(incident, hypotheses, runbooks, tried)
         rulebook = await self.read(incident, refs, now)

@@ -80,6 +80,14 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [patch]
+  # RevertChange.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes]
+    verbs: [patch]
+  # RevertChange.
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [patch]
   # LimitTraffic.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]

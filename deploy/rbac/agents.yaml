@@ -91,6 +91,10 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list]
+  # Evidence: routes to a Service.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes]
+    verbs: [get, list]
   # Voters, policies and Runbooks.
   - apiGroups: [incidentcommander.io]
     resources: [agents, remediationpolicies, runbooks]

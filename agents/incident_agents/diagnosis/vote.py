@@ -9,6 +9,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
+from incident_commander.planning._change_steps import FACT_BY_ACTION, decode_reversals
 from incident_commander.planning.provenance import same_object
 
 
@@ -72,6 +73,10 @@ def _is_step_related(step: Step, hypothesis: Hypothesis) -> bool:
         return True
     target = step.target
     if is_about(hypothesis, target) or target.short_ref == hypothesis.facts.get("controller"):
+        return True
+    if any(
+        same_object(part.target, target) for action in FACT_BY_ACTION for part in decode_reversals(hypothesis, action)
+    ):
         return True
     fact_by_kind = {"Pod": "pod", "Node": "node", "HorizontalPodAutoscaler": "hpa", "Job": "job", "CronJob": "cronJob"}
     fact_by_kind |= {"ConfigMap": "changedConfigMap", "Deployment": "movableDeployment"}

@@ -33,6 +33,8 @@ RevertChange:
   - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [patch]}
   - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [patch]}
   - {apiGroups: [batch], resources: [cronjobs], verbs: [patch]}
+  - {apiGroups: [gateway.networking.k8s.io], resources: [httproutes], verbs: [patch]}
+  - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [patch]}
 RollbackRollout:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
 RunJob:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 
-from incident_commander.actions.action import Situation
+from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.authorship import FieldManager, last_writer, list_editors
 from incident_commander.actions.fields import ABSENT, read, same
 from incident_commander.errors import Refusal
@@ -26,6 +26,14 @@ MAX_JOURNAL_DELAY = timedelta(seconds=40)
 
 Settings = Callable[[Object], Mapping[str, object]]
 """Returns the revertible fields of one version of the target, by JSON pointer."""
+
+
+def reverts_working_edit(request: StepRequest) -> bool:
+    """Return the parameter ``evenIfReady``: the harm shows only in metrics, so ready pods do not refute it."""
+    value = request.parameters.get("evenIfReady", "false")
+    if value not in ("true", "false"):
+        raise Refusal("BadParameter", f"{request.action.name}: evenIfReady is {value!r}; write true or false")
+    return value == "true"
 
 
 def has_previous_version(situation: Situation) -> bool:

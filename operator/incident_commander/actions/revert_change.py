@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from datetime import datetime
 
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
-from incident_commander.actions.edits import find_values_before_edit, last_edit
+from incident_commander.actions.edits import find_values_before_edit, last_edit, reverts_working_edit
 from incident_commander.actions.fields import ABSENT, pointer
 from incident_commander.actions.revert_replicas import SCALED, revert_replicas
 from incident_commander.actions.revert_spec import KINDS, revert_spec
@@ -34,10 +34,13 @@ class RevertChange(Action):
     that a user scaled within the last half hour. Previous values come from the change journals, or else from the
     last-applied annotation. Values that look like secrets are refused. Unless the edit is demonstrably invalid, the
     plan needs approval even in mode Auto.
+
+    ``evenIfReady: "true"`` is for harm that only metrics show. It also reverts a ConfigMap or Service whose pods are
+    ready, replicas that a manifest set, and the rules and annotations of an Ingress or HTTPRoute.
     """
 
     name = ActionName.REVERT_CHANGE
-    takes = Parameters(optional=("workload",))
+    takes = Parameters(optional=("workload", "evenIfReady"))
     kinds = frozenset({"ConfigMap", *KINDS, *SCALED})
 
     def step(self, request: StepRequest) -> Step:
@@ -47,7 +50,11 @@ class RevertChange(Action):
             return revert_spec(request)
         if fields.text(target, "kind") in SCALED:
             return revert_replicas(request)
-        workload = _find_reader(request.situation, require_parameter(request, "workload"))
+        workload = (
+            None
+            if reverts_working_edit(request)
+            else _find_reader(request.situation, require_parameter(request, "workload"))
+        )
         if fields.flag(target, "immutable"):
             raise Refusal("Immutable", f"{reference(target)} is immutable: create and reference a new ConfigMap")
         values = find_values_before_edit(request.situation, lambda version: _read_keys(target, version))
@@ -56,7 +63,8 @@ class RevertChange(Action):
             raise Refusal(Reason.NO_OP, f"{reference(target)} has no edited keys to revert")
         edit, at = last_edit(target, values, request.issued_at)
         _require_no_secrets(target, changed)
-        _require_unused(request.situation, workload, changed, at, request.issued_at)
+        if workload is not None:
+            _require_unused(request.situation, workload, changed, at, request.issued_at)
         return build_patch_step(
             request,
             values=values,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.authorship import last_writer
-from incident_commander.actions.edits import find_previous_version
+from incident_commander.actions.edits import find_previous_version, reverts_working_edit
 from incident_commander.actions.fields import pointer
 from incident_commander.actions.rollouts import desired_pods
 from incident_commander.actions.steps import build_patch_step, require_related
@@ -34,7 +34,8 @@ def revert_replicas(request: StepRequest) -> Step:
             "KeepsData",
             f"{reference(target)} uses PersistentVolumeClaims and may have been scaled for volume maintenance",
         )
-    _require_manual_scaling(situation)
+    is_harmful = reverts_working_edit(request)
+    _require_manual_scaling(situation, allow_manifests=is_harmful)
     before = find_previous_version(situation, desired_pods)
     latest, replicas, current_replicas = (situation.versions or ())[0], desired_pods(before), desired_pods(target)
     if replicas == current_replicas:
@@ -51,7 +52,7 @@ def revert_replicas(request: StepRequest) -> Step:
     if other_paths := [
         change.path
         for change in diff_values(before, get_content(latest.kind, target))
-        if change.path != "spec.replicas"
+        if change.path != "spec.replicas" and not (is_harmful and change.path.startswith("metadata.labels"))
     ]:
         raise Refusal("StoppedOnPurpose", f"the edit that scaled {reference(target)} also changed {other_paths[0]}")
     if replicas > request.bounds.max_replicas:
@@ -68,7 +69,7 @@ def revert_replicas(request: StepRequest) -> Step:
     )
 
 
-def _require_manual_scaling(situation: Situation) -> None:
+def _require_manual_scaling(situation: Situation, *, allow_manifests: bool) -> None:
     """Raise ``Refusal`` (``StoppedOnPurpose``) if a manifest, owner or autoscaler sets the replicas.
 
     A standalone HPA is inactive at zero replicas and is then ignored.
@@ -79,7 +80,9 @@ def _require_manual_scaling(situation: Situation) -> None:
     _, writer = last_writer(target, [_REPLICAS])
     tools = (
         [writer.manager]
-        if writer and (writer.manager not in MANUAL_FIELD_MANAGERS or writer.operation == "Apply")
+        if writer
+        and not allow_manifests
+        and (writer.manager not in MANUAL_FIELD_MANAGERS or writer.operation == "Apply")
         else []
     )
     if deciders := [*owners, *tools]:

@@ -1,4 +1,4 @@
-"""Reversal of an edit to a Service's selector or ports, an HPA's bounds, or a CronJob's Job template."""
+"""Reversal of an edit to a Service's selector or ports, a route, an HPA's bounds, or a CronJob's Job template."""
 
 from __future__ import annotations
 
@@ -7,15 +7,17 @@ from collections.abc import Mapping
 from datetime import datetime
 
 from incident_commander.actions.action import Situation, StepRequest
-from incident_commander.actions.edits import find_values_before_edit, last_edit
+from incident_commander.actions.edits import find_values_before_edit, last_edit, reverts_working_edit
 from incident_commander.actions.fields import ABSENT, pointer, read
 from incident_commander.actions.steps import build_patch_step, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import Risk, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.edits import list_backend_names
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.kube.owners import selects
 from incident_commander.evidence.redaction.objects import redact_value
 from incident_commander.evidence.redaction.redactor import Redactor
@@ -31,7 +33,8 @@ _PORTS = ("spec", "ports")
 _CONTAINERS = ("spec", "jobTemplate", "spec", "template", "spec", "containers")
 _CONTAINER_FIELDS = ("image", "command", "args", "env")
 _DEADLINE = pointer("spec", "jobTemplate", "spec", "activeDeadlineSeconds")
-KINDS = frozenset({*_FIELDS, "CronJob"})
+_ROUTES = {kind.kind: kind for kind in (kinds.INGRESS, kinds.HTTP_ROUTE)}
+KINDS = frozenset({*_FIELDS, *_ROUTES, "CronJob"})
 
 
 def revert_spec(request: StepRequest) -> Step:
@@ -43,7 +46,9 @@ def revert_spec(request: StepRequest) -> Step:
     edit, at = last_edit(target, changed, request.issued_at)
     _require_no_secrets(target, changed)
     if fields.text(target, "kind") == "Service":
-        _require_revert_reaches_pods(request.situation, changed)
+        _require_revert_reaches_pods(request.situation, changed, may_work=reverts_working_edit(request))
+    elif fields.text(target, "kind") in _ROUTES:
+        _require_backends(request, changed)
     elif fields.text(target, "kind") == "HorizontalPodAutoscaler":
         _require_higher_bounds(target, changed, request.bounds.max_replicas)
     else:
@@ -59,6 +64,11 @@ def revert_spec(request: StepRequest) -> Step:
 
 def _read_revertible_fields(target: Object, before: Object) -> dict[str, object]:
     """Return the revertible fields of ``before``, keyed by their path in the target. Containers match by name."""
+    if kind := _ROUTES.get(fields.text(target, "kind")):
+        contents = [get_content(kind, version) for version in (target, before)]
+        parts = (("spec",), ("metadata", "annotations"))
+        keys = {pointer(*part, key) for part in parts for content in contents for key in fields.mapping(content, *part)}
+        return {path: read(before, path) for path in sorted(keys)}
     if fields.text(target, "kind") != "CronJob":
         paths = _FIELDS[fields.text(target, "kind")]
         values = {path: value for path in paths if (value := read(before, path)) is not ABSENT}
@@ -102,7 +112,7 @@ def _list_pins(path: str) -> list[str]:
 
 
 def _get_field_name(path: str) -> str:
-    return path.rpartition("/")[2]
+    return path.rpartition("/")[2].replace("~1", "/")
 
 
 def _require_no_secrets(target: Object, changed: Mapping[str, object]) -> None:
@@ -116,12 +126,23 @@ def _require_no_secrets(target: Object, changed: Mapping[str, object]) -> None:
         )
 
 
-def _require_revert_reaches_pods(situation: Situation, changed: Mapping[str, object]) -> None:
+def _require_backends(request: StepRequest, changed: Mapping[str, object]) -> None:
+    """Raise ``Refusal`` unless the step opts into reverting a route, and the Services that it restores exist."""
+    route = request.situation.target
+    if not reverts_working_edit(request):
+        raise Refusal("OthersRelyOnIt", f"{reference(route)} may work as intended; reverting it needs evenIfReady")
+    restored = list_backend_names({"spec": {_get_field_name(path): value for path, value in changed.items()}})
+    existing = set(map(fields.name, require_related(request.situation, kinds.SERVICE)))
+    if missing := restored - existing - list_backend_names(route):
+        raise Refusal("NotTied", f"Service {min(missing)}, the previous backend of {reference(route)}, does not exist")
+
+
+def _require_revert_reaches_pods(situation: Situation, changed: Mapping[str, object], *, may_work: bool) -> None:
     """Raise ``Refusal`` if the Service works now (``OthersRelyOnIt``) or reverting would not help (``NotTied``)."""
     target, selector = situation.target, fields.mapping(situation.target, "spec", "selector")
     before = changed.get(_SELECTOR, selector)
     current_pods, previous_pods = _select_ready_pods(situation, selector), _select_ready_pods(situation, before)
-    if _SELECTOR in changed and current_pods:
+    if _SELECTOR in changed and current_pods and not may_work:
         raise Refusal("OthersRelyOnIt", f"{reference(target)} currently selects ready pods")
     if not previous_pods:
         raise Refusal("NotTied", f"no ready pod has the labels that {reference(target)} selected before")
@@ -130,9 +151,9 @@ def _require_revert_reaches_pods(situation: Situation, changed: Mapping[str, obj
             _require_port_unused(situation, read(target, path))
         if _get_field_name(path) != "targetPort":
             continue
-        if any(pods.exposes_port(pod, read(target, path)) for pod in current_pods):
+        if not may_work and any(pods.exposes_port(pod, read(target, path)) for pod in current_pods):
             raise Refusal("OthersRelyOnIt", f"{reference(target)} currently targets a port that its pods expose")
-        if not any(pods.exposes_port(pod, port) for pod in previous_pods):
+        if not may_work and not any(pods.exposes_port(pod, port) for pod in previous_pods):
             raise Refusal(
                 "NotTied", f"no ready pod is known to listen on {port}, the previous targetPort of {reference(target)}"
             )

@@ -26,7 +26,7 @@ _TEMPLATE = pointer("spec", "template")
 def protect_step(step: Step, target: Object) -> Step:
     """Return the step as a plan stores it. Raises ``Refusal`` (``LooksLikeSecret``) if it would expose a credential."""
     protected = withhold_values(step)
-    if step.target.kind in ("ConfigMap", "CronJob"):
+    if step.target.kind in ("ConfigMap", "CronJob", "Ingress", "HTTPRoute"):
         _refuse_opaque_literals(protected)
     if reason := _find_undo_obstacle(step, protected, target):
         return protected.model_copy(update={"undo": Undo(possible=False, reason=reason)})

@@ -60,9 +60,12 @@ class RunbookStep(Model):
     """Name of the action."""
     parameters: Annotated[dict[str, ShortText], Field(max_length=16)] = {}
     """Parameters of the action. Values may refer to the hypothesis: ${facts.container}, ${target.name}."""
-    on: Annotated[Literal["Target", "Object", "Pod", "ConfigMap", "Deployment"], Field(alias="actOn")] = "Target"
+    on: Annotated[Literal["Target", "Object", "Pod", "ConfigMap", "Deployment", "Change"], Field(alias="actOn")] = (
+        "Target"
+    )
     """The object to act on: the Incident's Target, the Object in the hypothesis, the affected Pod, the recently changed
-    ConfigMap, or the Deployment that blocks a drain.
+    ConfigMap, or the Deployment that blocks a drain. Change repeats the step for each object of a HarmfulChange that
+    the action takes back, which may be none.
 
     Serialised as ``actOn``, because YAML 1.1 (kubectl, PyYAML) parses a bare ``on`` as a boolean.
     """

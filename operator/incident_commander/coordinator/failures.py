@@ -226,7 +226,7 @@ def _has_own_cause(incident: Incident) -> bool:
     """Return True if a local fix was verified, or an invalid edit is being reverted."""
     plan = incident.status.plan
     invalid_edit = plan is not None and is_edit_revert(plan) and plan.approval_reason is None
-    return invalid_edit or incident.status.phase is Phase.RESOLVED
+    return (invalid_edit and incident.status.cause != Cause.HARMFUL_CHANGE) or incident.status.phase is Phase.RESOLVED
 
 
 def _find_recovery_time(incident: Incident) -> datetime | None:

@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.evidence import graph
+from incident_commander.evidence._workloads.edits import list_backend_names
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
@@ -38,7 +39,7 @@ class Dependant:
 
 
 def find_dependants(target: Object, objects: Objects) -> list[Dependant]:
-    """Return the workloads that use a ConfigMap, claim, Service or HPA, or that own a pod or Job."""
+    """Return the workloads that use a ConfigMap, claim, Service, route or HPA, or that own a pod or Job."""
     kind, name = fields.text(target, "kind"), fields.name(target)
     active = (obj for obj in _active_workloads(objects) if fields.namespace(obj) == fields.namespace(target))
     if kind == "ConfigMap":
@@ -50,6 +51,11 @@ def find_dependants(target: Object, objects: Objects) -> list[Dependant]:
     if kind == "Service":
         backends = group_by_owner(Topology(objects).pods_of(target), Dependency.BACKEND, objects)
         return [*backends, *find_clients([target], objects, Dependency.CLIENT)]
+    if kind in ("Ingress", "HTTPRoute"):
+        names, topology = list_backend_names(target), Topology(objects)
+        services = filter(None, (topology.find(kinds.SERVICE, fields.namespace(target), backend) for backend in names))
+        routed = (pod for service in services for pod in topology.pods_of(kinds.SERVICE.body(**service)))
+        return group_by_owner(routed, Dependency.BACKEND, objects)
     if kind == "HorizontalPodAutoscaler":
         return group_by_owner(filter(None, [scale_target(target, objects)]), Dependency.SCALE_TARGET, objects)
     owners = group_by_owner([target], Dependency.OWNER, objects)

@@ -9,6 +9,7 @@ from incident_commander.api import kinds
 from incident_commander.evidence.edited import list_edits
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.authors import last_alteration
 from incident_commander.evidence.versions import list_versions
 from incident_commander.ports import Object
 
@@ -43,11 +44,12 @@ def find_recent_scaling(evidence: Evidence, workload: Object) -> Rescaling | Non
 
 
 def may_be_manually_scaled(workload: Object) -> bool:
-    """Return True if the replica count may have been set manually, so the journal is worth querying."""
+    """Return True if the replica count may have been set by a user, so the journal is worth querying."""
     entries = fields.items(workload, "metadata", "managedFields")
+    edit = last_alteration(workload)
     owned = (
         fields.mapping(entry, "fieldsV1", "f:spec")
         for entry in entries
-        if fields.text(entry, "manager") in MANUAL_FIELD_MANAGERS
+        if fields.text(entry, "manager") in MANUAL_FIELD_MANAGERS or (edit and entry.get("manager") == edit.author)
     )
     return fields.integer(workload, "spec", "replicas") == 0 or any("f:replicas" in spec for spec in owned)

@@ -8,7 +8,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.guards.rejections import explain_rejection
 from incident_commander.planning._rollbacks import explain_unfit_revision
-from incident_commander.planning.intent import find_step_conflict
+from incident_commander.planning.intent import find_planned_step_conflict
 
 
 def check_approval(inputs: GuardInput) -> GuardVerdict:
@@ -21,8 +21,8 @@ def check_approval(inputs: GuardInput) -> GuardVerdict:
     situation = Situation(
         inputs.target, inputs.related, versions=inputs.versions, revision_records=inputs.revision_records
     )
-    reason = inputs.plan.approval_reason or find_step_conflict(
-        inputs.step, situation, inputs.policy, inputs.plan.issued_at
+    reason = inputs.plan.approval_reason or find_planned_step_conflict(
+        inputs.plan, inputs.step, situation, inputs.policy
     )
     reason = reason or explain_unfit_revision(inputs.step, situation, inputs.now)
     reason = reason or explain_rejection(inputs.plan, inputs.step, situation, inputs.history, inputs.now)

@@ -83,6 +83,12 @@ class ValueChange:
             _service_offers_address(address, services) is False for address in new
         )
 
+    def list_changed_hosts(self, namespace: str) -> set[str]:
+        """Return the hosts of the added and removed addresses. Those in the namespace or pod have no dots."""
+        addresses = (*self._find_addresses(self.old, self.new), *self._find_addresses(self.new, self.old))
+        local = re.compile(rf"\.{re.escape(namespace)}(?:\.svc(?:\.cluster\.local)?)?$|^(?:127|0)\.0\.0\.[01]$")
+        return {local.sub("", address["host"]) for address in addresses}
+
     def _find_addresses(self, text: str, other: str) -> list[re.Match[str]]:
         """Return the addresses in ``text`` that are not in ``other``."""
         tokens, unchanged = _TOKEN.findall(text), set(_TOKEN.findall(other))

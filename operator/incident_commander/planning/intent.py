@@ -11,6 +11,7 @@ from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy, UserEdits
 from incident_commander.api.statement import Diagnosis, Hypothesis
 from incident_commander.evidence.helm_upgrade import format_rollback_command
+from incident_commander.planning._harmful_changes import find_revert_conflict, reverts_harmful_change
 from incident_commander.planning.counteraction import find_counteracted_edit
 from incident_commander.planning.invalid_edits import find_helm_release, is_rejected, may_be_invalid
 
@@ -27,10 +28,14 @@ def find_intent_conflict(
     services = workload.related.get(kinds.SERVICE.resource, ()) if workload is not None else ()
     for step in _list_writes(plan):
         situation = situations[str(step.target)]
-        if conflict := find_step_conflict(step, situation, policy, plan.issued_at):
+        if conflict := find_planned_step_conflict(plan, step, situation, policy):
             return conflict
         has_reader = step.action is ActionName.REVERT_CHANGE and step.target.kind in ("ConfigMap", "CronJob")
-        if has_reader and not is_rejected(step, situation, hypothesis, services):
+        if (
+            has_reader
+            and not reverts_harmful_change(plan, step)
+            and not is_rejected(step, situation, hypothesis, services)
+        ):
             return _describe_revert(step, situation)
     return None
 
@@ -47,8 +52,17 @@ def reverts_invalid_edit(plan: Plan, hypothesis: Hypothesis, situations: Mapping
     )
 
 
+def find_planned_step_conflict(
+    plan: Plan, step: Step, situation: Situation, policy: RemediationPolicy | None
+) -> str | None:
+    """Describe the user edit that a plan's step overrides, from the objects alone. The executor repeats this check."""
+    if reverts_harmful_change(plan, step) and not _allows_override(policy):
+        return find_revert_conflict(step, situation, policy)
+    return find_step_conflict(step, situation, policy, plan.issued_at)
+
+
 def find_step_conflict(step: Step, situation: Situation, policy: RemediationPolicy | None, now: datetime) -> str | None:
-    """Describe the user edit that a step overrides, from the objects alone. The executor repeats this check."""
+    """Describe the user edit that a step overrides if no harm was measured."""
     if _allows_override(policy) or step.verb is Verb.NONE:
         return None
     if step.action is ActionName.REVERT_CHANGE:

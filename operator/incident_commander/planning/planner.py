@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
@@ -34,6 +34,8 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning import template
+from incident_commander.planning._change_steps import expand_step
+from incident_commander.planning._harmful_changes import explain_doubtful_revert
 from incident_commander.planning._rollbacks import explain_unsafe_rollback
 from incident_commander.planning.data import require_data_kept
 from incident_commander.planning.delivery import choose_delivery, unwrap_proposal
@@ -104,7 +106,7 @@ def list_targets(
     for hypothesis, runbook in match_runbooks(incident, hypotheses, runbooks, tried):
         refs = [
             find_object(incident, hypothesis),
-            *(_resolve_target(incident, hypothesis, s) for s in runbook.spec.steps),
+            *(ref for _, ref in _resolve_steps(incident, hypothesis, runbook)),
         ]
         by_key |= {str(ref): ref for ref in refs if ref is not None}
     return list(by_key.values())
@@ -120,9 +122,7 @@ def list_drained_pods(
     """Return the pods that candidate drains would evict. Their nodes must already be in ``situations``."""
     evicted: dict[str, TargetRef] = {}
     for hypothesis, runbook in match_runbooks(incident, hypotheses, runbooks, tried):
-        nodes = [
-            _resolve_target(incident, hypothesis, s) for s in runbook.spec.steps if s.action is ActionName.DRAIN_NODE
-        ]
+        nodes = [ref for s, ref in _resolve_steps(incident, hypothesis, runbook) if s.action is ActionName.DRAIN_NODE]
         for node in (situations.get(str(ref)) for ref in nodes):
             try:
                 evicted |= (
@@ -300,13 +300,15 @@ def derive(
         require(precondition, hypothesis, _require_situation(situations, subject))
     values = template.build_values(incident, hypothesis)
     steps: list[Step] = []
-    for runbook_step in runbook.spec.steps:
+    for runbook_step, ref in _resolve_steps(incident, hypothesis, runbook):
         _require_allowed(policy, runbook_step.action)
         advised_step = _prepend_remedy(runbook_step, hypothesis, acted=bool(steps))
-        steps.append(_build_step(incident, hypothesis, advised_step, values, situations, policy, issued_at))
+        steps.append(_build_step(incident, ref, advised_step, values, situations, policy, issued_at))
         if steps[-1].action is ActionName.DRAIN_NODE:
             _require_allowed(policy, ActionName.EVICT_POD)
             steps += _build_evictions(_require_situation(situations, steps[-1].target), situations, policy, issued_at)
+    if not steps:
+        raise Refusal("NoTarget", "no object of the change can be reverted automatically")
     steps += (_build_replacement(build_target_ref(pod), situations, policy, issued_at) for pod in stuck_pods)
     is_executable, delivery = choose_delivery(runbook, steps, situations, policy)
     if is_executable:
@@ -335,7 +337,7 @@ def derive(
         check_prevention(incident, plan, policy, (situation.target for situation in situations.values())),
         explain_unsafe_rollback(plan, hypothesis, situations),
         *replacement_reasons,
-        explain_low_confidence(plan, hypothesis, situations),
+        explain_doubtful_revert(plan, hypothesis, situations) or explain_low_confidence(plan, hypothesis, situations),
         find_onset_conflict(plan, hypothesis, situations),
         find_dependency_conflict(plan, hypothesis),
         find_intent_conflict(plan, hypothesis, situations, policy),
@@ -345,7 +347,7 @@ def derive(
 
 def _build_step(
     incident: Incident,
-    hypothesis: Hypothesis,
+    ref: TargetRef | None,
     runbook_step: RunbookStep,
     values: Mapping[str, str],
     situations: Situations,
@@ -360,7 +362,6 @@ def _build_step(
     escalate = runbook_step.action is ActionName.ESCALATE
     expand = template.expand_for_display if escalate else template.expand
     parameters = {name: expand(text, values) for name, text in runbook_step.parameters.items()}
-    ref = _resolve_target(incident, hypothesis, runbook_step)
     if escalate:
         # An escalation must work even without an existing target.
         situation = situations.get(str(ref)) or Situation(target=_as_object(incident))
@@ -411,6 +412,17 @@ def _build_replacement(pod: TargetRef, situations: Situations, policy: Remediati
     return CATALOGUE[ActionName.DELETE_POD].plan(
         situation, {}, bounds=get_bounds(policy), issued_at=now, step_name=name
     )
+
+
+def _resolve_steps(
+    incident: Incident, hypothesis: Hypothesis, runbook: Runbook
+) -> Iterator[tuple[RunbookStep, TargetRef | None]]:
+    """Yield the Runbook's steps with their objects."""
+    for step in runbook.spec.steps:
+        if step.on == "Change":
+            yield from expand_step(step, hypothesis)
+        else:
+            yield step, _resolve_target(incident, hypothesis, step)
 
 
 def _resolve_target(incident: Incident, hypothesis: Hypothesis, step: RunbookStep) -> TargetRef | None:

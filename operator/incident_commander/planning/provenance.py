@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import takewhile
+from functools import partial
+from itertools import count, takewhile
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
@@ -18,6 +19,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook, RunbookStep
 from incident_commander.errors import Refusal
 from incident_commander.planning import template
+from incident_commander.planning._change_steps import PARAMETER_BY_ACTION, number_step
 
 BY_FACT: Mapping[str, tuple[Kind, str]] = {
     "Pod": (kinds.POD, "pod"),
@@ -45,7 +47,7 @@ def require_provenance(incident: Incident, plan: Plan, runbook: Runbook | None) 
         raise _build_refusal(plan, "the Runbook covers other alerts")
     facts: list[tuple[str, str]] = []
     remaining = list(plan.steps)
-    for expected in runbook.spec.steps:
+    for expected in _list_expected_steps(runbook, plan):
         if not remaining or not _matches_step(remaining[0], expected):
             actual = f"{remaining[0].name} ({remaining[0].action})" if remaining else "nothing"
             raise _build_refusal(plan, f"step {expected.name} should be {expected.action}, but the plan has {actual}")
@@ -59,6 +61,16 @@ def require_provenance(incident: Incident, plan: Plan, runbook: Runbook | None) 
             plan, f"the Runbook has no step {remaining[0].name} ({remaining[0].action} on {remaining[0].target})"
         )
     _require_facts(incident, plan, facts)
+
+
+def _list_expected_steps(runbook: Runbook, plan: Plan) -> Iterator[RunbookStep]:
+    """Yield the Runbook's steps, repeating those that act on a change as often as the plan does."""
+    names = {step.name for step in plan.steps}
+    for step in runbook.spec.steps:
+        if step.on == "Change":
+            yield from takewhile(lambda copy: copy.name in names, map(partial(number_step, step), count()))
+        else:
+            yield step
 
 
 def drained_node(plan: Plan, step: Step) -> str | None:
@@ -91,7 +103,13 @@ def _pair_parameters(incident: Incident, plan: Plan, expected: RunbookStep, step
     """Yield pairs of a Runbook template and the plan's value. Raises ``Refusal`` if the steps cannot match."""
     if expected.action is ActionName.ESCALATE:
         return  # Display text only.
-    if expected.on in BY_FACT:
+    parameters = dict(step.parameters)
+    if expected.on == "Change":
+        if step.target.namespace != plan.object.namespace:
+            raise _build_refusal(plan, f"step {expected.name} acts outside the namespace of {plan.object}")
+        if (own := PARAMETER_BY_ACTION.get(expected.action, "")) not in expected.parameters:
+            parameters.pop(own, None)
+    elif expected.on in BY_FACT:
         kind, fact = BY_FACT[expected.on]
         if step.target.kind != kind.kind or step.target.namespace != plan.object.namespace:
             expected_target = f"a {kind.kind} of {plan.object}"
@@ -101,7 +119,6 @@ def _pair_parameters(incident: Incident, plan: Plan, expected: RunbookStep, step
         ref = incident.spec.target_ref if expected.on == "Target" else plan.object
         if ref is None or not same_object(step.target, ref):
             raise _build_refusal(plan, f"step {expected.name} should act on {ref}, not {step.target}")
-    parameters = dict(step.parameters)
     if step.action is not expected.action:
         parameters.pop("action")
     if parameters.keys() != expected.parameters.keys():

@@ -14,6 +14,7 @@ from pydantic import ValidationError
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import ConfigurationError, InvalidPayload
+from incident_commander.planning._change_steps import FACT_BY_ACTION
 from incident_commander.planning.parsed_once import parsed_once
 from incident_commander.planning.template import list_references
 
@@ -137,13 +138,16 @@ def _check_steps(runbook: Runbook, source: str) -> None:
             if index != len(runbook.spec.steps) - 1:
                 raise InvalidPayload(f"{where}.action", "Escalate can only be the last step")
             continue
-        if step.on in written:
+        if step.on == "Change" and step.action not in FACT_BY_ACTION:
+            raise InvalidPayload(f"{where}.action", f"actOn Change needs one of {', '.join(FACT_BY_ACTION)}")
+        objects = FACT_BY_ACTION[step.action] if step.on == "Change" else step.on
+        if objects in written:
             raise InvalidPayload(
                 f"{where}.actOn",
                 f"an earlier step writes to the same {step.on}, which would make this step stale. Move it to a "
                 "separate Runbook with a lower priority",
             )
-        written.add(step.on)
+        written.add(objects)
 
 
 def _reject_unknown_fields(raw: object, parsed: object, path: str) -> None:

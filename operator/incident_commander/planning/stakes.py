@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from incident_commander.actions.action import Situation
+from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Risk, Step, Verb
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
@@ -86,7 +87,7 @@ def require_confidence(
         )
     stake = classify_plan_risk(plan, hypothesis, situations)
     if explain_low_confidence(plan, hypothesis, situations):
-        stake = OTHER  # The plan needs approval instead.
+        stake = RELEASE if plan.cause is Cause.HARMFUL_CHANGE else OTHER  # The plan needs approval instead.
     policy_minimum = policy.spec.min_confidence if policy is not None else 0
     if hypothesis.confidence < max(stake.min_confidence, policy_minimum):
         source = (
@@ -103,7 +104,14 @@ def require_confidence(
 
 
 def explain_low_confidence(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
-    """Return why a doubtful rollback of a stateful revision that was never ready needs approval, or None."""
+    """Return why a plan below its threshold is offered for approval, or None if it is not.
+
+    That applies to a suspected change, and to the rollback of a stateful revision that was never ready.
+    """
+    if plan.cause is Cause.HARMFUL_CHANGE and not plan.only_asks:
+        needed = classify_plan_risk(plan, hypothesis, situations).min_confidence
+        message = f"confidence in {hypothesis.cause} is {hypothesis.confidence}%, and an automatic fix needs {needed}%"
+        return message if hypothesis.confidence < needed else None
     if not OTHER.min_confidence <= hypothesis.confidence < STATE.min_confidence:
         return None
     rollbacks = [(s, situations[str(s.target)]) for s in plan.steps if s.action is ActionName.ROLLBACK_ROLLOUT]

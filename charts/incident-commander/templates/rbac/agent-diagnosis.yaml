@@ -40,10 +40,6 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, list]
-  # Gateway API routing.
-  - apiGroups: [gateway.networking.k8s.io]
-    resources: [httproutes]
-    verbs: [get, list]
   # Attach the namespace's advice to a diagnosis.
   - apiGroups: [incidentcommander.io]
     resources: [diagnosisrules]

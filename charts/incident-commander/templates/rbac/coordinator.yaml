@@ -43,6 +43,10 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list]
+  # Routes that a diagnosis cites or a plan reverts.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes]
+    verbs: [get, list]
   # Public keys, policies and Runbooks. Read-only, so the coordinator cannot add voters or change rules.
   - apiGroups: [incidentcommander.io]
     resources: [agents, notificationpolicies, remediationpolicies, runbooks]

@@ -40,6 +40,10 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list]
+  # A route whose edit is reverted or escalated.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes]
+    verbs: [get]
   # Certificates are verified against the public keys, plans against their Runbooks, guards against the policies. Never written.
   - apiGroups: [incidentcommander.io]
     resources: [agents, remediationpolicies, runbooks]
@@ -52,6 +56,10 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [incidents/status]
     verbs: [patch]
+  # An Ingress whose edit is reverted or escalated.
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [get]
   # LimitTraffic is refused if another NetworkPolicy already applies to the target.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]

@@ -538,6 +538,24 @@ class Cause(enum.StrEnum):
         avoid_unless=("roll it back", "rollout undo"),
         without_alert="covered by the alerts on crashing and unready pods",
     )
+    HARMFUL_CHANGE = Record(
+        "HarmfulChange",
+        "Errors or latency rose when a release or an edit took effect, although the pods are ready.",
+        object="top controller, or the edited Service or route",
+        facts="measuredHarm editedObjects releasedWorkloads restartedWorkloads inexactRevert changedBy remedy",
+        explains=(
+            "CrashAfterRollout ConfigurationChanged ReplicasChanged ApplicationError AppNotAnswering DependencyDown "
+            "DependencySlow NetworkLatency CPUThrottled CPUSaturated HPAAtMaximum GatewayMisrouted "
+            "DatabaseConnectionsExhausted CacheMemoryExhausted MessageQueueBacklog ResourceLimitReached"
+        ),
+        advice=Advice(
+            "harmful-change",
+            "The change cannot be reverted automatically.",
+            "${object.kind} ${object.name} got worse after a change by ${facts.changedBy}. Correct its source too.",
+        ),
+        avoid="a restart alone: new pods run with the same change",
+        without_alert="its pods are ready: only an alert on the application's errors or latency shows it",
+    )
     ROLLOUT_STUCK = Record(
         "RolloutStuck",
         "A rollout is blocked by a pod of another revision, is paused, or has exceeded its deadline.",

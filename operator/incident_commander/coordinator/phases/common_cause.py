@@ -134,7 +134,10 @@ def _reverts_invalid_edit(view: View) -> bool:
     """
     if view.proposal is None or (view.policy is not None and view.policy.spec.user_edits is UserEdits.OVERRIDE):
         return False
-    return any(is_edit_revert(plan) and plan.approval_reason is None for plan in view.proposal.plans[:1])
+    return any(
+        is_edit_revert(plan) and plan.approval_reason is None and plan.cause is not Cause.HARMFUL_CHANGE
+        for plan in view.proposal.plans[:1]
+    )
 
 
 def _describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:

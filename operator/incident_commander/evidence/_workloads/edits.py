@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from functools import cached_property
 from itertools import pairwise
@@ -128,8 +128,11 @@ class EditReader:
     def _read_rollouts(self, workload: Object) -> Iterator[ObjectEdit]:
         """Yield the workload's releases and restarts, newest first."""
         owned = {k.resource: self._topology.list_owned(workload, k) for k in (kinds.REPLICA_SET, kinds.POD)}
-        is_current = True
-        for new, old in pairwise(list_revisions(workload, {**self._evidence.objects, **owned})):
+        revisions, is_current = list_revisions(workload, {**self._evidence.objects, **owned}), True
+        if revisions and revisions[0].reactivated:  # The age of a reused revision does not date its rollout.
+            written = (at for at, _ in self._list_template_writes(workload)[:1])
+            revisions[0] = replace(revisions[0], since=max(filter(None, (revisions[0].since, *written)), default=None))
+        for new, old in pairwise(revisions):
             is_restart = has_same_template(new, old)
             if new.since is not None and new.since >= self._since:
                 at, author = self._find_template_write(workload, new.since)
@@ -151,13 +154,16 @@ class EditReader:
                 )
             is_current = is_current and is_restart
 
-    def _find_template_write(self, workload: Object, revised_at: datetime) -> tuple[datetime, str]:
-        """Return the time and field manager of the write that produced a revision."""
-        recorded = [
+    def _list_template_writes(self, workload: Object) -> list[tuple[datetime, str]]:
+        """Return the time and field manager of each recorded write to the pod template, newest first."""
+        return [
             (entry.version.at, entry.version.by)
             for entry in self._journal.get(reference(workload), ())
             if any(difference.path.startswith("spec.template") for difference in entry.differences)
         ]
+
+    def _find_template_write(self, workload: Object, revised_at: datetime) -> tuple[datetime, str]:
+        """Return the time and field manager of the write that produced a revision."""
         managed = [
             (at, fields.text(entry, "manager"))
             for entry in fields.items(workload, "metadata", "managedFields")
@@ -165,7 +171,7 @@ class EditReader:
         ]
         writes = (
             (at, author)
-            for at, author in (*recorded, *managed)
+            for at, author in (*self._list_template_writes(workload), *managed)
             if author != _CONTROLLER_MANAGER and -CREATION_WINDOW <= revised_at - at <= _MAX_REVISION_LAG
         )
         at, author = min(writes, key=lambda write: abs(revised_at - write[0]), default=(revised_at, ""))

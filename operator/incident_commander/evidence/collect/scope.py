@@ -100,7 +100,6 @@ _DIAGNOSIS_ONLY_KINDS = frozenset(
         kinds.API_SERVICE,
         kinds.CONFIG_MAP,
         kinds.ENDPOINTS,
-        kinds.HTTP_ROUTE,
         kinds.INGRESS_CLASS,
         kinds.LEASE,
         kinds.MUTATING_WEBHOOK,

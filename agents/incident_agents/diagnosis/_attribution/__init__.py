@@ -1,0 +1,1 @@
+"""Attribute a measured symptom to a change."""

@@ -1,0 +1,74 @@
+"""The command with which on-call takes a change back."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Sequence
+
+from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
+from incident_agents.diagnosis.remedy import Remedy
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import ActionName
+from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.redaction.settings import mask_field
+from incident_commander.planning._change_steps import Reversal
+from incident_commander.ports import Object
+
+
+def advise_revert(change: Change, reversals: Sequence[Reversal]) -> Remedy:
+    """Return advice with the most complete command that fits in a fact."""
+    main, namespace = change.main_edit, change.main_edit.object.namespace or ""
+    if change.kind is ChangeKind.RESTART:
+        action = "The restart changed no setting; look for a moved image tag, a changed Secret or lost state"
+        return Remedy(action, command=_format_kubectl("logs", main.object))
+    if main.helm_release and main.author == "helm" and change.is_current:
+        command = shlex.join(("helm", "rollback", main.helm_release, "-n", namespace))
+        return Remedy("Roll back the Helm upgrade", command=command, target=str(main.object))
+    edits = [_format_revert(edit) for edit in reversed(change.edits) if edit.revision is None]
+    rollouts = [
+        _format_kubectl("rollout undo", target, f"--to-revision={revision}")
+        if action is ActionName.ROLLBACK_ROLLOUT
+        else _format_kubectl("rollout restart", target)
+        for action, target, revision in reversals
+        if action is not ActionName.REVERT_CHANGE
+    ]
+    action = "Revert the change" if edits else "Roll back the release"
+    remedy = Remedy(action, command=" && ".join((*edits, *rollouts)), target=str(main.object))
+    if all(edits) and len(remedy) <= MAX_FACT_LENGTH:
+        return remedy
+    action = f"Restore {main.object.short_ref}{' and replace the pods' if rollouts else ''}. To see what changed"
+    return Remedy(action, command=shlex.join(("kubectl", "incident", "changes", "-n", namespace)), target=remedy.target)
+
+
+def _format_revert(edit: ObjectEdit) -> str:
+    """Return the command that reverts an edit, or an empty string if its old values are unknown or not harmless."""
+    if edit.verb == "created":
+        return _format_kubectl("delete", edit.object)
+    if edit.recorded is None:
+        return _format_kubectl("edit", edit.object)
+    before, after = edit.recorded.before, edit.recorded.version
+    if before is None or before.content is None or after.content is None:
+        return ""
+    if edit.kind is ChangeKind.SCALING:
+        return _format_kubectl("scale", edit.object, f"--replicas={fields.integer(before.content, 'spec', 'replicas')}")
+    patch = _build_merge_patch(after.content, before.content)
+    if before.redacted or not patch or mask_field([], patch) != patch:
+        return ""
+    return _format_kubectl("patch", edit.object, "--type=merge", "-p", json.dumps(patch, separators=(",", ":")))
+
+
+def _build_merge_patch(current: Object, wanted: Object) -> Object:
+    """Return the JSON merge patch (RFC 7386) that turns one object into the other."""
+    return {
+        key: _build_merge_patch(current[key], fields.mapping(wanted, key))
+        if isinstance(current.get(key), dict) and (key in wanted or key in ("annotations", "labels"))
+        else wanted.get(key)
+        for key in current | wanted
+        if current.get(key) != wanted.get(key)
+    }
+
+
+def _format_kubectl(command: str, target: TargetRef, *options: str) -> str:
+    return f"kubectl {command} {shlex.join((target.short_ref, '-n', target.namespace or '', *options))}"

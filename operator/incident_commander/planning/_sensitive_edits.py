@@ -1,0 +1,146 @@
+"""Recognise edits that are often disruptive on purpose, so that measured harm does not show a mistake. Pure.
+
+Names can only add a reason for approval here.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from difflib import SequenceMatcher
+from typing import Any
+
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.redaction.names import holds_secret
+from incident_commander.planning.config_values import ValueChange
+from incident_commander.ports import Object
+
+_WORD = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+")
+_CATEGORIES = {
+    "a credential": re.compile(
+        r"\b(?:\w*passw(?:or)?d|\w*pass(?<!bypass)(?<!proxy pass)(?<!cgi pass)|pwd|secrets?|tokens?|credentials?"
+        r"|(?:pg)?user(?:name)?|(?:api|access|private|signing|encryption) ?key|client id|cert(?:ificate)?s?)\b"
+    ),
+    "access control": re.compile(
+        r"\b(?:o?auth\w*|oidc|saml|sso|ldap|jwt|login|acls?|rbac|roles?|permissions?|anon\w*|allow\w*|den(?:y|ied)\w*"
+        r"|(?:white|black|block) ?list\w*|blocked|ban(?:ned)?|trusted|cors|csrf|m?tls|ssl\w*|hba|\w*secur(?:e|ity)"
+        r"|service account|source ranges?|protected|firewall|waf|(?:return|respond|status) 40[13])\b"
+    ),
+    "a maintenance switch": re.compile(
+        r"\b(?:maint(?:enance)?|read ?only|drain\w*|paused?|suspend\w*|offline|freeze|frozen|lockdown|kill ?switch"
+        r"|downtime|(?:return|respond|status) 503)\b"
+    ),
+}
+_TUNING = re.compile(r"\b(?:timeout|size|mem|memory|workers?|threads?|pool|cache|buffers?|packet|connections?|delay)\b")
+_DATABASE = re.compile(
+    r"\b(?:db\w*|databases?|datasource|dsn|jdbc|\w*sql\w*|postgres\w*|pg\w*|maria\w*|mongo\w*|rediss?|valkey|memcached?"
+    r"|cassandra|elastic\w*|opensearch|clickhouse|etcd|kafka|amqps?|rabbit\w*|nats|brokers?|bucket)\b"
+)
+_LOCATION = re.compile(r"(?:host|port|name|addr|address|url|uri|schemas?|path|file)\b|(?:db|database|dsn|bucket)$")
+_DATABASE_PORTS = frozenset(
+    {1433, 1521, 2379, 3306, 4222, 5432, 5672, 6379, 6432, 9042, 9092, 9200, 11211, 26257, 27017}
+)
+_SETTING_NAME = re.compile(r"\w[\w.-]*")
+_CONTAINER_LISTS = frozenset({"containers", "initContainers"})
+_MAX_DEPTH = 16
+
+
+def find_sensitive_edit(before: Object, after: Object, services: Sequence[Object]) -> str | None:
+    """Return the category of the first sensitive difference between two versions of an object, or None."""
+    for context, change in _diff_settings(before, after, ()):
+        if category := _classify(context, change, services):
+            return category
+    return None
+
+
+def is_database_service(service: Object) -> bool:
+    """Return True if the Service's name or a port belongs to a database, cache or broker."""
+    ports = fields.items(service, "spec", "ports")
+    names = _split_words(fields.name(service), *(fields.text(port, "name") for port in ports))
+    numbers = {fields.integer(port, key) for port in ports for key in ("port", "targetPort")}
+    return bool(_DATABASE.search(names) or numbers & _DATABASE_PORTS)
+
+
+def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Object]) -> str | None:
+    name = _split_words(*context, change.key)
+    if change.is_amount and _TUNING.search(_split_words(change.key)):
+        return None
+    if any(holds_secret(change.key, value) for value in (change.old, change.new)):
+        return "a credential"
+    text = f"{name} {_split_words(change.old)} | {name} {_split_words(change.new)}"
+    if category := next((category for category, pattern in _CATEGORIES.items() if pattern.search(text)), None):
+        return category
+    by_name = {fields.name(service): service for service in services}
+    hosts = change.list_changed_hosts(fields.namespace(services[0]) if services else "")
+    hosts |= {change.old, change.new} & by_name.keys()
+    is_database_setting = _DATABASE.search(text) and (hosts or _LOCATION.search(_split_words(change.key)))
+    if is_database_setting or any(is_database_service(by_name[host]) for host in hosts & by_name.keys()):
+        return "a database address"
+    if any(not fields.mapping(by_name[host], "spec", "selector") if host in by_name else "." in host for host in hosts):
+        return "an external address"
+    return None
+
+
+def _split_words(*texts: str) -> str:
+    return " ".join(_WORD.findall(" ".join(texts))).lower()
+
+
+def _diff_settings(old: Any, new: Any, path: tuple[str, ...]) -> Iterator[tuple[Sequence[str], ValueChange]]:
+    """Yield each changed scalar or line, with the names of the fields and sections that contain it."""
+    key = path[-1] if path else ""
+    if old == new or key == "image":
+        return
+    if key in ("args", "command") and all(isinstance(side, list | None) for side in (old, new)):
+        yield from _diff_lines(_list_options(old or ()), _list_options(new or ()), ())
+    elif all(isinstance(side, dict | list | None) for side in (old, new)) and len(path) < _MAX_DEPTH:
+        before, after = _index_members(old), _index_members(new)
+        for name in before | after:
+            is_unnamed = isinstance(name, int) or name == "value"
+            child = (*path[:-1], "") if key in _CONTAINER_LISTS else path if is_unnamed else (*path, str(name))
+            yield from _diff_settings(before.get(name), after.get(name), child)
+    else:
+        was, now = ("" if side is None else str(side) for side in (old, new))
+        if "\n" in was + now:
+            yield from _diff_lines(was.splitlines(), now.splitlines(), path)
+        else:
+            yield path[:-1], ValueChange(key, was, now)
+
+
+def _index_members(value: Any) -> dict[str | int, Any]:
+    """Index a map by key, and a list by its items' names or else by position."""
+    if not isinstance(value, list):
+        return dict(value or {})
+    names = [fields.text(item, "name") for item in value]
+    if not all(names) or len(set(names)) < len(names):
+        return dict(enumerate(value))
+    return {name: {**item, "name": None, "": name} for name, item in zip(names, value, strict=True)}
+
+
+def _list_options(arguments: Sequence[object]) -> list[str]:
+    """Split a command line into one line for each option and its value."""
+    return re.split(r"\n|(?:^| )--?(?=[A-Za-z])", " ".join(map(str, arguments)))
+
+
+def _diff_lines(old: list[str], new: list[str], path: Sequence[str]) -> Iterator[tuple[Sequence[str], ValueChange]]:
+    for opcode, start, end, begin, stop in SequenceMatcher(None, old, new, autojunk=False).get_opcodes():
+        if opcode != "equal":
+            before, after = _read_lines(old, range(start, end)), _read_lines(new, range(begin, stop))
+            for names in before | after:
+                yield (*path, *names[:-1]), ValueChange(names[-1], before.get(names, ""), after.get(names, ""))
+
+
+def _read_lines(lines: Sequence[str], wanted: range) -> dict[tuple[str, ...], str]:
+    """Return the wanted lines' values by their ``[section]``, their less indented parents and their own name."""
+    settings: dict[tuple[str, ...], str] = {}
+    parents: dict[int, str] = {}
+    for number, line in enumerate(lines[: wanted.stop]):
+        if not (text := line.strip()) or text.startswith("#"):
+            continue
+        indent = -1 if line.startswith("[") else len(line) - len(line.lstrip(" \t-"))
+        parents = {depth: name for depth, name in parents.items() if depth < indent}
+        if number in wanted and (match := _SETTING_NAME.search(text)):
+            # A bare value, such as a list item, has no name of its own, so the value is always the whole line.
+            names = (*parents.values(), match[0])
+            settings[names] = f"{settings.get(names, '')} {text}".strip()
+        parents[indent] = text
+    return settings
