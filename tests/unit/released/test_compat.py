@@ -18,6 +18,7 @@ from incident_commander.adapters.telemetry.instruments.instrument import Source
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.bundles.bundle import Bundle
+from incident_commander.compat.diagnosis import find_gateway_faults
 from incident_commander.gateway.alerts.load_limit import Admission
 from incident_commander.moved import MOVED_NAMES
 from tests.unit.diagnosis.builders import NOW, log
@@ -105,11 +106,15 @@ def test_a_ticket_releases_what_it_reserved() -> None:
     assert (admission.requests, admission.body_bytes) == (0, 0)
 
 
-def test_a_removed_detector_returns_the_findings_of_its_analyser() -> None:
+def test_a_deprecated_detector_reports_only_its_own_fault() -> None:
     cluster = shop()
     line = "[error] 31#31: *7 client intended to send too large body: 2097152 bytes"
     cluster.logs.append(log(cluster.pods["web"], *[line] * 3, container="web"))
     case = run_diagnosis(cluster.evidence(), None, NOW).case
-    (finding,) = released("closed_early")(case)
-    assert list(released("suffered")(case, case.by_ref["Deployment/shop/web"])) == [finding]
-    assert not list(released("suffered")(case, case.by_ref["Deployment/shop/db"]))
+    web, db = case.by_ref["Deployment/shop/web"], case.by_ref["Deployment/shop/db"]
+    assert [len(list(find_gateway_faults(case, gateway))) for gateway in (web, db)] == [1, 0]
+    assert [*released("closed_early")(case), *released("suffered")(case, web)] == []
+
+
+def test_no_old_name_resolves_to_a_whole_analyser() -> None:
+    assert [old for old, new in MOVED_NAMES.items() if new.endswith(":analyse") and not old.endswith(":analyse")] == []

@@ -1,0 +1,1 @@
+"""Deprecated single-scenario detectors. They can be called by their released names, but no analyser runs them."""
