@@ -21,22 +21,22 @@ rules:
   - apiGroups: [""]
     resources: [namespaces, nodes, persistentvolumeclaims, pods, services]
     verbs: [get]
-  # Map an IP address to a node, because node exporters often report only the address.
+  # Find the node, pod or Service of an alert that has only an address or a name.
   - apiGroups: [""]
-    resources: [nodes]
+    resources: [nodes, pods, services]
     verbs: [list]
   # Follow ownerReferences to the top-level controller.
   - apiGroups: [apps]
     resources: [daemonsets, deployments, replicasets, statefulsets]
     verbs: [get]
-  # Find the workload that a Service or PodDisruptionBudget selects.
+  # Find a workload by name, or by the selector of a Service or PodDisruptionBudget.
   - apiGroups: [apps]
     resources: [daemonsets, deployments, statefulsets]
     verbs: [list]
   # An Argo Rollout is a workload, and the owner of its ReplicaSets.
   - apiGroups: [argoproj.io]
     resources: [rollouts]
-    verbs: [get]
+    verbs: [get, list]
   # Authenticate the sender's token.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
@@ -53,10 +53,18 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs, jobs]
     verbs: [get]
+  # Resolve a route or public host to its backends.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes]
+    verbs: [list]
   # Store an alert before acknowledging it, and add repeats to the open Incident. No access to the status subresource.
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [create, get, list, patch]
+  # Resolve an Ingress or public host to its backends.
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [list]
   # Targets of alerts about drains.
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]

@@ -12,6 +12,7 @@ from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_PREDICTED_TARGET, LABEL_STORM, LABEL_TARGET_HASH
 from incident_commander.api.statement import Severity
+from incident_commander.intake._subjects.record import describe_resolution
 from incident_commander.intake.bounds import TEXT_LIMIT, estimate_size, sanitize_text
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.early_warning import parse_early_warning
@@ -194,11 +195,12 @@ def build_incident(draft: Draft, lane: Lane, name: str, group_key: str) -> Objec
 
 
 def _build_description(alerts: list[Alert], lane: Lane) -> str:
-    """Build ``spec.description`` from the first alert text, with notes on missing data and corrected timestamps."""
+    """Build ``spec.description`` from the first alert text, with notes on its target, missing data and timestamps."""
     if lane.storm:
         return f"Alert storm in namespace {lane.namespace}: this Incident collects all alerts above the limit."
     descriptions = (alert.annotations.get(key) for alert in alerts for key in _DESCRIPTION_KEYS)
     skew_note = next((text for text in map(describe_skew, alerts) if text), "")
     no_data_note = next((_UNMEASURED.format(alert.name) for alert in alerts if not is_measured(alert)), "")
-    texts = (next((text for text in descriptions if text), ""), no_data_note, skew_note)
+    target_note = next(filter(None, map(describe_resolution, alerts)), "")
+    texts = (next((text for text in descriptions if text), ""), target_note, no_data_note, skew_note)
     return sanitize_text("\n".join(text for text in texts if text), _DESCRIPTION_LIMIT)

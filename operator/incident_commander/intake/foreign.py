@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping
 
 from incident_commander.api.incident import Alert
-from incident_commander.intake.spelling import find_label_value, parse_label_name
+from incident_commander.intake._subjects.origin import list_differences
 
 
 class IgnoreReason(enum.StrEnum):
@@ -18,7 +18,7 @@ class IgnoreReason(enum.StrEnum):
     OTHER_CLUSTER = "OtherCluster"
     """The labels name a different cluster."""
     NAMESPACE_DELETED = "NamespaceDeleted"
-    """The alert is about an object in a namespace that is terminating or does not exist."""
+    """The alert is about an object in a namespace that is terminating, or that existed and is now gone."""
     UNREADABLE = "Unreadable"
     """It has neither labels nor annotations."""
 
@@ -32,7 +32,7 @@ _NON_LETTERS = re.compile(r"[^a-z]+")
 
 
 def find_ignore_reason(alert: Alert, cluster: Mapping[str, str]) -> IgnoreReason | None:
-    """Return why the alert is ignored, or None. ``cluster`` holds this cluster's identifying labels, if any."""
+    """Return why the alert may be ignored, or None. ``cluster`` holds this cluster's identifying labels, if any."""
     if is_signal(alert):
         return IgnoreReason.SIGNAL
     return IgnoreReason.OTHER_CLUSTER if is_of_other_cluster(alert.labels, cluster) else None
@@ -48,9 +48,4 @@ def is_signal(alert: Alert) -> bool:
 
 def is_of_other_cluster(labels: Mapping[str, str], cluster: Mapping[str, str]) -> bool:
     """Return True if a cluster label has a different value. An alert without those labels is accepted."""
-    for name, value in cluster.items():
-        parsed = parse_label_name(name)
-        actual = labels.get(name) or (find_label_value(labels, parsed.concept) if parsed is not None else "")
-        if actual and actual != value:
-            return True
-    return False
+    return bool(list_differences(labels, cluster))

@@ -20,6 +20,7 @@ from pydantic_core import from_json
 from incident_commander.api.evaluation import STATE_REASON
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import InvalidPayload
+from incident_commander.intake._subjects.record import RESOLUTION_ANNOTATIONS
 from incident_commander.intake.bounds import LABELS_LIMIT, bounded_maps, sanitize_text
 from incident_commander.intake.fingerprint import compute_fingerprint
 from incident_commander.intake.senders import to_webhook
@@ -29,7 +30,8 @@ from incident_commander.intake.target import TARGET_LABELS
 from incident_commander.intake.times import has_zone, read_time
 
 _PRIORITY_KEYS = ("alertname", "severity", *TARGET_LABELS, STATE_REASON)
-_RESERVED_ANNOTATIONS = (*OWN_ANNOTATIONS, STATE_REASON)
+_GATEWAY_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS)
+_RESERVED_ANNOTATIONS = (*_GATEWAY_ANNOTATIONS, STATE_REASON)
 """Annotations that an alert may get once it is recorded."""
 _FINGERPRINT_LIMIT = 64
 _MAX_TRUNCATED = 1_000_000
@@ -102,7 +104,7 @@ def _parse_alert(raw: object, status: object, common: Mapping[str, str], now: da
         return None
     raw_labels = _to_string_map(raw.get("labels")) or dict(common)
     raw_annotations = {
-        name: text for name, text in _to_string_map(raw.get("annotations")).items() if name not in OWN_ANNOTATIONS
+        name: text for name, text in _to_string_map(raw.get("annotations")).items() if name not in _GATEWAY_ANNOTATIONS
     }
     if not raw_labels and not raw_annotations and "startsAt" not in raw:
         return None

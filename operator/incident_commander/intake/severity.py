@@ -25,7 +25,8 @@ _RANK = {Severity.INFO: 0, Severity.WARNING: 1, Severity.CRITICAL: 2}
 
 def get_severity(labels: Mapping[str, str]) -> Severity:
     """Return the severity in the labels, or Warning if it is missing or unknown."""
-    value = (labels.get("severity") or find_label_value(labels, "severity")).strip().lower()
+    prefixed = (labels[name] for name in sorted(labels) if name.endswith("_severity"))  # such as sloth_severity
+    value = (labels.get("severity") or find_label_value(labels, "severity") or next(prefixed, "")).strip().lower()
     if value in _ALIASES:
         return _ALIASES[value]
     # For values like "P1 - Critical", "SEV-2" and "Sev 3", try adjacent token pairs, then single tokens.

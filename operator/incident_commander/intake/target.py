@@ -19,6 +19,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.evidence.alert_expression import list_selectors
 from incident_commander.evidence.exporter_labels import find_exporter_labels
+from incident_commander.intake._subjects.record import RESOLVED_TARGET, get_recorded_target
 from incident_commander.intake.spelling import Layer, parse_label_name
 
 _WORKLOADS = {
@@ -118,8 +119,20 @@ def find_alert_targets(alert: Alert) -> Candidates:
     targets = get_candidates({"kind": "Rollout"} | alert.labels if is_rollout else alert.labels)
     if not (targets.refs or targets.guesses or targets.address):
         targets = _infer_from_expression(alert, targets)
-    is_unevaluated = is_data_source_alert(alert) or (alert.status is AlertStatus.FIRING and not is_measured(alert))
-    return Candidates(targets.namespace, ()) if is_unevaluated else targets
+    return Candidates(targets.namespace, ()) if is_unevaluated(alert) else targets
+
+
+def get_alert_candidates(alert: Alert) -> Candidates:
+    """Return the target that the gateway recorded on a stored alert, or else the objects that its labels name."""
+    if RESOLVED_TARGET not in alert.annotations:
+        return get_candidates(alert.labels)
+    target = get_recorded_target(alert)
+    return Candidates(target.namespace, (target,)) if target is not None else Candidates(None, ())
+
+
+def is_unevaluated(alert: Alert) -> bool:
+    """Return True if the alert fires only because of missing data or a query error."""
+    return is_data_source_alert(alert) or (alert.status is AlertStatus.FIRING and not is_measured(alert))
 
 
 def _infer_from_expression(alert: Alert, labelled: Candidates) -> Candidates:
@@ -217,7 +230,10 @@ def _parse_label_names(names: tuple[str, ...]) -> Sequence[tuple[str, Layer, str
     Within a layer the shortest lower-case spelling comes last, so it wins.
     """
     ranked = sorted(names, key=lambda name: (-len(name), name))
-    return [(name, *parsed) for name in ranked if (parsed := parse_label_name(name)) is not None]
+    known = [(name, *parsed) for name in ranked if (parsed := parse_label_name(name)) is not None]
+    # Without a kind, "owner" is a team and "controller" is a part of the application.
+    has_kind = any(concept == "kind" for _, _, concept in known)
+    return [entry for entry in known if has_kind or entry[0].lower() not in ("owner", "controller")]
 
 
 def _is_name(text: str) -> bool:

@@ -177,7 +177,9 @@ class TestReading:
         named = [*WORKLOADS, *SCALING, "replicasets.apps", "jobs.batch", "pods", "nodes", "namespaces", "services"]
         named.append("persistentvolumeclaims")
         assert [r for r in named if not client.may("get", r, None)] == []
-        assert not client.may("list", "pods", None)
+        indexed = ("pods", "services", "ingresses.networking.k8s.io", "httproutes.gateway.networking.k8s.io")
+        assert [r for r in indexed if not client.may("list", r, None)] == []
+        assert not client.may("list", "configmaps", None)
         assert not client.may("get", f"agents.{GROUP}", None)
 
 

@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 import pytest
 
 from incident_commander.api import kinds
+from incident_commander.api.detection import SOURCE_LABELS
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_ARCHIVED
 from incident_rehearsal.clock import VirtualClock
@@ -56,12 +57,22 @@ async def test_service_and_budget_alerts_belong_to_their_failing_workload(bench)
     assert fates(await post(bench.app(), alert(1, resolved=True, **TARGET_DOWN))) == ["Resolved"]
 
 
-async def test_an_alert_stays_with_its_service_if_the_workload_was_healthy(bench):
+async def test_service_workload_and_pod_alerts_share_an_incident_while_pods_are_ready(bench):
     set_ready(bench, 1)
-    await post(bench.app(), alert(1, **TARGET_DOWN))
+    bench.pod_of(bench.api.get(kinds.DEPLOYMENT, "shop", "api"), "api-5d4f8c7b9", "api-5d4f8c7b9-2xk4v")
+    for number, labels in enumerate([{"service": "front"}, {"deployment": "api"}, {"pod": "api-5d4f8c7b9-2xk4v"}]):
+        await post(bench.app(), alert(number, namespace="shop", **labels))
+    (incident,) = bench.incidents()
+    assert (incident.spec.target_ref.short_ref, len(incident.spec.alerts)) == ("Deployment/api", 3)
+
+
+async def test_a_detected_failure_stays_with_its_service_if_the_workload_was_healthy(bench):
+    set_ready(bench, 1)
+    detected = {"namespace": "shop", "service": "front", **SOURCE_LABELS}
+    await post(bench.app(), alert(1, **detected))
     set_ready(bench, 0)
-    assert fates(await post(bench.app(), alert(2, **TARGET_DOWN | {"alertname": "Slow"}))) == ["Joined"]
-    assert fates(await post(bench.app(), alert(1, resolved=True, **TARGET_DOWN))) == ["Resolved"]
+    assert fates(await post(bench.app(), alert(2, **TARGET_DOWN))) == ["Joined"]
+    assert fates(await post(bench.app(), alert(1, resolved=True, **detected))) == ["Resolved"]
     assert [incident.spec.target_ref.kind for incident in bench.incidents()] == ["Service"]
 
 
@@ -88,7 +99,11 @@ async def test_a_late_alert_about_a_replaced_pod_opens_no_incident_after_a_fix(b
 
 @pytest.mark.parametrize("labels", [{"pod": "api-0"}, {"service": "api"}, {"job": "api"}, {}])
 async def test_alerts_of_a_deleted_namespace_are_ignored(bench, labels):
-    response = await post(bench.app(), alert(1, namespace="gone", **labels))
+    app, namespace = bench.app(), bench.api.create(kinds.NAMESPACE, None, {"metadata": {"name": "gone"}})
+    await post(app, alert(2, resolved=True, namespace="gone"))
+    bench.api.store.remove(kinds.NAMESPACE, namespace)
+    bench.clock.advance(3600)
+    response = await post(app, alert(1, namespace="gone", **labels))
     assert [entry["reason"] for entry in response.json()["left"]] == ["NamespaceDeleted"]
     assert not bench.incidents()
 

@@ -106,7 +106,7 @@ class TestNoTarget:
         assert stored.spec.target_ref is None
 
     async def test_lives_with_the_operator_without_a_namespace(self, bench: Bench) -> None:
-        await post(bench.app(), alert(2, job="api"))
+        await post(bench.app(), alert(2, job="mainframe"))
         [stored] = bench.incidents(OPERATOR_NAMESPACE)
         assert stored.spec.target_ref is None
 

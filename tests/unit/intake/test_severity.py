@@ -28,3 +28,8 @@ def test_a_word_has_its_severity_and_an_unknown_one_is_a_warning(word: str, expe
 def test_the_highest_counts() -> None:
     assert get_highest_severity([Severity.INFO, Severity.CRITICAL, Severity.WARNING]) is Severity.CRITICAL
     assert get_highest_severity([]) is Severity.INFO
+
+
+def test_a_prefixed_label_applies_only_without_a_plain_one() -> None:
+    assert get_severity({"sloth_severity": "page"}) is Severity.CRITICAL
+    assert get_severity({"sloth_severity": "page", "severity": "info"}) is Severity.INFO

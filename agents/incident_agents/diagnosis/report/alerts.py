@@ -11,7 +11,7 @@ from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_commander.api.incident import Alert
 from incident_commander.api.statement import Severity
 from incident_commander.intake.severity import get_highest_severity, get_severity
-from incident_commander.intake.target import get_candidates
+from incident_commander.intake.target import get_alert_candidates
 
 _SEVERITY_ORDER = (Severity.CRITICAL, Severity.WARNING, Severity.INFO)
 
@@ -60,6 +60,6 @@ def format_remainder(groups: Sequence[Alerts], shown: int) -> Iterator[str]:
 
 def _get_subject(alert: Alert) -> str:
     """Return the object that the alert's labels identify, or else the most useful label value."""
-    if refs := get_candidates(alert.labels).refs:
+    if refs := get_alert_candidates(alert).refs:
         return str(refs[0])
     return next((alert.labels[key] for key in ("service", "pod", "node", "namespace") if alert.labels.get(key)), "")

@@ -12,8 +12,9 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import Severity
+from incident_commander.intake._subjects.record import RESOLUTION_ANNOTATIONS, RESOLVED_TARGET
 from incident_commander.intake.severity import get_severity
-from incident_commander.intake.target import get_candidates
+from incident_commander.intake.target import get_alert_candidates
 
 _STATUS_ALERT = re.compile(
     r"replicas|rollout|generation|notready|crashloop|restart|containerwaiting|imagepull|scheduled|jobfailed|podpending",
@@ -58,7 +59,8 @@ def is_status_alert(alert: Alert) -> bool:
 
 def is_scrape_alert(alert: Alert) -> bool:
     """Return True if the alert reports a failed Prometheus scrape."""
-    return any(_SCRAPE_ALERT.search(text) for text in (alert.name, *alert.annotations.values()))
+    texts = (text for name, text in alert.annotations.items() if name not in RESOLUTION_ANNOTATIONS)
+    return any(_SCRAPE_ALERT.search(text) for text in (alert.name, *texts))
 
 
 def is_firing(case: Case, alert: Alert, *, any_severity: bool = False) -> bool:
@@ -75,7 +77,7 @@ def _find_workload(case: Case, subjects: Subjects, alert: Alert) -> Workload | N
 
     Application labels such as ``app`` are the fallback, and must not contradict the alert's namespace.
     """
-    objects = get_candidates(alert.labels)
+    objects = get_alert_candidates(alert)
     for ref in (*objects.refs, *objects.guesses):
         obj = case.object_of(ref)
         if obj is not None and ref.kind == "HorizontalPodAutoscaler":
@@ -85,6 +87,8 @@ def _find_workload(case: Case, subjects: Subjects, alert: Alert) -> Workload | N
         owner = find_service_backend(case, obj) if ref.kind == "Service" else case.workload_of(obj)
         if owner is not None:
             return owner
+    if RESOLVED_TARGET in alert.annotations:
+        return None
     app_labels = {label: alert.labels[label] for label in _APPLICATION_LABELS if label in alert.labels}
     workload_ref, namespace = (
         subjects.resolve(app_labels),

@@ -32,7 +32,7 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.trim import event_time
 from incident_commander.intake.foreign import is_signal
 from incident_commander.intake.severity import get_severity
-from incident_commander.intake.target import get_candidates
+from incident_commander.intake.target import get_alert_candidates
 from incident_commander.ports import Object
 
 _MAX_SENTENCES = 5
@@ -118,7 +118,7 @@ def _iter_explanations(case: Case, alert: Alert) -> Iterator[Explanation]:
     if is_signal(alert):
         yield Explanation("by design: it tests the alerting pipeline or inhibits other alerts")
         return
-    objects = get_candidates(alert.labels)
+    objects = get_alert_candidates(alert)
     if is_namespace_gone(case, objects.namespace):
         exists = case.find(kinds.NAMESPACE, "", objects.namespace or "") is not None
         state = "is being deleted" if exists else "does not exist in this cluster"
@@ -315,7 +315,7 @@ def _explain_scrape_failure(case: Case, alert: Alert, refs: tuple[TargetRef, ...
             yield Explanation(
                 f"{prefix}; it is working: its last {reason} event was {_format_duration(case.now - at)} ago"
             )
-    if not refs and not get_candidates(alert.labels).namespace:
+    if not refs and not get_alert_candidates(alert).namespace:
         yield Explanation(f"{prefix}; there is no evidence that it is down", is_final=False)
     for ref in refs:
         obj = case.object_of(ref)

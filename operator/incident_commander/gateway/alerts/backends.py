@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 from functools import partial
 
@@ -13,6 +14,7 @@ from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.selectors import matches_selector
+from incident_commander.intake._subjects.index import get_pod_labels
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.cache import LoadingCache
@@ -30,6 +32,8 @@ class Backend:
     lane: Lane
     pod_labels: Mapping[str, str]
     degraded: bool
+    is_idle: bool = False
+    """Whether it is scaled to zero."""
 
 
 class BackendFinder:
@@ -63,16 +67,17 @@ class BackendFinder:
             return None
         selector = {"matchLabels": selector} if kind is kinds.SERVICE else selector
         selected = [workload for workload in workloads if matches_selector(workload.pod_labels, selector)]
+        selected = [workload for workload in selected if not workload.is_idle] or selected
         return selected[0] if len(selected) == 1 else None
 
     async def _list_workloads(self, namespace: str) -> list[Backend]:
+        workloads: list[Backend] = []
         async with self._slots:
-            return [
-                _summarise_workload(kind, workload)
-                for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
-                async for page in iter_pages(self._cluster, kind, None, namespace)
-                for workload in page
-            ]
+            for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT):
+                with suppress(errors.ClusterError) if kind is kinds.ROLLOUT else nullcontext():
+                    async for page in iter_pages(self._cluster, kind, None, namespace):
+                        workloads += (_summarise_workload(kind, workload) for workload in page)
+        return workloads
 
 
 def _summarise_workload(kind: kinds.Kind, workload: Object) -> Backend:
@@ -81,6 +86,7 @@ def _summarise_workload(kind: kinds.Kind, workload: Object) -> Backend:
     has_unready_surge = bool(fields.value(workload, "status", "unavailableReplicas"))
     return Backend(
         Lane.for_target(namespace, ref),
-        fields.strings(workload, "spec", "template", "metadata", "labels"),
+        get_pod_labels(workload),
         has_unready_surge or ready_pods(workload) < desired_pods(workload),
+        fields.integer(workload, "spec", "replicas") == 0,
     )

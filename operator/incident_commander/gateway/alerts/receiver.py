@@ -5,12 +5,15 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from incident_commander import errors
+from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.api.kinds import NAMESPACE
+from incident_commander.api.kinds import SERVICE
 from incident_commander.gateway.alerts import request_log
+from incident_commander.gateway.alerts._directory import Directory
+from incident_commander.gateway.alerts._routing import Route, Router
 from incident_commander.gateway.alerts.backends import BackendFinder
 from incident_commander.gateway.alerts.incident_writer import AlertOutcome, Committer
 from incident_commander.gateway.alerts.targets import TargetFinder
@@ -19,19 +22,13 @@ from incident_commander.gateway.authentication import ClusterReviewer, User
 from incident_commander.gateway.http_error import HttpRefusal
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.intake.correlate import Arrival, Fate, belongs_to_backend
+from incident_commander.intake.correlate import Arrival, belongs_to_backend
 from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.foreign import IgnoreReason, find_ignore_reason
+from incident_commander.intake.foreign import IgnoreReason
 from incident_commander.intake.payload import Notification
 from incident_commander.intake.skew import skewed_fields
 from incident_commander.intake.storm import StormControl
-from incident_commander.intake.target import Candidates, find_alert_targets
 from incident_commander.ports import Clock, Cluster
-
-_LOOKUP_BATCH_SIZE = 32
-_PARSE_BATCH_SIZE = 256
-_NAMESPACE_DELETED = AlertOutcome(Fate.ALREADY_OVER, "")
-"""Compared by identity; such alerts are reported as ignored."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,14 +39,6 @@ class Receipt:
     truncated: int
     ignored: Sequence[tuple[Alert, IgnoreReason]] = ()
     unreadable: int = 0
-
-
-@dataclass(slots=True)
-class _LanePart:
-    """One lane's part of a notification. ``indexes`` are indexes into its alerts."""
-
-    indexes: list[int] = field(default_factory=list)
-    truncated: dict[str, int] = field(default_factory=dict)
 
 
 class Receiver:
@@ -66,10 +55,10 @@ class Receiver:
         storms = StormControl(settings.storm)
         metrics.storms.set_function(lambda: storms.count(clock.now()))
         slots = asyncio.Semaphore(settings.api_concurrency)
-        self._cluster_labels = settings.cluster_labels
         self._reviewer = reviewer
         self._metrics = metrics
         self._targets = TargetFinder(cluster, clock, storms, slots, settings)
+        self._router = Router(self._targets, Directory(cluster, clock, slots), clock, settings)
         self._backends = BackendFinder(cluster, clock, slots)
         self._committer = Committer(cluster, clock, storms, slots, metrics, self._targets.present)
         self._lanes = Lanes(self._committer.commit, clock, metrics)
@@ -81,24 +70,12 @@ class Receiver:
         namespace. Raises ``ClusterError`` if some alerts were not stored; resending the whole notification is
         idempotent.
         """
-        classified = [(alert, find_ignore_reason(alert, self._cluster_labels)) for alert in notification.alerts]
-        accepted = [alert for alert, reason in classified if reason is None]
-        arrivals = [Arrival(alert, notification.group_key, client) for alert in accepted]
-        candidates = await _extract_candidates(accepted)
-        await self._authorize(user, await self._resolve_namespaces(candidates))
-        truncated = {notification.group_key: notification.truncated} if notification.truncated else {}
-        parts = await self._group_by_lane(arrivals, candidates, truncated)
-        await self._authorize(user, {lane.namespace for lane in parts})
-        settled = await self._store(arrivals, candidates, parts)
-        results = [(alert, settled[index]) for index, alert in enumerate(accepted)]
-        classified += [
-            (alert, IgnoreReason.NAMESPACE_DELETED) for alert, outcome in results if outcome is _NAMESPACE_DELETED
-        ]
-        results = [(alert, outcome) for alert, outcome in results if outcome is not _NAMESPACE_DELETED]
+        settled = list(zip(notification.alerts, await self._store(notification, user, client), strict=True))
+        results = [(alert, outcome) for alert, outcome in settled if isinstance(outcome, AlertOutcome)]
         accepted, outcomes = [alert for alert, _ in results], [outcome for _, outcome in results]
         for fate, count in Counter(outcome.outcome.value for outcome in outcomes).items():
             self._metrics.alerts.labels(fate).inc(count)
-        ignored = [(alert, reason) for alert, reason in classified if reason is not None]
+        ignored = [(alert, reason) for alert, reason in settled if isinstance(reason, IgnoreReason)]
         self._record_ignored(ignored, notification.unreadable)
         request_log.log_unchanged(
             accepted, [outcome.outcome for outcome in outcomes], [outcome.incident for outcome in outcomes]
@@ -114,117 +91,77 @@ class Receiver:
         self._metrics.ignored.labels(IgnoreReason.UNREADABLE.value).inc(unreadable)
         request_log.log_ignored(alerts, unreadable)
 
-    async def _resolve_namespaces(self, candidates: Sequence[Candidates]) -> set[str]:
-        distinct = {(candidate.namespace, bool(candidate.refs)): candidate for candidate in candidates}
-        return {await self._targets.resolve_namespace(candidate) for candidate in distinct.values()}
+    async def _may_create(self, user: User | None, namespace: str) -> bool:
+        return user is None or self._reviewer is None or await self._reviewer.may_create(user, namespace)
 
     async def _authorize(self, user: User | None, namespaces: set[str]) -> None:
-        if user is None or self._reviewer is None:
-            return
         for namespace in sorted(namespaces):
-            if not await self._reviewer.may_create(user, namespace):
+            if user is not None and not await self._may_create(user, namespace):
                 raise HttpRefusal(
                     403,
                     f"{user.name} may not create incidents.incidentcommander.io in namespace {namespace}; bind it to "
                     "a Role that allows this. None of these alerts was stored",
                 )
 
-    async def _group_by_lane(
-        self, arrivals: Sequence[Arrival], candidates: Sequence[Candidates], truncated: Mapping[str, int]
-    ) -> dict[Lane, _LanePart]:
-        """Group alerts by lane. Alerts truncated by Alertmanager are counted in the first alert's lane."""
-        lanes = await self._route_to_backends(arrivals, await self._resolve_lanes(arrivals, candidates))
-        parts: dict[Lane, _LanePart] = {}
-        for index, lane in enumerate(lanes):
-            parts.setdefault(lane, _LanePart()).indexes.append(index)
-        if lanes:
-            parts[lanes[0]].truncated.update(truncated)
-        return parts
-
-    async def _resolve_lanes(self, arrivals: Sequence[Arrival], candidates: Sequence[Candidates]) -> list[Lane]:
-        """Resolve each alert's lane in batches, so that later alerts reuse earlier lookups."""
-        lanes: list[Lane] = []
-        for start in range(0, len(arrivals), _LOOKUP_BATCH_SIZE):
-            indexes = range(start, min(start + _LOOKUP_BATCH_SIZE, len(arrivals)))
-            cached = {index: self._targets.known_lane(candidates[index]) for index in indexes}
-            missing = [index for index in indexes if cached[index] is None]
-            lookups = (self._targets.lane(candidates[index], arrivals[index].alert.labels) for index in missing)
-            resolved = dict(zip(missing, await asyncio.gather(*lookups), strict=True)) if missing else {}
-            lanes += [cached[index] or resolved[index] for index in indexes]
-        return lanes
-
-    async def _route_to_backends(self, arrivals: Sequence[Arrival], lanes: Sequence[Lane]) -> list[Lane]:
-        """Move alerts about a Service or PodDisruptionBudget to the lane of its workload, where that is affected."""
-        routed = list(lanes)
-        firing = {
-            lane for lane, arrival in zip(lanes, arrivals, strict=True) if arrival.alert.status is AlertStatus.FIRING
-        }
-        for index, lane in enumerate(lanes):
-            if (backend := await self._backends.find(lane.target)) is not None:
-                own, others = [await self._committer.list_incidents(key) for key in (lane, backend.lane)]
-                failing = backend.degraded or backend.lane in firing
-                if belongs_to_backend(arrivals[index].alert, own, others, failing=failing):
-                    routed[index] = backend.lane
-        return routed
-
     async def _store(
-        self, arrivals: Sequence[Arrival], candidates: Sequence[Candidates], parts: Mapping[Lane, _LanePart]
-    ) -> dict[int, AlertOutcome]:
-        settled: dict[int, AlertOutcome] = {}
-        for lane, part, outcome in await self._submit(arrivals, parts):
-            if isinstance(outcome, (errors.NotFound, errors.Forbidden)):
-                outcome = await self._reroute(arrivals, candidates, lane, part, outcome)
-            if isinstance(outcome, BaseException):
-                raise outcome
-            settled.update(zip(part.indexes, outcome, strict=True))
-        return settled
+        self, notification: Notification, user: User | None, client: str, refused: tuple[Lane, Exception] | None = None
+    ) -> list[AlertOutcome | IgnoreReason]:
+        """Route and store the alerts. Those truncated by Alertmanager are counted in the first alert's lane.
 
-    async def _reroute(
-        self,
-        arrivals: Sequence[Arrival],
-        candidates: Sequence[Candidates],
-        lane: Lane,
-        lane_part: _LanePart,
-        refusal: errors.ClusterError,
-    ) -> list[AlertOutcome]:
-        """Route the alerts again if their namespace is deleted or terminating. Otherwise raise ``refusal``."""
-        self._targets.invalidate_namespace(lane.namespace)
-        retried = [arrivals[index] for index in lane_part.indexes]
-        parts = await self._group_by_lane(
-            retried, [candidates[index] for index in lane_part.indexes], lane_part.truncated
+        The alerts of a lane that the API server ``refused`` are routed once more, in case its namespace was deleted.
+        """
+        decisions: dict[str, bool] = {}  # The reviewer does not cache denials.
+
+        async def permits(namespace: str) -> bool:
+            if namespace not in decisions:
+                decisions[namespace] = await self._may_create(user, namespace)
+            return decisions[namespace]
+
+        routed = dict(enumerate(await self._router.route(notification.alerts, permits)))
+        routes = {index: route for index, route in routed.items() if isinstance(route, Route)}
+        await self._authorize(user, {route.lane.namespace for route in routes.values()})
+        parts = await self._group_by_lane(routes)
+        if refused is not None and refused[0] in parts:
+            raise refused[1]
+        group = notification.group_key
+        truncated = dict.fromkeys(list(parts)[:1], notification.truncated)
+        writes = (
+            self._lanes.submit(
+                lane,
+                [Arrival(routes[index].alert, group, client) for index in indexes],
+                {group: truncated[lane]} if truncated.get(lane) else {},
+            )
+            for lane, indexes in parts.items()
         )
-        if lane in parts:
-            raise refusal
-        settled: dict[int, AlertOutcome] = {}
-        for _, part, outcome in await self._submit(retried, parts):
-            if isinstance(outcome, BaseException):
-                raise outcome
-            settled.update(zip(part.indexes, outcome, strict=True))
-        return [settled[index] for index in range(len(retried))]
+        settled: dict[int, AlertOutcome | IgnoreReason] = {
+            index: reason for index, reason in routed.items() if isinstance(reason, IgnoreReason)
+        }
+        results = await asyncio.gather(*writes, return_exceptions=True)
+        for (lane, indexes), result in zip(parts.items(), results, strict=True):
+            if isinstance(result, (errors.NotFound, errors.Forbidden)) and refused is None:
+                self._targets.invalidate_namespace(lane.namespace)
+                part = Notification(group, tuple(notification.alerts[i] for i in indexes), truncated.get(lane, 0))
+                settled.update(zip(indexes, await self._store(part, user, client, (lane, result)), strict=True))
+            elif isinstance(result, BaseException):
+                raise result
+            else:
+                settled.update(zip(indexes, result, strict=True))
+        return [settled[index] for index in routed]
 
-    async def _submit(
-        self, arrivals: Sequence[Arrival], parts: Mapping[Lane, _LanePart]
-    ) -> list[tuple[Lane, _LanePart, list[AlertOutcome] | BaseException]]:
-        outcomes = await asyncio.gather(
-            *(
-                self._submit_lane(lane, [arrivals[index] for index in part.indexes], part.truncated)
-                for lane, part in parts.items()
-            ),
-            return_exceptions=True,
-        )
-        return [(*item, outcome) for item, outcome in zip(parts.items(), outcomes, strict=True)]
+    async def _group_by_lane(self, routes: Mapping[int, Route]) -> dict[Lane, list[int]]:
+        """Group the alerts' indexes by lane, moving those about a Service or PodDisruptionBudget to its workload.
 
-    async def _submit_lane(self, lane: Lane, arrivals: list[Arrival], truncated: dict[str, int]) -> list[AlertOutcome]:
-        if lane.target is not None and lane.target.kind == NAMESPACE.kind:
-            return [_NAMESPACE_DELETED] * len(arrivals)
-        return await self._lanes.submit(lane, arrivals, truncated)
-
-
-async def _extract_candidates(alerts: Sequence[Alert]) -> list[Candidates]:
-    """Return each alert's candidate targets, yielding to the event loop between batches."""
-    candidates: list[Candidates] = []
-    for start in range(0, len(alerts), _PARSE_BATCH_SIZE):
-        if start:
-            await asyncio.sleep(0)
-        candidates += map(find_alert_targets, alerts[start : start + _PARSE_BATCH_SIZE])
-    return candidates
+        An alert rule's Service stands for the workload. The others move only if the workload is affected.
+        """
+        parts: dict[Lane, list[int]] = {}
+        firing = {route.lane for route in routes.values() if route.alert.status is AlertStatus.FIRING}
+        for index, route in routes.items():
+            lane = route.lane
+            if lane.target is not None and (backend := await self._backends.find(lane.target)) is not None:
+                own, others = [await self._committer.list_incidents(key) for key in (lane, backend.lane)]
+                is_alias = lane.target.kind == SERVICE.kind and not is_detected(route.alert)
+                failing = is_alias or backend.degraded or backend.lane in firing
+                if belongs_to_backend(route.alert, own, others, failing=failing):
+                    lane = backend.lane
+            parts.setdefault(lane, []).append(index)
+        return parts

@@ -24,6 +24,7 @@ from incident_commander.ports import Clock
 STEP = "Intake"
 _MAX_LOGGED_ITEMS = 5
 """The most alerts named in one line. The ``fates`` field has the full counts."""
+_IGNORED_PER_LINE = 50
 _MAX_NAME_LENGTH = 128
 _BURST, _PER_SECOND = 10, 0.2
 """The rate limit for rejection logs, per HTTP status."""
@@ -70,13 +71,15 @@ def log_unchanged(alerts: Iterable[Alert], outcomes: Collection[Fate], incidents
 
 
 def log_ignored(alerts: Sequence[tuple[Alert, IgnoreReason]], unreadable: int) -> None:
-    """Log ignored alerts. Meta-alerts such as Watchdog always fire, so they are logged at debug level."""
+    """Log every ignored alert. Meta-alerts such as Watchdog always fire, so they are logged at debug level."""
     by_reason: dict[IgnoreReason, list[Alert]] = {}
     for alert, reason in alerts:
         by_reason.setdefault(reason, []).append(alert)
     for reason, group in by_reason.items():
         log = _log.debug if reason is IgnoreReason.SIGNAL else _log.info
-        log("Alerts were ignored", step=STEP, reason=reason.value, count=len(group), alerts=_format_alerts(group))
+        for start in range(0, len(group), _IGNORED_PER_LINE):
+            names = _format_alerts(group[start : start + _IGNORED_PER_LINE], _IGNORED_PER_LINE)
+            log("Alerts were ignored", step=STEP, reason=reason.value, count=len(names), alerts=names)
     if unreadable:
         _log.warning("Alerts were ignored", step=STEP, reason=IgnoreReason.UNREADABLE.value, count=unreadable)
 
@@ -128,9 +131,8 @@ def _count_fates(outcomes: Iterable[Fate]) -> dict[str, int]:
     return {fate.value: count for fate, count in Counter(outcomes).items()}
 
 
-def _format_alerts(alerts: Iterable[Alert]) -> list[str]:
+def _format_alerts(alerts: Iterable[Alert], limit: int = _MAX_LOGGED_ITEMS) -> list[str]:
     """Return the name and fingerprint of the first few alerts."""
     return [
-        f"{alert.name[:_MAX_NAME_LENGTH]} {alert.fingerprint}"
-        for alert, _ in zip(alerts, range(_MAX_LOGGED_ITEMS), strict=False)
+        f"{alert.name[:_MAX_NAME_LENGTH]} {alert.fingerprint}" for alert, _ in zip(alerts, range(limit), strict=False)
     ]

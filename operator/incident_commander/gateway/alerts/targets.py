@@ -18,13 +18,15 @@ from incident_commander.intake.revision import revision_digest
 from incident_commander.intake.storm import StormControl
 from incident_commander.intake.target import Candidates
 from incident_commander.ports import Clock, Cluster, Object
-from incident_commander.ports.cache import LoadingCache
+from incident_commander.ports.cache import LoadingCache, TTLCache
+from incident_commander.ports.cluster import iter_pages
 
 _HIT_TTL_SECONDS = 60.0
 _MISS_TTL_SECONDS = 10.0
 _NODES_TTL_SECONDS = 300.0
 _MAX_PIN_AGE = timedelta(seconds=5)
 """The maximum age of a cached lookup whose UID a new Incident may pin."""
+_SEEN_NAMESPACE_TTL = timedelta(days=1)
 _MAX_CACHED_NAMESPACES = 1024
 _MAX_CACHED_TARGETS = 4096
 
@@ -70,6 +72,7 @@ class TargetFinder:
         self._namespaces: LoadingCache[str, bool] = LoadingCache(
             clock, _MAX_CACHED_NAMESPACES, lambda usable: _HIT_TTL_SECONDS if usable else _MISS_TTL_SECONDS
         )
+        self._seen_namespaces: TTLCache[str, bool] = TTLCache(clock.now, _MAX_CACHED_NAMESPACES)
         self._addresses: LoadingCache[str, Mapping[str, str]] = LoadingCache(clock, 1, lambda _: _NODES_TTL_SECONDS)
         self._lookups: LoadingCache[TargetRef, _Lookup | None] = LoadingCache(
             clock, _MAX_CACHED_TARGETS, lambda lookup: _HIT_TTL_SECONDS if lookup is not None else _MISS_TTL_SECONDS
@@ -103,10 +106,13 @@ class TargetFinder:
     async def lane(self, candidates: Candidates, labels: Mapping[str, str]) -> Lane:
         """Resolve an alert's lane from its candidate targets (``candidates``) and labels.
 
-        If the alert's namespace is deleted, the lane's target is that Namespace.
+        If the alert's namespace is deleted, the lane's target is that Namespace. One that was never seen may not be a
+        Kubernetes namespace at all, so the lane has no target.
         """
         namespace = await self.resolve_namespace(candidates)
         if candidates.namespace not in (None, namespace) and _is_about_namespace_content(candidates, labels):
+            if not self.has_seen_namespace(candidates.namespace or ""):
+                return Lane.for_labels(namespace, labels)
             return Lane.for_target(
                 namespace, TargetRef(api_version="v1", kind=NAMESPACE.kind, name=candidates.namespace or "")
             )
@@ -152,9 +158,17 @@ class TargetFinder:
         """Invalidate a cached namespace that may be deleted or terminating."""
         self._namespaces.forget(namespace)
 
+    def has_seen_namespace(self, namespace: str) -> bool:
+        """Return True if a lookup within the last day found the namespace, even if it was terminating."""
+        return namespace in self._seen_namespaces
+
+    async def find_node_name(self, host: str) -> str | None:
+        """Return the name of the node that has this name or address."""
+        return (await self._addresses.get("", self._read_addresses)).get(host)
+
     async def _find_node(self, address: str) -> TargetRef | None:
         """Find a node by IP address, which is often all that a node exporter reports."""
-        name = (await self._addresses.get("", self._read_addresses)).get(address)
+        name = await self.find_node_name(address)
         return (
             None
             if name is None
@@ -164,14 +178,14 @@ class TargetFinder:
     async def _read_addresses(self) -> Mapping[str, str]:
         try:
             async with self._slots:
-                nodes = await self._cluster.list(NODE)
+                return {
+                    fields.text(address, "address"): fields.name(node)
+                    async for page in iter_pages(self._cluster, NODE)
+                    for node in page
+                    for address in ({"address": fields.name(node)}, *fields.items(node, "status", "addresses"))
+                }
         except errors.Forbidden:
             return {}
-        return {
-            fields.text(address, "address"): fields.name(node)
-            for node in nodes
-            for address in fields.items(node, "status", "addresses")
-        }
 
     def _admit_lookup(self, namespace: str) -> bool:
         now = self._clock.now()
@@ -185,6 +199,7 @@ class TargetFinder:
             return False
         except errors.Forbidden:
             return True
+        self._seen_namespaces.put(namespace, True, self._clock.now() + _SEEN_NAMESPACE_TTL)
         return not (obj.get("metadata") or {}).get("deletionTimestamp")
 
     async def _find_top_controller(self, ref: TargetRef) -> TargetRef | None:
