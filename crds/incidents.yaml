@@ -2325,6 +2325,61 @@ spec:
                                 description: Why the pause needs attention. On-call is paged while this is set.
                                 type: string
                                 maxLength: 1024
+                          before:
+                            description: The workload's pods just before the fix. Absent if the fix concerns no workload.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [desired, serving, updatedServing, workload]
+                            properties:
+                              workload:
+                                description: The workload.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [apiVersion, kind, name]
+                                properties:
+                                  apiVersion:
+                                    description: API version of the object, for example apps/v1.
+                                    type: string
+                                    maxLength: 256
+                                  kind:
+                                    description: Kind of the object, for example Deployment.
+                                    type: string
+                                    maxLength: 256
+                                  namespace:
+                                    description: >-
+                                      Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                    type: string
+                                    maxLength: 256
+                                  name:
+                                    description: Name of the object.
+                                    type: string
+                                    maxLength: 256
+                                  uid:
+                                    description: >-
+                                      UID of the object, which distinguishes it from a recreated object of the same name.
+                                    type: string
+                                    maxLength: 256
+                                  generation:
+                                    description: metadata.generation at the time of writing.
+                                    type: integer
+                                    format: int64
+                              desired:
+                                description: Number of desired pods.
+                                type: integer
+                              serving:
+                                description: Number of pods that are ready, other than briefly between crashes.
+                                type: integer
+                              updatedServing:
+                                description: Number of serving pods of the newest revision.
+                                type: integer
+                              flapping:
+                                description: Number of pods that are ready only between crashes.
+                                type: integer
+                              failure:
+                                description: >-
+                                  Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
+                                type: string
+                                maxLength: 256
                     guards:
                       description: The latest guard results. Guards that passed without a message are omitted.
                       type: array
@@ -2551,6 +2606,11 @@ spec:
                       description: Whether the undo was seen to have restored the pre-image.
                       type: string
                       enum: [Pass, Fail, Inconclusive]
+                    effect:
+                      description: >-
+                        How a fix that failed verification compares with the state before it. Worse means because of the fix.
+                      type: string
+                      enum: [Better, Unchanged, Worse]
                 timeline:
                   description: Events in chronological order.
                   type: array

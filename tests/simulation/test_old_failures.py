@@ -122,7 +122,9 @@ async def test_rollback_unblocks_a_stateful_set() -> None:
 @pytest.mark.parametrize(
     ("kind", "needed_mib"), [(kinds.STATEFUL_SET, 280), (kinds.STATEFUL_SET, 9000), (kinds.DEPLOYMENT, 9000)]
 )
-async def test_a_raised_limit_and_its_undo_both_reach_the_pod(kind: kinds.Kind, needed_mib: int) -> None:
+async def test_a_raised_limit_reaches_the_pod_and_stays_even_if_it_is_not_enough(
+    kind: kinds.Kind, needed_mib: int
+) -> None:
     usage = [100]
     shop = Shop(lambda _: Behaviour(memory_bytes=usage[0] * MIB), kind)
     await shop.system.engine.run(seconds=900)
@@ -130,9 +132,9 @@ async def test_a_raised_limit_and_its_undo_both_reach_the_pod(kind: kinds.Kind, 
     shop.world.api.delete(kinds.POD, "shop", shop.pods()[0]["metadata"]["name"])
     status = await shop.finish()
     await shop.system.engine.run(seconds=60)
-    (pod,) = shop.pods()
+    pod = max(shop.pods(), key=lambda pod: pod["metadata"]["creationTimestamp"])
     has_old_limit = pod["spec"]["containers"][0]["resources"]["limits"]["memory"] == "256Mi"
-    expected = (Outcome.REMEDIATED, True, False) if needed_mib == 280 else (Outcome.ROLLED_BACK, False, True)
+    expected = (Outcome.REMEDIATED, True, False) if needed_mib == 280 else (Outcome.ESCALATED, False, False)
     assert (status.outcome, is_ready(pod), has_old_limit) == expected, status.message
 
 

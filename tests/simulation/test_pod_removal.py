@@ -38,6 +38,13 @@ async def raise_limit(kind: kinds.Kind, after_fix: Behaviour) -> Shop:
     return shop
 
 
+def request_undo(shop: Shop) -> None:
+    """The old limit was seen to fail, so only a user can restore it."""
+    (incident,) = shop.system.incidents()
+    undo = {"planDigest": incident.status.consensus.plan_digest, "requester": "ann"}
+    edit(shop.world, kinds.INCIDENT, "shop", incident.metadata.name, lambda spec: spec.update(undo=undo))
+
+
 def opt_out(shop: Shop) -> None:
     def label(old: Any) -> Any:
         return old | {"metadata": old["metadata"] | {"labels": old["metadata"]["labels"] | {LABEL_MANAGED: "false"}}}
@@ -69,6 +76,7 @@ async def test_undo_keeps_a_protected_pod(
 ) -> None:
     shop = await raise_limit(kind, behaviour)
     intervene(shop)
+    request_undo(shop)
     written = len(list_foreign_writes(shop.system))
     status = await shop.finish()
     assert {entry.call.resource for entry in list_foreign_writes(shop.system)[written:]} == {kind.resource}
@@ -82,6 +90,7 @@ async def test_removal_is_recorded_although_the_executor_is_interrupted(monkeypa
 
     shop = await raise_limit(kinds.DEPLOYMENT, OUT_OF_MEMORY)
     monkeypatch.setattr("incident_commander.executor.undo._finish_undo", interrupt)
+    request_undo(shop)
     status = await shop.finish()
     assert status.outcome is Outcome.ROLLED_BACK
     assert status.execution.attempts[0].message.count("removing failing pods: ReplicaSet/") == 1

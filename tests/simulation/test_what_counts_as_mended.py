@@ -93,7 +93,7 @@ async def test_a_healthy_workload_that_a_person_asks_about_needs_nobody() -> Non
 
 
 async def test_a_fix_whose_pods_crash_is_taken_back_long_before_the_window_ends() -> None:
-    run = await rehearse("unhelpful-fix", 1)
+    run = await rehearse("harmful-fix", 1)
     status = run.incident.status
     (attempt,) = status.execution.attempts
     (undone,) = [entry.at for entry in status.timeline if entry.reason == "UndoStarted"]

@@ -189,7 +189,7 @@ async def test_who_has_taken_an_incident_over_is_not_overruled_by_the_next_one()
 async def test_an_undo_that_cannot_reach_the_pods_says_so(paused: bool) -> None:
     world = World(5)
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
-    stage = SCENARIOS["unhelpful-fix"].prepare(world)
+    stage = SCENARIOS["harmful-fix"].prepare(world)
     await until(system, Phase.VERIFYING)
     await system.engine.run(seconds=20)
     edit(world, stage.kind, stage.namespace, stage.name, lambda spec: spec.update(paused=paused))

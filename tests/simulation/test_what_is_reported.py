@@ -29,13 +29,13 @@ async def test_a_write_whose_answer_is_lost_is_reported_all_the_same(write: int)
             lambda: Unavailable("connection reset"), user=COORDINATOR, writes=True, nth=write, after=True
         )
 
-    calm, run = await rehearse("unhelpful-fix", 5), await rehearse("unhelpful-fix", 5, disturb=lose)
+    calm, run = await rehearse("harmful-fix", 5), await rehearse("unhelpful-fix", 5, disturb=lose)
     assert len(events(calm)) == 2
     assert [text.split(":")[0] for text in events(run)] == [text.split(":")[0] for text in events(calm)]
 
 
 @pytest.mark.parametrize(
-    ("scenario", "mode"), [("bad-image", Mode.APPROVE), ("bad-image", Mode.OBSERVE), ("unhelpful-fix", Mode.AUTO)]
+    ("scenario", "mode"), [("bad-image", Mode.APPROVE), ("bad-image", Mode.OBSERVE), ("harmful-fix", Mode.AUTO)]
 )
 async def test_every_phase_that_was_stored_stands_in_the_timeline(scenario: str, mode: Mode) -> None:
     seen: list[str] = []

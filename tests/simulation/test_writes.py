@@ -117,7 +117,7 @@ async def test_of_an_approved_plan_are_few_with_eight_alerts_in_three_groups(end
 
 @pytest.mark.parametrize("seed", [1, 5])
 async def test_of_a_fix_that_is_undone_are_three_more(seed: int) -> None:
-    run = await rehearse("unhelpful-fix", seed)
+    run = await rehearse("harmful-fix", seed)
     status = run.incident.status
     assert status.outcome is Outcome.ROLLED_BACK
     assert status.finished_at is not None

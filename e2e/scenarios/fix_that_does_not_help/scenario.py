@@ -1,4 +1,4 @@
-"""Pods crash after an unrelated release: the rollback does not help, so it is undone and escalated."""
+"""Pods crash after an unrelated release: the rollback does not help, and only a user can undo it."""
 
 from __future__ import annotations
 
@@ -16,18 +16,22 @@ async def play(stage: Stage) -> None:
     before = await stage.snapshot("worker")
 
     name = await stage.incident()
-    incident = await stage.ended(name, "Escalated", "RolledBack")
+    kept = await stage.ended(name, "Escalated", "Escalated")
+    attempts = [(a["outcome"], a["reason"]) for a in kept["status"]["execution"]["attempts"]]
+    stage.check(attempts == [("Applied", "NotTakenBack")], "the crashing release is not restored", str(attempts))
 
+    await stage.cli("undo", name, "--yes", "--reason", "the licence expired", person=stage.people.approver)
+    incident = await stage.outcome(name, "RolledBack")
     await stage.as_before("worker", before, "the fix")
     status = incident["status"]
     attempts = [(a["outcome"], a["runbook"]) for a in status["execution"]["attempts"]]
     stage.check([outcome for outcome, _ in attempts] == ["Undone"], "the only attempt is Undone", str(attempts))
     reasons = [entry["reason"] for entry in status["timeline"]]
-    expected = ["PlanApplied", "VerificationFailed", "Undone", "EscalationPlanned"]
-    actual = [reason for reason in reasons if reason in expected]
+    expected = ["PlanApplied", "VerificationFailed", "Undone"]
+    actual = list(dict.fromkeys(reason for reason in reasons if reason in expected))
     stage.check(
         actual == expected,
-        "the timeline shows the fix, failed verification, undo and escalation in order",
+        "the timeline shows the fix, failed verification and undo in order",
         str(reasons),
     )
     resolved = next(c for c in status["conditions"] if c["type"] == "Resolved")

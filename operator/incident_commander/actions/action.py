@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
@@ -53,6 +53,10 @@ class Situation:
     """The change journal's versions of each of ``config_maps``, by name."""
     switched_config: Mapping[str, Mapping[str, str]] = field(default_factory=dict, repr=False)
     """Data of the ConfigMaps that only some of the target's revisions read, by name."""
+    config_keys: Mapping[str, Collection[str]] = field(default_factory=dict)
+    """The keys of each readable ConfigMap of any revision, by name."""
+    missing_objects: Collection[str] = ()
+    """The ConfigMaps, Secrets and claims of any revision that are known to be deleted, as ``Kind/name``."""
     revision_records: RevisionRecords = field(default_factory=dict)
     """What the change journals observed about the target's revisions."""
 

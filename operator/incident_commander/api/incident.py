@@ -12,6 +12,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from incident_commander.api._effect import FixEffect, WorkloadState
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.feedback import Feedback, FollowUp
@@ -477,6 +478,8 @@ class Attempt(Model):
     delivery: Delivery | None = None
     pull_request: PullRequestRecord | None = None
     pause: Pause | None = None
+    before: WorkloadState | None = None
+    """The workload's pods just before the fix. Absent if the fix concerns no workload."""
 
     @property
     def active_pause(self) -> Pause | None:
@@ -576,6 +579,7 @@ class Verification(Model):
     message: Message = ""
     undo_checked: CheckResult | None = None
     """Whether the undo was seen to have restored the pre-image."""
+    effect: FixEffect | None = None
 
 
 class TimelineEntry(Model):

@@ -23,7 +23,7 @@ from incident_commander.api.statement import AlertState, Assessment, CitationKin
 from incident_commander.consensus.envelope import open_envelope, read_unverified
 from incident_commander.coordinator.cascades import Topologies, read_effect
 from incident_commander.coordinator.failures import Audience
-from incident_commander.coordinator.measurement import observe
+from incident_commander.coordinator.measurement import observe, observe_undo
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
 from incident_commander.coordinator.phases.vote import get_votes, is_undecidable
@@ -237,6 +237,8 @@ async def _observe(
         attempts = status.execution.attempts
         attempt = attempts[-1] if attempts else None
         return await observe(context.cluster, context.metrics, context.clock, incident, plan, target, since, attempt)
+    if status.phase is Phase.ROLLING_BACK:
+        return await observe_undo(context.cluster, incident, context.clock.now())
     bodies = [s.body for s in statements.values()]
     alert_gone = any(isinstance(b, Assessment) and b.state is AlertState.GONE for b in bodies)
     reported_healthy = is_manual_incident(incident) and any(isinstance(b, Diagnosis) and b.healthy for b in bodies)

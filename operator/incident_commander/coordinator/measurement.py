@@ -36,6 +36,7 @@ from incident_commander.evidence.runway import read_runway
 from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
+from incident_commander.verification._gather import read_state
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
 from incident_commander.verification.delivery import is_fix_untested
 from incident_commander.verification.observation import (
@@ -87,8 +88,37 @@ async def observe(
     ):
         failed = observation.failed_permanently or bystanders.result is CheckResult.FAIL
         observation = replace(observation, checks=(*observation.checks, bystanders), failed_permanently=failed)
-    if since is not None and clock.now() < since + window:
+    if since is None or clock.now() >= since + window:
+        checks = await _add_metric_checks(cluster, metrics, clock, incident, plan, target, since, attempt, observation)
+        observation = replace(observation, checks=checks, alert_lookback=measure_alert_lookback(incident.spec.alerts))
+    elif not observation.failed_permanently:
         return observation
+    if attempt is not None and attempt.before is not None and observation.failing:
+        state = await read_state(cluster, attempt.before.workload, clock.now(), attempt.started_at)
+        observation = replace(observation, state=state)
+    return observation
+
+
+async def observe_undo(cluster: Cluster, incident: Incident, now: datetime) -> Observation | None:
+    """Read the workload's state once the last attempt is undone, if it recorded one to compare with."""
+    for attempt in incident.status.execution.attempts[-1:]:
+        if attempt.outcome is StepOutcome.UNDONE and attempt.before is not None:
+            return Observation((), state=await read_state(cluster, attempt.before.workload, now, attempt.finished_at))
+    return None
+
+
+async def _add_metric_checks(
+    cluster: Cluster,
+    metrics: Metrics | None,
+    clock: Clock,
+    incident: Incident,
+    plan: VerificationPlan,
+    target: TargetRef | None,
+    since: datetime | None,
+    attempt: Attempt | None,
+    observation: Observation,
+) -> tuple[Check, ...]:
+    """Return the observation's checks together with those of the forecast, the alerts and the plan's queries."""
     checks = list(observation.checks)
     if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
         runway = await read_runway(cluster, metrics, clock, incident)
@@ -106,7 +136,7 @@ async def observe(
             checks.append(result)
         except MetricsUnavailable as error:
             checks.append(check_promql(check, None, str(error)))
-    return replace(observation, checks=tuple(checks), alert_lookback=measure_alert_lookback(incident.spec.alerts))
+    return tuple(checks)
 
 
 async def _observe_bystanders(

@@ -6,9 +6,8 @@ The resolution agent, the voters and the executor share this function, so the sa
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Coroutine, Mapping, Sequence
+from collections.abc import Collection, Coroutine, Sequence
 from contextlib import suppress
-from datetime import datetime
 from typing import Any
 
 from incident_commander.actions.action import Situation
@@ -122,7 +121,15 @@ async def read_situation(
     revertible = kind in _REVERTIBLE_KINDS or (target.kind in _SCALABLE and may_be_manually_scaled(obj))
     versions = await _read_versions(changes, kind, obj) if changes is not None and revertible else None
     sources = [source for source in read_by(pod_spec(obj)) if source[1] != _CLUSTER_CA]
-    config_maps = await _read_config_maps(cluster, namespace, sources) if with_config else []
+    specs = [pod_spec(obj), *(pod_spec(revision.template) for revision in list_revisions(obj, related))]
+    read = [{source for source in read_by(spec) if source[1] != _CLUSTER_CA} for spec in specs]
+    all_sources = sorted(read[0].union(*read), key=lambda source: source[1])
+    # With Kustomize or immutable ConfigMaps, an edit arrives as a ConfigMap with a new name.
+    switched = {name for other in read for _, name in read[0] ^ other}
+    configs = await _read_config_maps(cluster, namespace, all_sources) if with_config else {}
+    config_maps = [config for k, name in sources if k == kinds.CONFIG_MAP and (config := configs.get(name))]
+    secrets = await _read_secret_versions(changes, namespace, all_sources) if changes is not None else {}
+    members = related[kinds.POD.resource] if target.kind == "StatefulSet" else []
     uid = fields.text(obj, "metadata", "uid")
     records = await read_revision_records(changes, [uid]) if history is not None else {}
     return Situation(
@@ -138,8 +145,16 @@ async def read_situation(
             for config in config_maps
             if changes is not None
         },
-        switched_config=await _read_switched_config(cluster, obj, related) if with_config and history else {},
-        secret_edits=await _read_secret_edits(changes, namespace, sources) if changes is not None else {},
+        switched_config={name: fields.strings(c, "data") for name, c in configs.items() if c and name in switched},
+        secret_edits={name: version.at for name, version in secrets.items() if (kinds.SECRET, name) in sources},
+        config_keys={
+            name: {*fields.mapping(c, "data"), *fields.mapping(c, "binaryData")} for name, c in configs.items() if c
+        },
+        missing_objects=[
+            *(f"ConfigMap/{name}" for name, config in configs.items() if config is None),
+            *(f"Secret/{name}" for name, version in secrets.items() if not version.digest),
+            *await _read_missing_claims(cluster, namespace, [*specs, *map(pod_spec, members)]),
+        ],
     )
 
 
@@ -180,27 +195,36 @@ async def _read_callers(
     return find_clients(services, objects, Dependency.CALLER)
 
 
-async def _read_config_maps(cluster: Cluster, namespace: str | None, sources: Sequence[Source]) -> list[Object]:
-    """Return the ConfigMaps that exist and are readable."""
-    config_maps = []
+async def _read_config_maps(
+    cluster: Cluster, namespace: str | None, sources: Sequence[Source]
+) -> dict[str, Object | None]:
+    """Return the readable ConfigMaps by name, with None for each that does not exist."""
+    config_maps: dict[str, Object | None] = {}
     for kind, name in sources:
         if kind == kinds.CONFIG_MAP:
-            with suppress(NotFound, Forbidden):
-                config_maps.append(kind.body(**await cluster.get(kind, namespace, name)))
+            try:
+                config_maps[name] = kind.body(**await cluster.get(kind, namespace, name))
+            except NotFound:
+                config_maps[name] = None
+            except Forbidden:
+                continue
     return config_maps
 
 
-async def _read_switched_config(cluster: Cluster, workload: Object, related: Objects) -> dict[str, Mapping[str, str]]:
-    """Read the ConfigMaps that differ between revisions.
-
-    With Kustomize or immutable ConfigMaps, an edit arrives as a ConfigMap with a new name.
-    """
-    current = set(read_by(pod_spec(workload)))
-    switched = {
-        s for revision in list_revisions(workload, related) for s in current ^ set(read_by(pod_spec(revision.template)))
+async def _read_missing_claims(cluster: Cluster, namespace: str | None, specs: Sequence[Object]) -> list[str]:
+    """Return the claims that a new pod cannot mount. A deleted claim remains only until its pods stop."""
+    volumes = (volume for spec in specs for volume in fields.items(spec, "volumes"))
+    names = {fields.text(volume, "persistentVolumeClaim", "claimName") for volume in volumes} - {""}
+    try:
+        claims = await cluster.list(kinds.PERSISTENT_VOLUME_CLAIM, namespace) if names else []
+    except Forbidden:
+        return []
+    usable = {
+        fields.name(claim)
+        for claim in claims
+        if not fields.text(claim, "metadata", "deletionTimestamp") and fields.text(claim, "status", "phase") != "Lost"
     }
-    config_maps = await _read_config_maps(cluster, fields.namespace(workload), sorted(switched, key=lambda s: s[1]))
-    return {fields.name(config): fields.strings(config, "data") for config in config_maps}
+    return [f"PersistentVolumeClaim/{name}" for name in sorted(names - usable)]
 
 
 async def _read_caller_config(
@@ -217,19 +241,19 @@ async def _read_caller_config(
     foreign = (sources | unread) - set(read_by(pod_spec(workload)))
     names = sorted(name for kind, name in foreign if kind == kinds.CONFIG_MAP)[:_MAX_CALLER_CONFIG_MAPS]
     wanted = [source for name in names if (source := (kinds.CONFIG_MAP, name)) not in unread]
-    return await _read_config_maps(cluster, fields.namespace(workload), wanted)
+    return list(filter(None, (await _read_config_maps(cluster, fields.namespace(workload), wanted)).values()))
 
 
-async def _read_secret_edits(
+async def _read_secret_versions(
     changes: ChangeHistory, namespace: str | None, sources: Sequence[Source]
-) -> dict[str, datetime]:
-    """Return when each Secret last changed, if the change journal covers Secrets."""
+) -> dict[str, Version]:
+    """Return the newest version of each Secret, if the change journal covers Secrets."""
     edits = {}
     for kind, name in sources:
         if kind == kinds.SECRET:
             with suppress(Forbidden):
                 if versions := await changes.versions(kind, namespace, name):
-                    edits[name] = versions[0].at
+                    edits[name] = versions[0]
     return edits
 
 

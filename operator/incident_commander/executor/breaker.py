@@ -10,6 +10,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import ATTEMPTS_FAILED
 from incident_commander.errors import AlreadyExists
 from incident_commander.guards.breaker import scope_key
@@ -50,7 +51,7 @@ def select_recent_attempts(
         key=lambda p: p.attempt.finished_at or now,
     )
     last = [p for p in finished if p.attempt.outcome in _FAILURE_OUTCOMES | _SUCCESS_OUTCOMES][-rule.attempts :]
-    return RecentAttempts(last, [p for p in last if p.attempt.outcome in _FAILURE_OUTCOMES])
+    return RecentAttempts(last, list(filter(_has_failed, last)))
 
 
 def should_trip(
@@ -74,8 +75,8 @@ def select_attempts(
 
     attempts = sorted(filter(is_after_reset, history), key=lambda past: past.attempt.finished_at or now)
     if scope is None:
-        failures = {_get_namespace(past): past for past in attempts if past.attempt.outcome in _FAILURE_OUTCOMES}
-        attempts = [*(past for past in attempts if past.attempt.outcome in _SUCCESS_OUTCOMES), *failures.values()]
+        failures = {_get_namespace(past): past for past in attempts if _has_failed(past)}
+        attempts = [*(past for past in attempts if not _has_failed(past)), *failures.values()]
     else:
         attempts = [past for past in attempts if _get_namespace(past) == scope]
     return select_recent_attempts(attempts, now=now, reset_at=state.reset_at, rule=rule)
@@ -86,7 +87,7 @@ def find_trips(
 ) -> dict[str | None, str]:
     """Return the reason for each closed breaker that must trip, by namespace. The cluster's key is None."""
     recent = [past for past in history if now - (past.attempt.finished_at or now) < rule.window]
-    failing = sorted({_get_namespace(past) for past in recent if past.attempt.outcome in _FAILURE_OUTCOMES})
+    failing = sorted({_get_namespace(past) for past in recent if _has_failed(past)})
     breakers: dict[str | None, Breaker] = {name: state.namespaces.get(name, Breaker()) for name in failing}
     breakers[None] = state
     return {
@@ -95,6 +96,11 @@ def find_trips(
         if not breaker.tripped
         and (reason := _explain_trip(select_attempts(recent, state, scope, now=now, rule=rule), rule))
     }
+
+
+def _has_failed(past: PastAttempt) -> bool:
+    """Return True if the fix failed, whether or not it could be undone."""
+    return past.attempt.outcome in _FAILURE_OUTCOMES or past.attempt.reason == Reason.NOT_TAKEN_BACK
 
 
 def _get_namespace(past: PastAttempt) -> str:
@@ -117,6 +123,8 @@ def simulate_undo(history: Sequence[PastAttempt], undone: PastAttempt, now: date
 
 
 def _describe_outcome(past: PastAttempt) -> str:
+    if past.attempt.reason == Reason.NOT_TAKEN_BACK:
+        return "failed and left in place"
     undone = past.undone_by and past.attempt.outcome is StepOutcome.UNDONE
     return f"undone by {past.undone_by}" if undone else past.attempt.outcome.value
 

@@ -10,11 +10,13 @@ from typing import TypeVar
 
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.helm_drift import find_outdated_release
+from incident_commander.api._effect import WorkloadState
 from incident_commander.api.incident import Attempt, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.errors import Refusal
 from incident_commander.executor import gather, record
+from incident_commander.executor._undo_check import find_workload
 from incident_commander.executor.check import Cleared, Reading, dry_run_step, evaluate_guards, read_step, verify_plan
 from incident_commander.executor.claims import Claims
 from incident_commander.executor.cluster import cache_reads
@@ -26,6 +28,8 @@ from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.ports import ChangeHistory, Clock, Cluster
 from incident_commander.ports.freshness import require_fresh_reads
+from incident_commander.verification._effect import measure_state
+from incident_commander.verification._gather import read_state
 
 MAX_READ_AGE = timedelta(seconds=2)
 """Maximum age of a read before a write. Older data is read again."""
@@ -63,7 +67,7 @@ class Clearance:
         self._read_slots = asyncio.Semaphore(_MAX_CONCURRENT_READS)
         self._operator_namespace = operator_namespace
         self._disabled = disabled_actions
-        self._history = history
+        self.history = history
 
     async def clear_plan(self, incident: Incident) -> tuple[Plan, Attempt, list[Cleared]]:
         """Run all pre-write checks on the Incident's plan and reserve its targets.
@@ -73,7 +77,7 @@ class Clearance:
         Raises ``GuardDeferred``, ``Denied``, ``Refusal`` (InvalidCertificate, PlanStale, ...) or ``ClusterError``.
         """
 
-        async def read() -> tuple[Plan, list[Reading]]:
+        async def read() -> tuple[Plan, list[Reading], WorkloadState | None]:
             """Verify the plan's quorum certificate and recompute each step from live objects."""
             snapshot, unverified = cache_reads(self._cluster), incident.status.plan
             if unverified is not None:
@@ -88,13 +92,14 @@ class Clearance:
                     self._ledger.recall(filter(None, targets)),
                 )
             plan = await verify_plan(snapshot, incident, self._clock.now())
-            return plan, [await self._read_step(snapshot, incident, plan, step) for step in _list_required_steps(plan)]
+            readings = [await self._read_step(snapshot, incident, plan, step) for step in _list_required_steps(plan)]
+            return plan, readings, await self._read_state(snapshot, find_workload(incident, plan), readings)
 
-        def decide(inputs: tuple[Plan, list[Reading]]) -> tuple[Plan, Attempt, list[Cleared]]:
+        def decide(inputs: tuple[Plan, list[Reading], WorkloadState | None]) -> tuple[Plan, Attempt, list[Cleared]]:
             """Evaluate the guards for every step, then create the attempt and reserve its targets."""
-            plan, readings = inputs
+            plan, readings, before = inputs
             cleared = [self._evaluate_guards(reading, incident, plan) for reading in readings]
-            attempt = record.new_attempt(incident, plan, self._clock.now())
+            attempt = record.new_attempt(incident, plan, self._clock.now()).model_copy(update={"before": before})
             for index, checked in enumerate(cleared):
                 release = find_outdated_release(checked.step, checked.target)
                 attempt = record.with_step(attempt, index, helm_release=release)
@@ -146,8 +151,17 @@ class Clearance:
         """Recompute a step from live objects, including ConfigMaps if the RevertChange action is enabled."""
         with_config = ActionName.REVERT_CHANGE not in self._disabled
         return await read_step(
-            snapshot, incident, plan, step, self._operator_namespace, self._history, with_config=with_config
+            snapshot, incident, plan, step, self._operator_namespace, self.history, with_config=with_config
         )
+
+    async def _read_state(
+        self, snapshot: Cluster, workload: TargetRef | None, readings: Sequence[Reading]
+    ) -> WorkloadState | None:
+        """Return the workload's state before the fix, reading it only if no step has."""
+        situation = next((r.context.situation for r in readings if r.step.target == workload), None)
+        if situation is not None:
+            return measure_state(situation.target, situation.related, self._clock.now())
+        return await read_state(snapshot, workload, self._clock.now()) if workload is not None else None
 
     async def _decide_under_lock(self, read: Callable[[], Awaitable[R]], decide: Callable[[R], T]) -> T:
         """Call ``read``, then ``decide`` while holding the lock. Read again if the inputs went stale meanwhile."""

@@ -17,6 +17,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound, Refusal
 from incident_commander.executor import journal, record
+from incident_commander.executor._undo_check import explain_unsafe_undo
 from incident_commander.executor.clearance import Clearance
 from incident_commander.executor.handover import release_fields
 from incident_commander.executor.leftovers import LeftoverRemoval
@@ -24,7 +25,7 @@ from incident_commander.executor.write import already_written
 from incident_commander.guards.claim import describe_claim
 from incident_commander.guards.past_attempts import WRITE_NOT_FOUND
 from incident_commander.ports import Clock, Cluster, Object
-from incident_commander.verification.harmful_undo import explain_harmful_undo
+from incident_commander.ports.freshness import require_fresh_reads
 from incident_commander.verification.observation import was_reverted
 
 _log = structlog.get_logger(__name__)
@@ -58,7 +59,8 @@ async def undo_last_attempt(
     refusal = explain_late_undo(incident, attempt, now)
     if attempt.outcome is StepOutcome.INTENDED:
         attempt = await _recover_outcomes(cluster, attempt, now)
-    refusal = refusal or _explain_claim_block(incident, attempt) or _explain_kept_fix(incident, attempt)
+    refusal = refusal or _explain_claim_block(incident, attempt)
+    refusal = refusal or await _explain_kept_fix(cluster, incident, attempt, now, clearance)
     if refusal and is_still_applied(attempt):
         attempt = attempt.model_copy(update={"reason": Reason.NOT_TAKEN_BACK.value, "message": refusal})
     if refusal or not is_still_applied(attempt):
@@ -140,14 +142,16 @@ def _explain_claim_block(incident: Incident, attempt: Attempt) -> str:
     return f"{describe_claim(claim)}; to revert the fix, run kubectl incident undo {incident.metadata.name}"
 
 
-def _explain_kept_fix(incident: Incident, attempt: Attempt) -> str:
+async def _explain_kept_fix(
+    cluster: Cluster, incident: Incident, attempt: Attempt, now: datetime, clearance: Clearance | None
+) -> str:
     """Return why an automatic undo, also of an interrupted attempt, would do harm, or an empty string."""
     if attempt.outcome is StepOutcome.UNDOING or incident.undo_asked(attempt):
         return ""
-    verification = incident.status.verification
-    checks = verification.checks if verification is not None and verification.attempt_id == attempt.id else ()
-    harm = explain_harmful_undo(incident, checks)
-    return harm and f"the change remains applied because {harm}; check the target ({attempt.message})"[:1024]
+    with require_fresh_reads():
+        harm = await explain_unsafe_undo(cluster, incident, attempt, now, clearance.history if clearance else None)
+    command = f"kubectl incident undo {incident.metadata.name}"
+    return harm and f"the change was not undone because {harm[:600]}; to revert it, run {command}"
 
 
 async def _recover_outcomes(cluster: Cluster, attempt: Attempt, now: datetime) -> Attempt:

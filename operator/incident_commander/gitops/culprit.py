@@ -12,7 +12,9 @@ from incident_commander.gitops.fix_forward import (
     can_fix,
     can_template_fix,
     changes_data,
+    changes_diagnosed_setting,
     changes_fault,
+    list_changed_faults,
     list_configs,
     list_known_changes,
 )
@@ -83,6 +85,26 @@ async def find_culprit(forge: Forge, source: Source, obj: Object, healthy: str =
     async for commit, _ in iter_changes(Tree(forge), source, obj, healthy):
         return commit
     return None
+
+
+async def retains_fault(
+    forge: Forge, source: Source, objects: Sequence[Object], hold: Hold, *, is_merged: bool = False
+) -> bool:
+    """Return True if the fetched revision still has values that were seen to fail. Raises ``Refusal``.
+
+    Any of the fields that the fix changes may be the faulty one, unless reviewers have merged a part of the fix.
+    """
+    faulty = await Tree(forge).checkout(hold.revision)
+    fetched = await faulty.checkout(source.fetched)
+    changed: set[str] = set()
+    for obj in objects:
+        old, new = [(await take_snapshot(tree, source, obj)).layers for tree in (faulty, fetched)]
+        if changes_diagnosed_setting(obj, old, new, hold.fixed_fields, hold.cause):
+            return False
+        changed |= list_changed_faults(obj, old, new, hold.fixed_fields)
+    if not hold.fixed_fields:
+        return not is_merged
+    return not (changed if is_merged else changed.issuperset(hold.fixed_fields))
 
 
 async def has_fix(forge: Forge, source: Source, objects: Sequence[Object], hold: Hold) -> bool:

@@ -32,6 +32,13 @@ from incident_commander.ports import Object
 _MAX_FIELDS = 64
 _METADATA = re.compile(r"(?i)metadata|(?!match).*labels|.*annotations")
 _POD_INPUTS = r"image(tag)?|command|(extra)?(args|env|envvars|envfrom|volumes|volumemounts)|config"
+_SETTINGS_BY_CAUSE: dict[str, str] = {
+    Cause.IMAGE_PULL_UNAUTHORIZED: "imagepullsecrets|serviceaccountname",
+    Cause.MEMORY_LIMIT_TOO_LOW: "memory",
+    Cause.CPU_THROTTLED: "cpu",
+    Cause.PROBE_MISCONFIGURED: ".*probe",
+}
+"""The setting that a diagnosis found to be wrong, which a rollback may not change."""
 _INPUTS_BY_CAUSE: dict[str, str] = {
     Cause.IMAGE_NOT_FOUND: "imagepullsecrets",
     Cause.IMAGE_PULL_UNAUTHORIZED: "imagepullsecrets|serviceaccountname",
@@ -53,10 +60,33 @@ def identify_fixed_fields(obj: Object, faulty: Sequence[Layer], fixed: Sequence[
 
 def changes_fault(obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed: Collection[str]) -> bool:
     """Return True if the newer definition changes a faulty field, other than by renaming its Helm key."""
+    return bool(list_changed_faults(obj, faulty, newer, fixed))
+
+
+def list_changed_faults(
+    obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed: Collection[str]
+) -> set[str]:
+    """Return the IDs of the faulty fields that the newer definition changes. A new build stands for its release."""
     changed, old, new = list_known_changes(obj, faulty, newer), flatten(obj, faulty), flatten(obj, newer)
     faults = [field for field in changed if _identify(obj, field) in fixed]
     added = [new[field] for field in changed if field[0] == VALUES and field not in old and field not in faults]
-    return any(field in new or old[field] not in added for field in faults)
+    faults = [field for field in faults if field in new or old[field] not in added]
+    identified = {_identify(obj, field) for field in faults}
+    images = {_identify(obj, field) for field in old if "image" in field[1][-2:]}.intersection(fixed)
+    return set(fixed) if images and images <= identified else identified
+
+
+def changes_diagnosed_setting(
+    obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed: Collection[str], cause: str
+) -> bool:
+    """Return True if the newer definition changes the faulty container's setting that the cause names."""
+    setting = _SETTINGS_BY_CAUSE.get(cause)
+    changed = [
+        field
+        for field in list_known_changes(obj, faulty, newer)
+        if setting and "requests" not in field[1] and any(re.fullmatch(setting, str(key).lower()) for key in field[1])
+    ]
+    return can_fix(obj, faulty, changed, fixed, cause)
 
 
 def list_known_changes(

@@ -43,13 +43,14 @@ _ATTEMPT_KEYS = (
     "fingerprints",
     "delivery",
 )
+_RETAINED_REASONS = (WRITE_NOT_FOUND, Reason.NOT_TAKEN_BACK)
 _STEP_KEYS = ("name", "action", "target", "verb", "outcome", "finishedAt")
 
 
 def compact_attempt(attempt: Mapping[str, Any]) -> Attempt:
     """Parse an attempt's JSON, dropping the written values. Raises ``ValueError`` if it is invalid."""
     steps = [{key: step[key] for key in _STEP_KEYS if key in step} for step in attempt.get("steps") or []]
-    keys = (*_ATTEMPT_KEYS, "reason") if attempt.get("reason") == WRITE_NOT_FOUND else _ATTEMPT_KEYS
+    keys = (*_ATTEMPT_KEYS, "reason") if attempt.get("reason") in _RETAINED_REASONS else _ATTEMPT_KEYS
     return Attempt.model_validate({key: attempt[key] for key in keys if key in attempt} | {"steps": steps})
 
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from decimal import Decimal
 
+from incident_commander.api._effect import WorkloadState
 from incident_commander.api.incident import Attempt, Check, CheckResult, Verification
 from incident_commander.api.plan import PromQLCheck
 from incident_commander.evidence.health.course import RolloutProgress
@@ -44,6 +45,8 @@ class Observation:
     """Whether a pod of the target has started since the write and is ready."""
     alert_lookback: timedelta = timedelta()
     """How long the alerts can keep firing after the workload has recovered."""
+    state: WorkloadState | None = None
+    """The current state of the workload that the attempt recorded. Read only after a failed check or an undo."""
 
     def result(self, name: str) -> CheckResult | None:
         """Return the result of the named check, or None if it did not run."""

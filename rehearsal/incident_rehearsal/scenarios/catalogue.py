@@ -8,7 +8,7 @@ from incident_commander.api.incident import Phase
 from incident_rehearsal.scenarios.nodes import DRAIN_BLOCKED, NODE_PRESSURE
 from incident_rehearsal.scenarios.pods import ONE_POD_FAILS
 from incident_rehearsal.scenarios.quiet import HEALTHY, SELF_HEALING
-from incident_rehearsal.scenarios.resources import LEAK, LIMIT_TOO_LOW, THROTTLED
+from incident_rehearsal.scenarios.resources import HARMFUL_FIX, LEAK, LIMIT_TOO_LOW, THROTTLED
 from incident_rehearsal.scenarios.rollouts import (
     BAD_IMAGE,
     BROKEN_EDIT,
@@ -37,6 +37,7 @@ SCENARIOS: Mapping[str, Scenario] = {
         NODE_PRESSURE,
         DRAIN_BLOCKED,
         UNHELPFUL_FIX,
+        HARMFUL_FIX,
         target_deleted(Phase.VOTING),
         target_deleted(Phase.EXECUTING),
         target_deleted(Phase.VERIFYING),

@@ -99,3 +99,38 @@ THROTTLED = Scenario(
     ),
     _prepare_cpu_throttling,
 )
+
+
+def _prepare_harmful_fix(world: World) -> Stage:
+    """Set up a throttled service that sizes its worker pool by its CPU limit, and has no memory for more workers."""
+    demand = [0.29]
+
+    def program(context: Context) -> Behaviour:
+        workers = 2 if context.pod["spec"]["containers"][0]["resources"]["limits"]["cpu"] == "300m" else 4
+        return Behaviour(
+            cpu_cores=demand[0],
+            has_steady_cpu=True,
+            memory_bytes=workers * service.memory_mib * MIB // 3,
+            start_lines=(f"starting {workers} workers",),
+        )
+
+    service = Service.generate(world, program, cpu="300m")
+    service.deploy()
+    after = world.rng.uniform(600, 900)
+
+    def rise() -> None:
+        demand[0] = 0.8
+        world.kubelet.reconsider(service.repository)
+
+    world.clock.after(after, rise)
+    return service.stage(
+        after, f"{service.name} is throttled, but with more CPU it starts more workers and runs out of memory"
+    )
+
+
+HARMFUL_FIX = Scenario(
+    "harmful-fix",
+    "A higher CPU limit that makes the new pods crash",
+    Truth(Cause.CPU_THROTTLED, frozenset({Outcome.ESCALATED, Outcome.ROLLED_BACK})),
+    _prepare_harmful_fix,
+)

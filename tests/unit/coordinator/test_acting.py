@@ -360,7 +360,7 @@ class TestActing:
         board.step(now=later(9000))
         assert (board.status.phase, board.status.message) == (
             Phase.ESCALATED,
-            "it stands; kubectl incident undo inc",
+            "the fix did not help (WorkloadHealthy: 0 of 3 ready), but it stands; kubectl incident undo inc",
         )
         undo = UndoRequest(plan_digest=board.status.consensus.plan_digest, requester="ann@example.org")
         board.spec = board.spec.model_copy(update={"undo": undo})

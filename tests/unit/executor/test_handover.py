@@ -12,6 +12,7 @@ from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.errors import ClusterError, Conflict, Forbidden, Unavailable
 from incident_commander.evidence.kube.managed_fields import FieldPath, owned_paths
 from incident_commander.ports import Object, PatchType
+from incident_rehearsal.behaviour import Behaviour, Image
 from incident_rehearsal.managed_fields import track
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_drain import Node
@@ -23,6 +24,7 @@ from tests.unit.executor.test_undo import memory, raising_memory
 async def helm_stage() -> Stage:
     """Prepare a plan that raises the memory limit of a Deployment which Helm applied server-side."""
     stage = raising_memory()
+    stage.world.registry.publish(Image("web", frozenset({"1"}), lambda _: Behaviour(memory_bytes=1 << 20)))
     stage.annotations = {"meta.helm.sh/release-name": "shop"}
     await stage.prepare()
     await give_to_helm(stage)

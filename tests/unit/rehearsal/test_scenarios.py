@@ -21,6 +21,7 @@ SYMPTOMS = {
     "cpu-throttled": "CPUThrottlingHigh",
     "drain-blocked": "DrainWaits",
     "unhelpful-fix": "KubePodCrashLooping",
+    "harmful-fix": "CPUThrottlingHigh",
     "self-healing": "KubePodCrashLooping",
 }
 

@@ -28,8 +28,8 @@ from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.surroundings import read_report_context
 from incident_rehearsal.recording import Recording, record
-from incident_rehearsal.scenarios.resources import LIMIT_TOO_LOW
-from incident_rehearsal.scenarios.rollouts import BAD_IMAGE, CRASHING_RELEASE, UNHELPFUL_FIX
+from incident_rehearsal.scenarios.resources import HARMFUL_FIX, LIMIT_TOO_LOW
+from incident_rehearsal.scenarios.rollouts import BAD_IMAGE, CRASHING_RELEASE
 from incident_rehearsal.scenarios.scenario import Scenario
 from incident_rehearsal.world import ADMIN
 
@@ -90,7 +90,7 @@ def show(console: Console, seed: int) -> Recording:
         "code, each with its own identity.\n"
     )
     first = random.Random(seed).choice(_FIXABLE_SCENARIOS)
-    for number, scenario in enumerate((first, UNHELPFUL_FIX), 1):
+    for number, scenario in enumerate((first, HARMFUL_FIX), 1):
         console.print(Rule(Text(f" {number} of 2: {scenario.title} ", style="bold"), align="left", style="dim"))
         console.print()
         recording = asyncio.run(record(scenario, seed * 10 + number))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import timedelta
 
 from incident_commander.actions.helm_drift import describe_outdated_releases
+from incident_commander.api._effect import FixEffect
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import (
     AlertStatus,
@@ -30,6 +31,8 @@ from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.tried import OUT_OF_DATE
 
 STALE_REASONS = OUT_OF_DATE
+_UNDO_RECOVERY_TIME = timedelta(seconds=90)
+"""How long restored pods may take to serve again before on-call is paged."""
 
 
 def current_attempt(incident: Incident) -> Attempt | None:
@@ -192,8 +195,13 @@ def follow_undo(view: View) -> Transition:
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).build()
     attempt = attempts[-1]
     if attempt.reason == Reason.NOT_TAKEN_BACK and not incident.undo_asked(attempt):
-        message = attempt.message
-        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).build()
+        reason, message, failed = Reason.UNDO_FAILED, attempt.message, incident.status.verification
+        if failed is not None and failed.attempt_id == attempt.id and failed.result is CheckResult.FAIL:
+            reason, message = (
+                Reason.VERIFICATION_FAILED,
+                f"the fix did not help ({failed.message[:500]}), but {message}",
+            )
+        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, reason, message, resolved=False).build()
     if attempt.outcome in (StepOutcome.INTENDED, StepOutcome.APPLIED, StepOutcome.UNDOING, StepOutcome.FAILED):
         if not view.overdue:
             return draft.build(view.until_deadline())
@@ -211,8 +219,24 @@ def follow_undo(view: View) -> Transition:
             return finish_verified(view, draft.record(Reason.UNDO_FAILED, message, warning=True), message)
         message = f"the undo failed: {failure}; revert the change manually"
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).build()
-    if view.undo_seen is None and not view.overdue:
-        return draft.build(2.0)
+    return _verify_undo(view, draft, attempt)
+
+
+def _describe_lost_pods(view: View, attempt: Attempt) -> str:
+    """Describe the pods that served before an automatically undone fix and do not serve now, if any."""
+    before, after = attempt.before, view.observation.state if view.observation is not None else None
+    if before is None or after is None or view.incident.undo_asked(attempt) or not is_reversible(view.incident):
+        return ""
+    expected = 0 if before.failure else min(before.serving, after.desired)
+    return f"only {after.serving} of the previous {expected} pods are serving" if after.serving < expected else ""
+
+
+def _verify_undo(view: View, draft: Draft, attempt: Attempt) -> Transition:
+    """Confirm that the previous values and the serving pods are back, before any further plan."""
+    incident, lost = view.incident, _describe_lost_pods(view, attempt)
+    is_recovering = lost and view.now < (attempt.finished_at or attempt.started_at) + _UNDO_RECOVERY_TIME
+    if (view.undo_seen is None or is_recovering) and not view.overdue:
+        return draft.build(5.0 if is_recovering else 2.0)
     undo_result = {True: CheckResult.PASS, False: CheckResult.FAIL, None: CheckResult.INCONCLUSIVE}[view.undo_seen]
     verification = incident.status.verification or Verification(attempt_id=attempt.id)
     draft.set(verification=verification.model_copy(update={"undo_checked": undo_result}))
@@ -235,6 +259,12 @@ def follow_undo(view: View) -> Transition:
     if is_reversible(incident):
         message += " and was undone"
     message = describe_external_revert(attempt) or message
+    is_harmful = reached_verification and verification.effect is FixEffect.WORSE and is_reversible(incident)
+    if is_harmful:  # The diagnosis, and its advice, have missed something.
+        message = f"the fix made the service worse ({verification.message[:500]}) and was undone"
+    if lost or is_harmful:
+        state = f", but {lost}{caveat}. Check the pods" if lost else f"{caveat}. The original problem remains"
+        return escalate(draft, Reason.VERIFICATION_FAILED, message + state)
     return continue_after_failed_fix(view, draft, message)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
+from incident_commander.api._effect import FixEffect
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Check, CheckResult, Outcome, Phase, Verification
 from incident_commander.api.plan import ActionName, Plan, Verb
@@ -16,6 +17,7 @@ from incident_commander.coordinator.view import View
 from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.guards.claim import describe_claim
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
+from incident_commander.verification._effect import assess_effect
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_new_pods_start
 from incident_commander.verification.cause import (
     CAUSE_CHECK_PENDING,
@@ -25,12 +27,16 @@ from incident_commander.verification.cause import (
     find_remaining_cause,
     is_cause_check_requested,
 )
-from incident_commander.verification.harmful_undo import explain_harmful_undo
 from incident_commander.verification.judge import Verdict, decide_verdict
 from incident_commander.verification.observation import CHANGE_IN_PLACE, WORKLOAD_HEALTHY, Observation
 
 _POLL_SECONDS = 10.0
 _IDLE = "the workload was scaled to zero, so its health is unknown until a pod starts"
+_EFFECTS = {
+    FixEffect.BETTER: "helped, but the service has not fully recovered",
+    FixEffect.UNCHANGED: "did not help",
+    FixEffect.WORSE: "made the service worse",
+}
 _MIN_HEALTHY_TIME = timedelta(seconds=90)
 """A workload that stays healthy this long after a change is considered to have been helped by it."""
 
@@ -174,18 +180,31 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
             Phase.ESCALATED, Outcome.INCONCLUSIVE, Reason.VERIFICATION_INCONCLUSIVE, message, resolved=False
         ).build()
     draft.condition(ConditionType.VERIFIED, False, Reason.VERIFICATION_FAILED, verdict.message)
-    if any(attempt.is_in_git for attempt in view.incident.status.execution.attempts[-1:]):
-        message = f"the fix did not help: {verdict.message}. It is in git, so it was not undone; revert it there"
+    return _handle_failure(view, draft, verdict)
+
+
+def _handle_failure(view: View, draft: Draft, verdict: Verdict) -> Transition:
+    """Keep a fix that helped, and request the undo of any other. The executor refuses an undo that would do harm."""
+    incident, observation = view.incident, view.observation or Observation(())
+    attempts, state = incident.status.execution.attempts[-1:], observation.state
+    effect = assess_effect(attempts[0], state, observation.checks) if attempts else FixEffect.UNCHANGED
+    if CHANGE_IN_PLACE in observation.failing:
+        effect = FixEffect.UNCHANGED
+    draft.set(verification=draft.fields["verification"].model_copy(update={"effect": effect}))
+    message = f"the fix {_EFFECTS[effect]}: {verdict.message}"
+    if any(attempt.is_in_git for attempt in attempts):
+        advice = "" if effect is FixEffect.BETTER else "; revert it there"
+        return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. It is in git, so it was not undone{advice}")
+    if (claim := incident.spec.claim) is not None:
+        message += f". The change was left in place because {describe_claim(claim)}"
+        if is_reversible(incident):
+            message += f". To revert the change, run kubectl incident undo {incident.metadata.name}"
         return escalate(draft, Reason.VERIFICATION_FAILED, message)
-    claim, checks = view.incident.spec.claim, view.observation.checks if view.observation else ()
-    if obstacle := describe_claim(claim) if claim is not None else explain_harmful_undo(view.incident, checks):
-        message = f"the fix did not help: {verdict.message}. The change was left in place because {obstacle}"
-        if is_reversible(view.incident):
-            message += f". To revert the change, run kubectl incident undo {view.incident.metadata.name}"
-        return escalate(draft, Reason.VERIFICATION_FAILED, message)
+    if effect is FixEffect.BETTER and is_reversible(incident):
+        return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. The change was left in place; fix what remains")
     # No Event here: the undo's result or timeout emits one.
     draft.record(Reason.VERIFICATION_FAILED, verdict.message, event=False)
-    return roll_back(view, draft, f"the fix did not help: {verdict.message}")
+    return roll_back(view, draft, message)
 
 
 def _handle_external_change(

@@ -20,11 +20,12 @@ from incident_commander.evidence.kube import fields
 from incident_commander.executor.gather import read_incident
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.gitops import pause
-from incident_commander.gitops.culprit import has_changed, has_fix
+from incident_commander.gitops.culprit import has_changed, has_fix, retains_fault
 from incident_commander.gitops.pause import Hold
 from incident_commander.gitops.plans import list_git_steps
 from incident_commander.gitops.reconcilers import iter_reconcilers
 from incident_commander.gitops.source import APPLICATION_SET, Source, find_reconciler
+from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
 from incident_commander.ports import Object
 
 SETTLE_SECONDS = 3.0
@@ -218,11 +219,16 @@ class Pauses:
         forge = self._git.connect(namespace, source.url)
         objects = await self._read_objects([r for r in (*hold.objects, hold.workload) if r.namespace == namespace])
         is_merged = bool(merge_commit) and await forge.contains(source.fetched, merge_commit)
-        if (is_merged and not hold.fixed_fields) or await has_fix(forge, source, objects, hold):
+        is_faulty = await retains_fault(forge, source, objects, hold, is_merged=is_merged)
+        refusal = explain_unsafe_change(StateChange(failed_state="the values that failed" if is_faulty else ""))
+        if not refusal:
             return Review(ends=True, revision=source.fetched)
         revision = f"revision {source.fetched[:7]}"
         if is_merged:
             return Review(problem=f"the fix was merged, but {revision} has the fault again")
+        if await has_fix(forge, source, objects, hold):
+            advice = "if it fixes them, end the pause with the command from kubectl incident pauses"
+            return Review(problem=f"{revision} is not deployed because {refusal} ({advice})")
         for obj in await self._read_objects(hold.objects):
             if await has_changed(forge, source, obj, hold.revision, source.fetched):
                 return Review(problem=f"{revision} may change {reference(obj)}, but does not appear to fix it")

@@ -16,6 +16,8 @@ from incident_commander.evidence.kube.owners import find_owner
 from incident_commander.evidence.kube.pod_history import has_stable_container, is_still_starting
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, pods_of_revision
 from incident_commander.evidence.kube.storage import has_claims
+from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
+from incident_commander.planning.replacement._references import list_missing_references
 from incident_commander.planning.replacement.availability import list_budgets
 from incident_commander.planning.replacement.order import (
     count_scaled_down,
@@ -35,6 +37,9 @@ def list_differences(plan: Plan, step: Step, situation: Situation, interrupted: 
     differences = [*_find_protections(situation, working), *_find_recoveries(plan, step, situation)]
     if step.action is not ActionName.SUSPEND_JOB and not count_scaled_down(step, situation.target):
         differences += [*_find_mutable_images(step, situation, working), *_find_staged_template(situation)]
+        serving = list(filter(pods.is_ready, list_replaced_pods(step, situation)))
+        if refusal := explain_unsafe_change(StateChange(list_missing_references(plan.steps, situation, serving))):
+            differences.insert(0, refusal)
     return differences
 
 

@@ -1,0 +1,7 @@
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: pods
+  namespace: ${NAMESPACE}
+spec:
+  hard: {pods: "2"}

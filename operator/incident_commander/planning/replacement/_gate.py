@@ -1,0 +1,31 @@
+"""The one check for every write that no user has approved: a fix, an undo, a clean-up or a GitOps resume."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True, slots=True)
+class StateChange:
+    """What is known about the state that a write leads to, and about the way there."""
+
+    missing: Sequence[str] = ()
+    """The ConfigMaps, Secrets, keys and claims that the replacements of serving pods need and cannot have."""
+    failed_state: str = ""
+    """The state that the write restores, if it was seen to fail."""
+    disruption: str = ""
+    """How the write costs serving pods."""
+    repairs_harm: bool = False
+    """Whether the write undoes a fix that made the service worse than it was in the restored state."""
+
+
+def explain_unsafe_change(change: StateChange) -> str:
+    """Return why only a user may make the change, or an empty string."""
+    if change.missing:
+        return f"it would stop serving pods whose replacements cannot start without {', '.join(change.missing[:3])}"
+    if change.repairs_harm:
+        return ""
+    if change.failed_state:
+        return f"it would restore {change.failed_state}"
+    return change.disruption

@@ -1,0 +1,94 @@
+"""Describe an undo as a change of state, with the predictions and limits that apply to a fix."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime
+
+from incident_commander.actions.action import Situation
+from incident_commander.api._effect import WorkloadState
+from incident_commander.api.causes import Cause
+from incident_commander.api.plan import ActionName, Plan, Step
+from incident_commander.api.policy import RemediationPolicy
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.planning.replacement._gate import StateChange
+from incident_commander.planning.replacement._references import list_missing_references, predict_workload
+from incident_commander.planning.replacement.availability import find_budget_shortfall, find_floor_shortfall
+from incident_commander.planning.replacement.order import list_active_pods, predict_disruption
+
+RESTORING_ACTIONS = frozenset({ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE, ActionName.SET_ENV})
+_INVALID_VALUE_CAUSES = frozenset(
+    {
+        Cause.IMAGE_NOT_FOUND,
+        Cause.BAD_COMMAND,
+        Cause.CONFIG_MISSING,
+        Cause.SERVICE_ACCOUNT_MISSING,
+        Cause.POD_SECURITY_REFUSED,
+    }
+)
+"""Causes with which no container starts, whatever else is wrong."""
+_POD_FAILURE_CAUSES = frozenset({Cause.CRASH_AFTER_ROLLOUT, Cause.PROBE_MISCONFIGURED, Cause.MEMORY_LIMIT_TOO_LOW})
+
+
+def describe_failed_state(plan: Plan, before: WorkloadState | None) -> str:
+    """Describe the state before the plan if it is known to fail. Without a record of it, the cause decides."""
+    if invalid := describe_invalid_value(plan):
+        return invalid
+    failure = before.failure if before is not None else plan.cause.value if breaks_pods(plan.cause) else ""
+    return f"a revision whose pods were failing ({failure})" if failure and _changes_revision(plan) else ""
+
+
+def describe_invalid_value(plan: Plan) -> str:
+    """Describe the invalid value that the plan replaces, or return an empty string."""
+    step = next((step for step in plan.steps if step.action in RESTORING_ACTIONS), None)
+    is_invalid = plan.cause in _INVALID_VALUE_CAUSES or plan.reverts_invalid_edit
+    return f"an invalid value in {step.target.short_ref} ({plan.cause})" if step is not None and is_invalid else ""
+
+
+def breaks_pods(cause: Cause) -> bool:
+    """Return True if the cause implies failing pods."""
+    return cause in _POD_FAILURE_CAUSES or cause.record.startup_only
+
+
+def predict_undo(
+    plan: Plan, situation: Situation, state: WorkloadState, policy: RemediationPolicy | None, now: datetime
+) -> StateChange:
+    """Predict what undoing the plan's steps does to the serving pods of the workload in ``situation``."""
+    # Nothing is assumed about the pods that an undo retains, so every rollout is predicted as a restart.
+    steps = [
+        step.model_copy(update={"operations": step.undo.operations, "action": ActionName.RESTART_ROLLOUT})
+        for step in reversed(plan.steps)
+    ]
+    if (removed := _count_removed_replicas(steps, state)) > 0:
+        return StateChange(disruption=f"it would remove {removed} of {state.serving} serving pods")
+    rollout = next((s for s in steps if s.changes_pod_template and str(s.target) == str(state.workload)), None)
+    if rollout is None:
+        return StateChange()
+    template, failed = fields.mapping(predict_workload(steps, situation.target), "spec", "template"), ""
+    if _changes_revision(plan) and situation.revision_history.has_failed(template, now):
+        failed = "a revision whose pods were failing"
+    if not state.updated_serving:
+        return StateChange(failed_state=failed)
+    serving = list(filter(pods.is_ready, list_active_pods(situation)))
+    disruption = predict_disruption(plan, rollout, situation, now)
+    is_short = disruption is not None and (
+        find_floor_shortfall(rollout, disruption, policy) or find_budget_shortfall(rollout, disruption, situation)
+    )
+    cost = ""
+    if state.serving < state.desired:
+        cost = f"it would replace serving pods while only {state.serving} of {state.desired} are available"
+    elif is_short:
+        cost = "it would stop more serving pods than minHealthyPercent or a PodDisruptionBudget allows"
+    return StateChange(list_missing_references(steps, situation, serving), failed, cost)
+
+
+def _changes_revision(plan: Plan) -> bool:
+    """Return True if the plan changes what pods run with. A restart does not."""
+    steps = (step for step in plan.steps if step.action is not ActionName.RESTART_ROLLOUT)
+    return any(step.changes_pod_template or step.target.kind == "ConfigMap" or step.subresource for step in steps)
+
+
+def _count_removed_replicas(steps: Sequence[Step], state: WorkloadState) -> int:
+    """Count the serving pods above a restored replica count or autoscaler maximum."""
+    limits = (op.value for s in steps for op in s.operations if op.path in ("/spec/replicas", "/spec/maxReplicas"))
+    return max((state.serving - int(limit) for limit in limits if limit and limit.isdecimal()), default=0)
