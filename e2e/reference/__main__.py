@@ -37,7 +37,7 @@ async def _select_and_run(options: argparse.Namespace) -> int:
     # The last stock alert needs a progress deadline of 10 minutes, a `for` of 15 and a group interval of 5.
     control, limit = (4 * 60, 17 * 60) if options.fast else (18 * 60, 31 * 60)
     timing = Timing(options.baseline, control, limit)
-    return await _run(cases, rules, timing, options.spacing)
+    return await _run(cases, rules, timing, options.spacing, options.window)
 
 
 def _parse(arguments: list[str]) -> argparse.Namespace:
@@ -51,13 +51,14 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add("--cases", type=Path, default=HERE, metavar="DIR", help="a folder with your own apps/, faults/ and images/")
     add("--baseline", type=float, default=630, metavar="SECONDS", help="time from deployment to fault (default: 630)")
     add("--spacing", type=float, default=12, metavar="SECONDS", help="time between two faults (default: 12)")
+    add("--window", type=int, metavar="SECONDS", help="verification window (default: each Runbook's)")
     return parser.parse_args(arguments)
 
 
-async def _run(cases: Sequence[Case], rules: list[Json], timing: Timing, spacing: float) -> int:
+async def _run(cases: Sequence[Case], rules: list[Json], timing: Timing, spacing: float, window: int | None) -> int:
     trials: list[tuple[Case, Observation]] = []
     async with AsyncExitStack() as exits:
-        stack = await start_stack(exits, cases, rules, OUT)
+        stack = await start_stack(exits, cases, rules, OUT, window)
 
         async def run_case(index: int, case: Case) -> None:
             await asyncio.sleep(index * spacing)

@@ -58,7 +58,9 @@ class Stack:
         return name
 
 
-async def start_stack(exits: AsyncExitStack, cases: Sequence[Case], rules: list[Json], out: Path) -> Stack:
+async def start_stack(
+    exits: AsyncExitStack, cases: Sequence[Case], rules: list[Json], out: Path, window_seconds: int | None = None
+) -> Stack:
     """Start the stack and register its clean-up. ``out`` is emptied and receives the logs."""
     say = Teller()
     images = sorted({case.folder.parents[1] / "images" / name for case in cases for name in case.app.images})
@@ -82,7 +84,10 @@ async def start_stack(exits: AsyncExitStack, cases: Sequence[Case], rules: list[
     )
     await delete_leftovers(api, say)
     await exits.enter_async_context(meanwhile(volumes.provision(api)))
-    await api.apply(read(HERE / "policy.yaml"))
+    (policy,) = read(HERE / "policy.yaml")
+    if window_seconds is not None:
+        policy["spec"].setdefault("verification", {})["windowSeconds"] = window_seconds
+    await api.apply([policy])
 
     relay = Relay(session)
     identities = await Identities.of_current_cluster(api, private)
