@@ -21,8 +21,10 @@ export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
 
+##@ Getting started
+
 help: ## list the targets
-	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F':.*## ' '/^##@ /{print "\n" substr($$0, 5)} /^[a-z0-9-]+:.*## /{printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 $(STAMP): requirements/bootstrap.txt requirements/dev.txt pyproject.toml
 	@echo "==> setting up $(VENV) (once)"
@@ -40,6 +42,87 @@ demo: $(STAMP) ## simulate two incidents without a cluster (SEED=7 makes the run
 
 console: console-pages ## serve the web console on a simulated cluster (PORT=8090)
 	@$(BIN)/incident-commander console --demo $(if $(PORT),--port $(PORT))
+
+##@ Tests
+
+test: $(STAMP) ## run the quick unit tests and a sample of the simulations; needs only Python (ARGS goes to pytest)
+	@$(PYTEST) --suite=quick --numprocesses=$(TEST_WORKERS) $(ARGS)
+
+test-simulation: $(STAMP) ## run the simulations that `make test` omits; needs only Python
+	@$(PYTEST) --suite=simulation --numprocesses=$(TEST_WORKERS) $(ARGS)
+
+test-all: ## run all tests; installs an API server, Helm, PostgreSQL and models (log: out/programs.log)
+test-rest: ## run only the tests that `make test` omits
+test-rest: SUITE = --suite=rest
+test-integration: ## run the functional, chart and rule tests, and the slow unit tests
+test-integration: SUITE = --suite=integration
+test-all test-rest test-integration: $(STAMP)
+	@installer=$$($(BIN)/python -m tests.programs); trap 'kill -- -$$installer 2> /dev/null || true' EXIT; \
+	$(PYTEST) $(SUITE) --numprocesses=$(EXTERNAL_WORKERS) $(ARGS)
+
+test-campaign: $(STAMP) ## run `incident-commander rehearse` on a fixed set of seeds (report: out/campaign)
+	@$(BIN)/incident-commander rehearse --seeds 0..59 --jobs $(TEST_WORKERS) --no-shrink --report out/campaign $(ARGS)
+
+test-families: $(STAMP) ## check that a simulated fault gets each acting Runbook executed
+	@ALL_FAMILIES=1 $(PYTEST) tests/simulation/test_fault_families.py $(ARGS)
+
+test-properties: $(STAMP) ## check the invariants of the diagnosis on every signature and stored case (ARGS="--seed 1")
+	@$(BIN)/python -m bench.properties $(ARGS)
+
+test-api: $(STAMP) ## check the REST API against its OpenAPI document with schemathesis
+	@$(BIN)/python -m tests.unit.gateway.rest.fuzz $(abspath $(BIN))/uv tool run schemathesis@4.32.5 run --max-examples 30
+
+test-minimum: $(STAMP) ## test the adapters with the oldest supported boto3 and OpenTelemetry SDK
+	@$(BIN)/python -m tests.minimum_versions aws otel | $(BIN)/uv pip install --python $(BIN)/python --target out/minimum-versions -r -
+	@PYTHONPATH=out/minimum-versions AWS_EC2_METADATA_DISABLED=true $(PYTEST) $(ARGS) \
+	tests/unit/adapters/{llm,memory,destinations/test_destinations.py,test_aws.py,test_sigv4.py,test_tracing.py}
+
+##@ Lint and generated files
+
+lint: $(STAMP) ## run ruff, mypy --strict, the import contracts and the docs build
+	@echo "==> ruff" && $(BIN)/ruff check . && $(BIN)/ruff format --check .
+	@echo "==> terminology" && $(BIN)/python -m tests.terminology
+	@echo "==> mypy" && $(BIN)/mypy
+	@echo "==> import contracts" && $(BIN)/lint-imports
+	@echo "==> docs" && $(BIN)/mkdocs build
+
+lint-workflows: $(STAMP) ## run actionlint and ShellCheck on the workflows (needs micromamba or conda)
+	@tools=$$($(BIN)/python -m tests.conda actionlint==1.7.12 shellcheck==0.11.0); export PATH="$$tools:$$PATH"; \
+	actionlint && shellcheck release/publish
+
+format: $(STAMP) ## run ruff --fix and ruff format
+	@$(BIN)/ruff check --fix . && $(BIN)/ruff format .
+
+generate: $(STAMP) dashboards ## regenerate CRDs, reference docs, dashboards, escalation Runbooks and diagnosis tables
+	@$(BIN)/python -m generators.crds
+	@$(BIN)/python -m incident_agents.diagnosis.contents
+	@$(BIN)/python -m generators.runbooks
+	@$(BIN)/python -m generators.openapi
+	@$(BIN)/python -m generators.recordings
+	@$(BIN)/python -m generators.reference
+	@$(BIN)/python -m tests.unit.diagnosis.captured_cases
+	@$(BIN)/python -m generators.picture
+
+manifests: $(STAMP) ## regenerate deploy/ and the chart's values table and schema (needs Helm)
+	@$(BIN)/python -m generators.chart_schema && $(BIN)/python -m generators.manifests && $(BIN)/python -m generators.chart_values
+
+docs: $(STAMP) ## build the manual in out/site; broken links are errors
+	@$(BIN)/mkdocs build
+
+picture: $(STAMP) ## regenerate docs/demo.svg for the README
+	@$(BIN)/python -m generators.picture
+
+dashboards: $(STAMP) ## regenerate the chart's Grafana dashboards
+	@$(BIN)/python -m generators.dashboards
+
+lock: COMPILE = $(BIN)/uv pip compile --quiet --generate-hashes --no-emit-index-url --no-header $(if $(UPGRADE),--upgrade)
+lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selects the newest allowed versions)
+	@$(COMPILE) --universal --python-version 3.11 --extra aws --extra slack --extra postgresql --extra pdf --extra otel --extra memory pyproject.toml -o requirements/base.txt
+	@$(COMPILE) --universal --python-version 3.11 --all-extras pyproject.toml --group dev -o requirements/dev.txt
+	@$(COMPILE) --universal --python-version 3.11 --group pyproject.toml:image -o requirements/image.txt
+	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
+
+##@ Web console
 
 # Without a supported Node.js on PATH, install the image's version into the virtualenv.
 node: $(STAMP)
@@ -66,6 +149,8 @@ test-login: console-pages browser ## test the console's OIDC login with Chromium
 	@$(WITH_NODE) npm --prefix tests/functional/console/oidc ci --ignore-scripts
 	@$(WITH_NODE) $(PYTEST) tests/functional/console/check_login.py $(ARGS)
 
+##@ Tests against real services
+
 test-jaeger: $(STAMP) ## test trace collection against a real Jaeger (needs Go)
 	@JAEGER="$$(e2e/cluster/binaries jaeger)/all-in-one" $(PYTEST) tests/functional/tracing/check_jaeger.py $(ARGS)
 
@@ -84,118 +169,11 @@ test-argocd: $(STAMP) ## install, upgrade and uninstall the chart through a real
 	@e2e/cluster/binaries kubernetes etcd helm > /dev/null
 	@$(PYTEST) tests/functional/argocd/check_*.py $(ARGS)
 
-test-minimum: $(STAMP) ## test the adapters with the oldest supported boto3 and OpenTelemetry SDK
-	@$(BIN)/python -m tests.minimum_versions aws otel | $(BIN)/uv pip install --python $(BIN)/python --target out/minimum-versions -r -
-	@PYTHONPATH=out/minimum-versions AWS_EC2_METADATA_DISABLED=true $(PYTEST) $(ARGS) \
-	tests/unit/adapters/{llm,memory,destinations/test_destinations.py,test_aws.py,test_sigv4.py,test_tracing.py}
-
-test: $(STAMP) ## run the unit and simulation tests; needs only Python (ARGS goes to pytest)
-	@$(PYTEST) --suite=quick --numprocesses=$(TEST_WORKERS) $(ARGS)
-
-test-all: ## run all tests; installs an API server, Helm, PostgreSQL and models (log: out/programs.log)
-test-rest: ## run only the tests that `make test` omits
-test-rest: SUITE = --suite=rest
-test-all test-rest: $(STAMP)
-	@installer=$$($(BIN)/python -m tests.programs); trap 'kill -- -$$installer 2> /dev/null || true' EXIT; \
-	$(PYTEST) $(SUITE) --numprocesses=$(EXTERNAL_WORKERS) $(ARGS)
-
-lint: $(STAMP) ## run ruff, mypy --strict, the import contracts and the docs build
-	@echo "==> ruff" && $(BIN)/ruff check . && $(BIN)/ruff format --check .
-	@echo "==> terminology" && $(BIN)/python -m tests.terminology
-	@echo "==> mypy" && $(BIN)/mypy
-	@echo "==> import contracts" && $(BIN)/lint-imports
-	@echo "==> docs" && $(BIN)/mkdocs build
-
-lint-workflows: $(STAMP) ## run actionlint and ShellCheck on the workflows (needs micromamba or conda)
-	@tools=$$($(BIN)/python -m tests.conda actionlint==1.7.12 shellcheck==0.11.0); export PATH="$$tools:$$PATH"; \
-	actionlint && shellcheck release/publish
-
-format: $(STAMP) ## run ruff --fix and ruff format
-	@$(BIN)/ruff check --fix . && $(BIN)/ruff format .
-
-generate: $(STAMP) dashboards ## regenerate CRDs, reference docs, dashboards, escalation Runbooks and diagnosis tables
-	@$(BIN)/python -m generators.crds
-	@$(BIN)/python -m incident_agents.diagnosis.contents
-	@$(BIN)/python -m generators.runbooks
-	@$(BIN)/python -m generators.openapi
-	@$(BIN)/python -m generators.recordings
-	@$(BIN)/python -m generators.reference
-	@$(BIN)/python -m tests.unit.diagnosis.captured_cases
-	@$(BIN)/python -m generators.picture
-
-docs: $(STAMP) ## build the manual in out/site; broken links are errors
-	@$(BIN)/mkdocs build
-
-picture: $(STAMP) ## regenerate docs/demo.svg for the README
-	@$(BIN)/python -m generators.picture
-
-dashboards: $(STAMP) ## regenerate the chart's Grafana dashboards
-	@$(BIN)/python -m generators.dashboards
-
-bench: $(STAMP) ## run the performance benchmarks; prints a table and writes out/bench.json
-	@$(BIN)/python -m bench
-
-bench-scale: $(STAMP) ## compare a large cluster with an empty one (ARGS="--nodes 500 --pods 5000")
-	@$(BIN)/python -m bench.scale $(ARGS)
-
-bench-diagnosis: $(STAMP) ## diagnose the bundles in BUNDLES=DIR and write OUT=FILE (WITHOUT=extra,events omits evidence)
-	@$(BIN)/python -m bench.diagnosis $(BUNDLES) -o $(or $(OUT),out/predictions.jsonl) $(if $(WITHOUT),--without $(WITHOUT))
-
-bench-reliability: $(STAMP) ## report accuracy by confidence (PREDICTIONS=FILE from bench-diagnosis, TRUTH=FILE)
-	@$(BIN)/python -m bench.reliability $(PREDICTIONS) $(TRUTH)
-
-bench-mutation: $(STAMP) ## disable each safety mechanism and check that rehearse notices (ARGS="--seeds 0..199")
-	@$(BIN)/python -m bench.mutation $(ARGS)
-
-test-campaign: $(STAMP) ## run `incident-commander rehearse` on a fixed set of seeds (report: out/campaign)
-	@$(BIN)/incident-commander rehearse --seeds 0..59 --jobs $(TEST_WORKERS) --no-shrink --report out/campaign $(ARGS)
-
-test-families: $(STAMP) ## check that a simulated fault gets each acting Runbook executed
-	@ALL_FAMILIES=1 $(PYTEST) tests/simulation/test_fault_families.py $(ARGS)
-
 test-controllers: $(STAMP) ## compare the simulator's controllers with a real kube-controller-manager (SEED=100)
 	@$(BIN)/python -m tests.controlplane assets > /dev/null
 	@SEED=$(SEED) $(PYTEST) -rP tests/functional/rehearsal/check_controllers.py $(ARGS)
 
-test-api: $(STAMP) ## check the REST API against its OpenAPI document with schemathesis
-	@$(BIN)/python -m tests.unit.gateway.rest.fuzz $(abspath $(BIN))/uv tool run schemathesis@4.32.5 run --max-examples 30
-
-bench-cases: $(STAMP) ## score the diagnosis on the reference recordings, or the cases in DIR (ARGS="-o json")
-	@$(BIN)/python -m bench.cases $(or $(DIR),bench/data/reference-stack.tar.xz) $(ARGS)
-
-bench-investigation: $(STAMP) ## score the model in MODELS=FILE on the reference recordings, or the cases in DIR
-	@$(BIN)/python -m bench.investigation $(or $(DIR),bench/data/reference-stack.tar.xz) --models $(MODELS) $(ARGS)
-
-test-properties: $(STAMP) ## check the invariants of the diagnosis on every signature and stored case (ARGS="--seed 1")
-	@$(BIN)/python -m bench.properties $(ARGS)
-
-bench-ablation: $(STAMP) ## count the cases that each diagnosis step decides (DIR=cases; default: all of bench/data)
-	@$(BIN)/python -m bench.ablation $(or $(DIR),$(wildcard bench/data/*.tar.xz))
-
-image: ## build the container image with Docker or buildah (IMAGE=name:tag)
-	@if docker info >/dev/null 2>&1; then docker build --tag "$(IMAGE)" $(addprefix --build-arg=,$(IMAGE_ARGS)) .; \
-	else e2e/cluster/load-image "$(IMAGE)" --build . --only-build $(addprefix --build-arg=,$(IMAGE_ARGS)); fi
-
-release: node ## build all release artefacts of the last commit into dist/ (TAG=v1.2.3 checks the version)
-	@$(WITH_NODE) $(BIN)/python -m release $(if $(TAG),--tag $(TAG)) $(if $(REGISTRY),--registry $(REGISTRY))
-
-wheel: node ## build only the Python wheel
-	@$(WITH_NODE) $(BIN)/python -m release wheel
-
-chart-package: $(STAMP) ## build only the Helm chart package (needs Helm)
-	@$(BIN)/python -m release chart
-
-sbom: node ## build only the wheel and its CycloneDX SBOM
-	@$(WITH_NODE) $(BIN)/python -m release sbom
-
-image-archive: $(STAMP) ## build only the image archive, with Docker or buildah
-	@$(BIN)/python -m release image
-
-release-notes: $(STAMP) ## write release notes from the commits since the last tag
-	@$(BIN)/python -m release notes
-
-manifests: $(STAMP) ## regenerate deploy/ and the chart's values table and schema (needs Helm)
-	@$(BIN)/python -m generators.chart_schema && $(BIN)/python -m generators.manifests && $(BIN)/python -m generators.chart_values
+##@ End-to-end tests on a cluster
 
 e2e: $(STAMP) ## run the core scenarios on the cluster in KUBECONFIG, or on the local cluster
 	@$(BIN)/python -m e2e
@@ -210,10 +188,7 @@ e2e-reference: $(STAMP) ## inject faults into real software on a stock monitorin
 	@$(BIN)/python -m e2e.reference $(ARGS)
 
 e2e-reference-fast: $(STAMP) ## run the three reference faults that CI runs
-	@$(BIN)/python -m e2e.reference --fast --baseline 90 django-hung-replica django-nginx-typo django-service-port
-
-bench-recovery: $(STAMP) ## measure fault to recovery on the reference stack (STOCK_RULES=DIR; ARGS=--help)
-	@$(BIN)/python -m e2e.recovery benchmark $(ARGS)
+	@$(BIN)/python -m e2e.reference --fast --baseline 90 --window 180 django-hung-replica django-nginx-typo django-service-port
 
 e2e-churn: $(STAMP) ## check that an hour of routine operations opens no Incident (STOCK_RULES=DIR; ARGS=--help)
 	@$(BIN)/python -m e2e.recovery churn $(ARGS)
@@ -237,14 +212,61 @@ cluster-up: ## start a local single-node Kubernetes cluster without Docker (need
 cluster-down: ## stop the local cluster and remove its state
 	@e2e/cluster/down
 
-lock: COMPILE = $(BIN)/uv pip compile --quiet --generate-hashes --no-emit-index-url --no-header $(if $(UPGRADE),--upgrade)
-lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selects the newest allowed versions)
-	@$(COMPILE) --universal --python-version 3.11 --extra aws --extra slack --extra postgresql --extra pdf --extra otel --extra memory pyproject.toml -o requirements/base.txt
-	@$(COMPILE) --universal --python-version 3.11 --all-extras pyproject.toml --group dev -o requirements/dev.txt
-	@$(COMPILE) --universal --python-version 3.11 --group pyproject.toml:image -o requirements/image.txt
-	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
+##@ Benchmarks
+
+bench: $(STAMP) ## run the performance benchmarks; prints a table and writes out/bench.json
+	@$(BIN)/python -m bench
+
+bench-scale: $(STAMP) ## compare a large cluster with an empty one (ARGS="--nodes 500 --pods 5000")
+	@$(BIN)/python -m bench.scale $(ARGS)
+
+bench-diagnosis: $(STAMP) ## diagnose the bundles in BUNDLES=DIR and write OUT=FILE (WITHOUT=extra,events omits evidence)
+	@$(BIN)/python -m bench.diagnosis $(BUNDLES) -o $(or $(OUT),out/predictions.jsonl) $(if $(WITHOUT),--without $(WITHOUT))
+
+bench-reliability: $(STAMP) ## report accuracy by confidence (PREDICTIONS=FILE from bench-diagnosis, TRUTH=FILE)
+	@$(BIN)/python -m bench.reliability $(PREDICTIONS) $(TRUTH)
+
+bench-mutation: $(STAMP) ## disable each safety mechanism and check that rehearse notices (ARGS="--seeds 0..199")
+	@$(BIN)/python -m bench.mutation $(ARGS)
+
+bench-cases: $(STAMP) ## score the diagnosis on the reference recordings, or the cases in DIR (ARGS="-o json")
+	@$(BIN)/python -m bench.cases $(or $(DIR),bench/data/reference-stack.tar.xz) $(ARGS)
+
+bench-investigation: $(STAMP) ## score the model in MODELS=FILE on the reference recordings, or the cases in DIR
+	@$(BIN)/python -m bench.investigation $(or $(DIR),bench/data/reference-stack.tar.xz) --models $(MODELS) $(ARGS)
+
+bench-ablation: $(STAMP) ## count the cases that each diagnosis step decides (DIR=cases; default: all of bench/data)
+	@$(BIN)/python -m bench.ablation $(or $(DIR),$(wildcard bench/data/*.tar.xz))
+
+bench-recovery: $(STAMP) ## measure fault to recovery on the reference stack (STOCK_RULES=DIR; ARGS=--help)
+	@$(BIN)/python -m e2e.recovery benchmark $(ARGS)
+
+##@ Release
+
+image: ## build the container image with Docker or buildah (IMAGE=name:tag)
+	@if docker info >/dev/null 2>&1; then docker build --tag "$(IMAGE)" $(addprefix --build-arg=,$(IMAGE_ARGS)) .; \
+	else e2e/cluster/load-image "$(IMAGE)" --build . --only-build $(addprefix --build-arg=,$(IMAGE_ARGS)); fi
+
+release: node ## build all release artefacts of the last commit into dist/ (TAG=v1.2.3 checks the version)
+	@$(WITH_NODE) $(BIN)/python -m release $(if $(TAG),--tag $(TAG)) $(if $(REGISTRY),--registry $(REGISTRY))
+
+wheel: node ## build only the Python wheel
+	@$(WITH_NODE) $(BIN)/python -m release wheel
+
+chart-package: $(STAMP) ## build only the Helm chart package (needs Helm)
+	@$(BIN)/python -m release chart
+
+sbom: node ## build only the wheel and its CycloneDX SBOM
+	@$(WITH_NODE) $(BIN)/python -m release sbom
+
+image-archive: $(STAMP) ## build only the image archive, with Docker or buildah
+	@$(BIN)/python -m release image
+
+release-notes: $(STAMP) ## write release notes from the commits since the last tag
+	@$(BIN)/python -m release notes
 
 .PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
+.PHONY: test-simulation test-integration e2e-failed bench-reliability
 .PHONY: console console-pages console-lint test-browser test-login node browser
 .PHONY: bench-recovery e2e-churn test-jaeger bench-investigation test-log-store
 .PHONY: test-properties bench-scale bench-mutation docs test-api generate dashboards picture

@@ -94,7 +94,7 @@ def pytest_collection() -> Iterator[None]:
         gc.enable()
         gc.collect()
         gc.freeze()
-        gc.set_threshold(50_000)  # at the default threshold, simulations spend 5 % of their time collecting
+        gc.set_threshold(50_000, 2, 2)  # with the defaults, simulations spend 5 % of their time collecting
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:

@@ -58,12 +58,13 @@ def test_ci_runs_each_target_once(tmp_path: Path) -> None:
         "test",
         "test-browser",
         "test-campaign",
-        "test-rest",
+        "test-integration",
+        "test-simulation",
         "venv",
     ]
 
 
-@pytest.mark.parametrize("target", ["venv", "lint", "test", "test-campaign", "test-rest"])
+@pytest.mark.parametrize("target", ["venv", "lint", "test", "test-campaign", "test-integration", "test-simulation"])
 def test_ci_fails_if_any_target_fails(tmp_path: Path, target: str) -> None:
     result = run_ci(tmp_path, failing=target)
     assert result.returncode == 1
