@@ -4,10 +4,10 @@ metadata:
   name: evict-unresponsive-pod
 spec:
   description: >-
-    Evicts a single unresponsive pod while other replicas are healthy. The API server enforces its PodDisruptionBudget.
+    Evicts a single unresponsive or degraded pod while other replicas are healthy. The API server enforces its PodDisruptionBudget.
     Tried before replace-unresponsive-pod if the policy allows EvictPod.
   match:
-    causes: [AppNotAnswering]
+    causes: [AppNotAnswering, ReplicaDegraded]
     kinds: [Deployment, StatefulSet, Rollout]
     minConfidence: 50
   priority: 210

@@ -4,10 +4,10 @@ metadata:
   name: replace-unresponsive-pod
 spec:
   description: >-
-    Deletes a single unresponsive pod while other replicas are healthy, so that its controller replaces it. Tried before the
+    Deletes a single unresponsive or degraded pod while other replicas are healthy, so that its controller replaces it. Tried before the
     more disruptive restart of the whole workload.
   match:
-    causes: [AppNotAnswering]
+    causes: [AppNotAnswering, ReplicaDegraded]
     kinds: [Deployment, StatefulSet, DaemonSet, ReplicaSet, Pod, Rollout]
     minConfidence: 50
   priority: 200

@@ -23,6 +23,7 @@ from incident_commander.api.incident import Alert, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import MIN_CONFIDENCE, Citation, Diagnosis
 from incident_commander.evidence import citing, queries
+from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence.alert_expression import COUNTER_SUFFIXES, build_series_query, list_selectors
 from incident_commander.evidence.collect.gaps import Gaps
 from incident_commander.evidence.collect.gatherer import gather
@@ -87,9 +88,10 @@ class AlertSeries:
         top, *others = diagnosis.hypotheses
         if top.confidence >= MIN_CONFIDENCE and not self._sources:
             return diagnosis
-        cited = await self._cite_series(self._metrics, self._alert)
-        notes = [f"{citation.ref[:200]} is {citation.value}" for citation in cited[:1]]
-        notes += filter(None, [await self._describe_contributors(self._metrics, self._alert)])
+        is_described = any(citation.path == SYMPTOM_QUERY for citation in top.evidence)
+        cited = [] if is_described else await self._cite_series(self._metrics, self._alert)
+        notes = [f"the alert's value is {citation.value}" for citation in cited[:1]]
+        notes += () if is_described else filter(None, [await self._describe_contributors(self._metrics, self._alert)])
         if self._sources:
             more = f" and {len(self._sources) - _MAX_LISTED} more" if self._sources[_MAX_LISTED:] else ""
             notes.append(f"the alert's series come from {', '.join(map(str, self._sources[:_MAX_LISTED]))}{more}")

@@ -55,7 +55,7 @@ async def fire(expression: str, *, bad_release: bool = False) -> tuple[Incident,
 @pytest.mark.parametrize(
     ("expression", "target", "expected"),
     [
-        ('sum(kube_deployment_spec_replicas{namespace="shop",deployment="web"}) > 0', "Deployment/web", "}) is 1"),
+        ('sum(kube_deployment_spec_replicas{namespace="shop",deployment="web"}) > 0', "Deployment/web", "value is 1"),
         ("sum by (namespace) (carts) > 1", "", "Deployment/shop/web: "),
         ('sum(backlog{namespace="shop"}) > 1', "", "has 70 of 77; the alert's series come from Deployment/shop/web, "),
     ],

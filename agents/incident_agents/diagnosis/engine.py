@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
+from incident_agents.diagnosis._attribution.stage import add_symptom, attribute, drop_superseded
 from incident_agents.diagnosis.advice import add_advice, filter_advice
 from incident_agents.diagnosis.analysers import ALL
 from incident_agents.diagnosis.case import Case
@@ -76,7 +77,7 @@ def run_diagnosis(evidence: Evidence, incident: Incident | None, now: datetime) 
     """Diagnose the evidence, and also return the verdict and intermediate results."""
     case = build_case(evidence, incident, now)
     by_analyser = run_analysers(ALL, case)
-    ranked = rank_findings(case, by_analyser)
+    ranked = attribute(case, rank_findings(case, by_analyser))
     verdict, unknown = Verdict.CAUSE_FOUND, []
     if not any(f.confidence >= CONFIDENCE_THRESHOLD for f in ranked):
         verdict, message = decide_fallback_verdict(case, assess_health(case))
@@ -84,7 +85,7 @@ def run_diagnosis(evidence: Evidence, incident: Incident | None, now: datetime) 
             ranked = [f for f in ranked if f.confidence > MAX_UNRELATED_CONFIDENCE]  # the remarks
         unknown = [_build_unknown_hypothesis(case, verdict, message, bool(ranked))]
     top = add_cause_chains(case, ranked)[: _MAX_HYPOTHESES - len(unknown)]
-    enriched = [add_advice(case, finding) for finding in top]
+    enriched = [add_symptom(case, add_advice(case, finding)) for finding in top]
     hypotheses: list[tuple[Hypothesis, Finding | None]] = [
         (add_onset(case, build_hypothesis(f), f.depends_on), f) for f in enriched
     ]
@@ -128,9 +129,8 @@ def run_analysers(analysers: Iterable[str], case: Case) -> dict[str, list[Findin
 
 def rank_findings(case: Case, by_analyser: Mapping[str, Sequence[Finding]]) -> list[Finding]:
     """Match the findings to the symptoms, then link and rank them. Return them best first."""
-    findings = link_findings(
-        case, match_symptoms(case, reconcile(case, [f for group in by_analyser.values() for f in group]))
-    )
+    findings = drop_superseded(case, [finding for group in by_analyser.values() for finding in group])
+    findings = link_findings(case, match_symptoms(case, reconcile(case, findings)))
     call_graph = build_call_graph(case) if len(findings) > 1 else {}
     callers = {
         ref: transitive_callers(call_graph, ref)
@@ -191,7 +191,7 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_we
         facts=facts,
     )
     unknown = filter_advice(add_possible_causes(case, unknown)) if unknown.facts else unknown
-    return build_hypothesis(unknown if verdict is Verdict.HEALTHY else add_location(case, unknown))
+    return build_hypothesis(unknown if verdict is Verdict.HEALTHY else add_symptom(case, add_location(case, unknown)))
 
 
 def _is_negative_condition(condition: Object) -> bool:

@@ -46,6 +46,8 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
     workload = case.by_ref.get(str(hypothesis.object or case.evidence.target))
     if case.incident is None or workload is None or not workload.revisions or hypothesis.cause in _RESOURCE_CAUSES:
         return hypothesis
+    if hypothesis.cause in (Cause.HARMFUL_CHANGE, Cause.REPLICA_DEGRADED):
+        return hypothesis  # dated by the alert's series
     failing = case.list_unhealthy_pods(workload)
     shareable = hypothesis.cause in SHAREABLE_CAUSES
     dated = _find_onset(workload, failing) if failing or shareable else None
@@ -73,7 +75,7 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
 def describe_preceding_changes(case: Case) -> str:
     """Return a summary clause for the rollouts and edits in the alerting workload's namespace just before its alert."""
     first = min(find_workload_alerts(case), key=lambda pair: pair[0].starts_at, default=None)
-    if first is None:
+    if first is None or any(symptom.step for symptom in case.evidence.symptoms if symptom.fingerprint):
         return ""
     alert, workload = first
     changed_at = {

@@ -8,7 +8,7 @@ from datetime import datetime
 from incident_commander.api.kinds import Kind
 from incident_commander.bundles.read_only import ReadOnly
 from incident_commander.errors import NotFound
-from incident_commander.evidence._symptoms.gather import SYMPTOM_QUERY
+from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.recording import encode_symptoms
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence.kube import fields as read

@@ -10,6 +10,7 @@ from functools import lru_cache
 from incident_commander import errors
 from incident_commander.evidence._promql_syntax import PromQLError, parse
 from incident_commander.ports import Query, Series
+from incident_commander.ports.metrics import Rule as LoadedRule
 from incident_rehearsal.clock import VirtualClock
 from incident_rehearsal.faults import Call, Faults
 from incident_rehearsal.kubelet.kubelet import Kubelet
@@ -164,6 +165,15 @@ class RehearsedMetrics:
         await self._simulate_request(query)
         with _translate_errors(query):
             return self._prometheus.evaluate_range(query.promql, start, end, step_seconds)
+
+    async def list_rules(self) -> list[LoadedRule]:
+        """See ``ports.metrics.RuleSource``. The real client caches the rules, so this is not a request."""
+        return [
+            LoadedRule(rule.alert, rule.expression, is_alert=True)
+            if isinstance(rule, Rule)
+            else LoadedRule(rule.record, rule.expression, is_alert=False)
+            for rule in self._prometheus.list_rules()
+        ]
 
     async def _simulate_request(self, query: Query) -> None:
         latency = self._faults.metrics_latency_seconds

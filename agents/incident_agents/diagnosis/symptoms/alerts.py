@@ -12,6 +12,8 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import Severity
+from incident_commander.evidence._symptoms.signals import PLATFORM_METRIC
+from incident_commander.evidence.alert_expression import COUNTER_SUFFIXES, list_selectors
 from incident_commander.intake._subjects.record import RESOLUTION_ANNOTATIONS, RESOLVED_TARGET
 from incident_commander.intake.severity import get_severity
 from incident_commander.intake.target import get_alert_candidates
@@ -54,13 +56,19 @@ def is_status_or_scrape_alert(alert: Alert) -> bool:
 
 def is_status_alert(alert: Alert) -> bool:
     """Return True if the alert can be checked against Kubernetes object status."""
-    return is_detected(alert) or _STATUS_ALERT.search(alert.name) is not None
+    return is_detected(alert) or (_STATUS_ALERT.search(alert.name) is not None and not _reads_application(alert))
 
 
 def is_scrape_alert(alert: Alert) -> bool:
     """Return True if the alert reports a failed Prometheus scrape."""
     texts = (text for name, text in alert.annotations.items() if name not in RESOLUTION_ANNOTATIONS)
-    return any(_SCRAPE_ALERT.search(text) for text in (alert.name, *texts))
+    return any(map(_SCRAPE_ALERT.search, (alert.name, *texts))) and not _reads_application(alert)
+
+
+def _reads_application(alert: Alert) -> bool:
+    """Return True if the expression counts an application's events, whatever the alert's name suggests."""
+    metrics = (selector.metric or "" for selector in list_selectors(alert))
+    return any(metric.endswith(COUNTER_SUFFIXES) and not PLATFORM_METRIC.match(metric) for metric in metrics)
 
 
 def is_firing(case: Case, alert: Alert, *, any_severity: bool = False) -> bool:

@@ -144,7 +144,8 @@ def _find_alert_symptoms(case: Case) -> Iterator[Symptom]:
 def is_flat(case: Case, alert: Alert, ref: str | None) -> bool:
     """Return True for a latency or error alert if that metric has a baseline, and no workload has degraded."""
     measure, before = measure_of(alert.name), (alert.starts_at - _MIN_BASELINE).timestamp()
-    if measure not in (Measure.LATENCY, Measure.ERRORS):
+    is_measured = any(symptom.fingerprint == alert.fingerprint for symptom in case.evidence.symptoms)
+    if is_measured or measure not in (Measure.LATENCY, Measure.ERRORS):
         return False
     metrics = [m for m in list_metric_changes(case) if (m.subject, m.measure) == (ref, measure) and len(m.points)]
     return (

@@ -652,6 +652,18 @@ class Cause(enum.StrEnum):
         ),
         avoid="adding memory or debugging the application: it is working",
     )
+    REPLICA_DEGRADED = Record(
+        "ReplicaDegraded",
+        "One ready pod serves errors or responds slowly, while its identical peers do not.",
+        facts="remedy",
+        advice=Advice(
+            "degraded-replica",
+            "Replacing the pod was not possible or did not help.",
+            "Pod ${facts.pod} of ${object.kind} ${object.name} serves worse than its peers. Check its log and node.",
+        ),
+        avoid="a rollback: the other pods run the same revision and serve normally",
+        without_alert="the pod is ready: only an alert on the application's errors or latency shows it",
+    )
     APP_NOT_ANSWERING = Record(
         "AppNotAnswering",
         "The probe is correct, but the application does not respond.",

@@ -10,14 +10,24 @@ from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.ports import Series
 
 _INDEX, _PART = "symptom", "symptom_part"
-_FIELDS = ("fingerprint", "metric", "promql", "quantity", "sign", "threshold", "scrape_seconds", "window_seconds")
+_FIELDS = (
+    "fingerprint",
+    "metric",
+    "promql",
+    "quantity",
+    "sign",
+    "threshold",
+    "scrape_seconds",
+    "window_seconds",
+    "began_as_new_series",
+)
 
 
 def encode_symptoms(symptoms: Iterable[Symptom]) -> Iterator[Series]:
     """Yield the series that ``decode_symptoms`` reads."""
     for index, symptom in enumerate(symptoms):
         settings = {name: str(value) for name in _FIELDS if (value := getattr(symptom, name)) is not None}
-        parts = [("value", Series(settings, symptom.points)), *(("peer", peer) for peer in symptom.peers)]
+        parts = [("value", Series(settings, symptom.points)), ("labels", Series(symptom.labels, symptom.points[-1:]))]
         parts += [("traffic", Series({}, symptom.traffic))] if symptom.traffic else []
         for label, groups in symptom.splits.items():
             parts += [("split", Series({label: name}, points)) for name, points in groups.items()]
@@ -56,5 +66,6 @@ def _decode(parts: dict[str, list[Series]]) -> Symptom:
         points=parts["value"][0].points,
         traffic=next((series.points for series in parts.get("traffic", ())), None),
         splits=splits,
-        peers=parts.get("peer", []),
+        labels=parts["labels"][0].labels,
+        began_as_new_series=settings["began_as_new_series"] == "True",
     )

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
-from functools import reduce
+from functools import lru_cache, reduce
 
 from incident_commander.api.incident import Alert
 from incident_commander.evidence._promql_syntax import Binary, Call, Node, PromQLError, Selector, parse
@@ -43,6 +44,15 @@ def find_alert_rules(alert: Alert, rules: Sequence[Rule], namespace: str) -> lis
     if linked and not candidates:
         return [AlertRule(_parse_bounded(linked), alert.labels, is_loaded=False)]
     return candidates[:_MAX_RULES]
+
+
+def list_namespace_rules(rules: Sequence[Rule], namespace: str) -> Iterator[AlertRule]:
+    """Yield the supported alerting rules that do not exclude the namespace."""
+    scope = {"namespace": namespace, "exported_namespace": namespace}
+    for rule in rules:
+        with suppress(PromQLError):
+            if rule.is_alert and _agrees(rule, scope) and _may_produce(_parse_bounded(rule.expression), scope):
+                yield AlertRule(_parse_bounded(rule.expression), {}, is_loaded=True)
 
 
 def expand_recorded(node: Node, rules: Sequence[Rule], labels: Mapping[str, str], depth: int = _MAX_DEPTH) -> Node:
@@ -92,6 +102,7 @@ def _may_produce(node: Node, labels: Mapping[str, str], overwritten: Mapping[str
     return any(all(m.matches(labels) for m in s.matchers if m.label in known) for s in tree.list_selectors(node))
 
 
+@lru_cache(maxsize=1024)
 def _parse_bounded(expression: str) -> Node:
     try:
         if len(expression) <= _MAX_LENGTH and _is_small(node := parse(expression)):

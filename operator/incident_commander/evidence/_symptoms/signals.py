@@ -33,7 +33,7 @@ _ARITHMETIC: dict[str, Callable[[float, float], float]] = {
 _RATES = frozenset({"rate", "irate", "increase"})
 _AVERAGES = frozenset({"rate", "irate", "avg_over_time", "min_over_time", "max_over_time", "quantile_over_time"})
 _TOTALS = frozenset({"increase", "sum_over_time", "count_over_time"})
-_PLATFORM_METRIC = re.compile(r"(?:kube|kubelet|container|node)_|(?:up|ALERTS)$")
+PLATFORM_METRIC = re.compile(r"(?:kube|kubelet|container|node)_|(?:up|ALERTS)$")
 """Series about Kubernetes objects and scrapes, which the objects' own status explains better."""
 _SECONDS_PER_UNIT = {"seconds": 1.0, "milliseconds": 1e-3, "ms": 1e-3, "microseconds": 1e-6}
 
@@ -79,7 +79,7 @@ def iter_conditions(node: Node, sign: int = 1) -> Iterator[Condition]:
 
 def is_about_application(node: Node) -> bool:
     """Return True if the expression reads an application's, a proxy's or a probe's series."""
-    return any(not _PLATFORM_METRIC.match(tree.get_metric(selector)) for selector in tree.list_selectors(node))
+    return any(not PLATFORM_METRIC.match(tree.get_metric(selector)) for selector in tree.list_selectors(node))
 
 
 def derive_signal(condition: Condition) -> Signal:

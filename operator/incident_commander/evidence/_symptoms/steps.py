@@ -68,7 +68,8 @@ def _locate(values: Sequence[float], threshold: float | None) -> tuple[int, floa
     before = median(history)
     size, noise = fmean(values[split:]) - before, median(abs(value - before) for value in history)
     is_step = size > max(_MIN_DEVIATIONS * noise, _MIN_RELATIVE_SIZE * before)
-    if threshold is not None and before > threshold and (earlier := _locate(values[:split], threshold)):
+    was_breached = threshold is not None and median(values[:split][-_RECOVERED_POINTS:]) > threshold
+    if was_breached and (earlier := _locate(values[:split], threshold)):
         return earlier
     if not is_step:
         return None

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import cached_property
 from statistics import median
 
 from incident_commander.evidence._symptoms.steps import Points, Step, find_step
-from incident_commander.ports import Series
 
 _BASELINE_SECONDS = 300
+_REQUEST_SECONDS = 10
+"""A request is counted only when it ends, which may be after retries or a timeout."""
 
 
 class Quantity(enum.StrEnum):
@@ -52,6 +53,7 @@ class Symptom:
     """The series behind one alert. ``sign`` is 1 if higher is worse and -1 if lower is."""
 
     fingerprint: str
+    """The alert's. Empty for a series of another rule or service, which is read for comparison."""
     metric: str
     promql: str
     quantity: Quantity
@@ -65,18 +67,28 @@ class Symptom:
     """Requests per second. None if the expression does not count requests."""
     splits: Mapping[str, Mapping[str, Points]] = field(default_factory=dict)
     """The value by label and label value, for the labels that the rule aggregates away."""
-    peers: Sequence[Series] = ()
-    """The same value for the namespace's other services."""
+    labels: Mapping[str, str] = field(default_factory=dict)
+    """The labels that identify the service."""
+    began_as_new_series: bool = False
+    """Whether an input series appeared at the step. Its rate then shows one scrape later."""
 
     @cached_property
     def step(self) -> Step | None:
         """The deterioration that the alert reports, if the series shows its start."""
         return find_step(self.points, self.sign, self.threshold)
 
+    @property
+    def onset(self) -> tuple[float, float] | None:
+        """The earliest and latest Unix time at which the service can have got worse."""
+        if self.step is None:
+            return None
+        lag = self.scrape_seconds * (2 if self.began_as_new_series else 1) + _REQUEST_SECONDS
+        return self.step.last_normal_at - lag, self.step.first_bad_at
+
     def format_value(self, value: float) -> str:
         """Format a value with its unit."""
         if self.quantity.is_ratio:
-            return f"{round(100 * value, 0 if value >= 0.1 else 2):g}%"
+            return f"{round(100 * value, 0 if value >= 0.1 else 2):zg}%"
         if self.quantity is Quantity.LATENCY:
             return f"{value:.3g} s" if value >= 0.9995 else f"{1000 * value:.3g} ms"
         return f"{value:,.0f}" if abs(value) >= 100 else f"{value:.3g}"

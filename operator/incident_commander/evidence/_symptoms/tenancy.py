@@ -7,9 +7,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from incident_commander.api import kinds
+from incident_commander.errors import QueryRefused
 from incident_commander.evidence._promql_syntax import Call, Matcher, Node
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.promql import parse_selectors
 from incident_commander.ports import Object
 
 ADDRESSED_KINDS = (kinds.SERVICE, kinds.INGRESS, kinds.HTTP_ROUTE)
@@ -32,8 +34,15 @@ class Tenant:
         own = [obj for obj in objects if fields.namespace(obj) == namespace]
         hosts = {fields.text(rule, "host") for obj in own for rule in fields.items(obj, "spec", "rules")}
         hosts |= {str(host) for obj in own for host in fields.mapping(obj, "spec").get("hostnames") or ()}
-        names = frozenset(map(fields.name, own))
-        return cls(namespace, names, frozenset(hosts - {""} | {f"{name}.{namespace}" for name in names}))
+        return cls(namespace, frozenset(map(fields.name, own)), frozenset(hosts - {""}))
+
+    def owns_all(self, promql: str) -> bool:
+        """Return True if every selector of an expression is confined to this namespace."""
+        try:
+            selectors = parse_selectors(promql)
+        except QueryRefused:
+            return False
+        return all(any(self.owns(Matcher(m.label, m.operator, m.value)) for m in s.matchers) for s in selectors)
 
     def owns(self, matcher: Matcher) -> bool:
         """Return True if the matcher admits only series about this namespace."""
@@ -41,7 +50,9 @@ class Tenant:
             return False
         if "namespace" in matcher.label:
             return matcher.value == self.namespace
-        if (address := _HOST.fullmatch(matcher.value)) and _CLUSTER_SUFFIX.sub("", address[1]) in self.hosts:
+        host = _CLUSTER_SUFFIX.sub("", address[1]) if (address := _HOST.fullmatch(matcher.value)) else ""
+        service, _, namespace = host.partition(".")
+        if host in self.hosts or (service in self.names and namespace == self.namespace):
             return True
         backend = re.fullmatch(rf"(?:httproute/)?{re.escape(self.namespace)}([-_/])(.*)", matcher.value)
         return backend is not None and any(backend[2].startswith(name + backend[1]) for name in self.names)

@@ -14,7 +14,8 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.errors import NotFound, NotRecorded, Throttled, Unavailable
-from incident_commander.evidence._symptoms.gather import SYMPTOM_QUERY, measure_symptoms
+from incident_commander.evidence._symptoms.gather import measure_symptoms
+from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.recording import decode_symptoms
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenant

@@ -17,6 +17,8 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.errors import ClusterError, MetricsUnavailable
 from incident_commander.evidence import namespace_queries, queries
+from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
+from incident_commander.evidence._symptoms.tenancy import Tenant
 from incident_commander.evidence.alert_expression import ALERT_SERIES, is_confined
 from incident_commander.evidence.collect.query_selection import select_queries
 from incident_commander.evidence.edited import ObjectChange, list_edits
@@ -149,9 +151,11 @@ def _iter_metric_citations(incident: Incident) -> Iterator[Citation]:
     citations += status.forecast.evidence if status.forecast is not None else []
     namespace = incident.metadata.namespace or ""
     visible = (namespace, "") if namespace == OPERATOR_NAMESPACE else (namespace,)
+    tenant = Tenant(namespace, frozenset(ref.name for ref in [incident.spec.target_ref] if ref))
     for citation in citations:
         # Redaction can alter an alert's expression after it was confined.
         is_safe = citation.path != ALERT_SERIES or any(is_confined(citation.ref, scope) for scope in visible)
+        is_safe &= citation.path != SYMPTOM_QUERY or tenant.owns_all(citation.ref)
         if citation.kind is CitationKind.METRIC and is_safe:
             yield citation
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from statistics import median
 
 from incident_agents.diagnosis.analysers.running.changed_formats import detect_format_changes
@@ -18,9 +18,8 @@ from incident_agents.diagnosis.finding import (
     add_rollback_advice,
     build_workload_finding,
 )
-from incident_agents.diagnosis.metrics.measures import Measure, measure_of
+from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, find_error_ratios, list_metric_changes
-from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
 from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.symptoms.last_change import find_alert_after_change
@@ -46,7 +45,7 @@ QUESTION = Question(
 )
 
 _MAX_ONSET_DELAY = timedelta(minutes=15)
-"""Errors and alerts must begin within this time after a rollout to be attributed to it."""
+"""Errors must begin within this time after a rollout to be attributed to it."""
 _RECENT_WINDOW = timedelta(minutes=2)
 _MIN_SAMPLES = 3
 """Samples required both before and after the rollout."""
@@ -90,11 +89,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         regression = None
         if since is not None:
             error_ratios = ratios.get(workload.ref, [])
-            regression = (
-                _check_error_ratio(case, error_ratios, since)
-                or _check_error_alerts(case, workload, since)
-                or _check_logs(case, workload, since)
-            )
+            regression = _check_error_ratio(case, error_ratios, since) or _check_logs(case, workload, since)
             regression = regression or _check_caller_timeouts(case, workload, since)
         if (
             regression is not None
@@ -191,21 +186,6 @@ def _check_error_ratio(case: Case, ratios: Sequence[Movement], since: datetime) 
         cited[:2],
         estimate(Basis.CIRCUMSTANTIAL, "baseline", timing=True),
     )
-
-
-def _check_error_alerts(case: Case, workload: Workload, since: datetime) -> _Regression | None:
-    """Return a regression if an error alert for the workload started soon after the rollout."""
-    for alert, subject in find_workload_alerts(case):
-        delay = alert.starts_at.astimezone(UTC) - since
-        is_error_alert = measure_of(alert.name) is Measure.ERRORS
-        if subject.ref == workload.ref and is_error_alert and timedelta(0) <= delay <= _MAX_ONSET_DELAY:
-            minutes = max(1, round(delay.total_seconds() / 60))
-            return _Regression(
-                f"alert {alert.name} began {minutes} min later",
-                [citing.cite_alert(alert)],
-                estimate(Basis.CIRCUMSTANTIAL, timing=True, gaps=1),
-            )
-    return None
 
 
 def _check_logs(case: Case, workload: Workload, since: datetime) -> _Regression | None:

@@ -1,0 +1,129 @@
+"""Relate the measured symptoms to workloads, and group those that stepped together."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
+from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_firing
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api.statement import Citation
+from incident_commander.evidence import citing
+from incident_commander.evidence._symptoms.reader import POD_LABELS, SYMPTOM_QUERY
+from incident_commander.evidence._symptoms.steps import Step, average
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.evidence.series import inline
+from incident_commander.ports import Query
+
+_SAME_ONSET_SECONDS = 120
+_MIN_ONGOING_LEVEL = 0.25
+_SCRAPE_LABELS = frozenset((*POD_LABELS, "namespace", "exported_namespace", "job", "container", "endpoint"))
+_MIN_RATIO_INCREASE, _MIN_SLOWDOWN_FACTOR = 0.02, 2.0
+
+
+@dataclass(frozen=True, slots=True)
+class Reading:
+    """A symptom with the references of the workload that it describes and the one that exports it."""
+
+    symptom: Symptom
+    subject: str
+    exporter: str
+
+
+@dataclass(frozen=True, slots=True)
+class Outage:
+    """An alert's ongoing step."""
+
+    symptom: Symptom
+    step: Step
+    workload: Workload
+    path: frozenset[str]
+    """The workloads that its requests pass through."""
+    stepped: Sequence[Reading]
+    """Every series that got worse at about the same time, the alert's first."""
+    steady: Sequence[Reading]
+    """The error and latency series that did not."""
+
+    @property
+    def on_path(self) -> list[Symptom]:
+        """The series of the request path that got worse."""
+        return [reading.symptom for reading in self.stepped if reading.subject in self.path]
+
+    @property
+    def onset(self) -> tuple[float, float]:
+        """The period in which the outage began, according to the series that showed it first."""
+        return min(filter(None, (symptom.onset for symptom in self.on_path)), key=lambda period: period[::-1])
+
+    def describe(self) -> str:
+        """State the symptom in words and units."""
+        return f"at {self.workload.ref}, {self.symptom.describe()}"
+
+    def cite(self) -> Citation:
+        """Cite the series with a plot."""
+        recent = [point for point in self.symptom.points if point[0] >= self.step.first_bad_at - 600]
+        text = f"{self.symptom.describe()} {inline(recent, at=self.step.first_bad_at)}"
+        return citing.cite_metric(Query(SYMPTOM_QUERY, self.symptom.promql), text)
+
+
+@cached_per_case
+def find_outages(case: Case) -> Iterator[Outage]:
+    """Yield the latest ongoing step of each alerting workload, preferring errors and latency to other values."""
+    if not case.evidence.symptoms:
+        return
+    readings = [_resolve(case, symptom) for symptom in case.evidence.symptoms]
+    firing = {alert.fingerprint for alert in case.alerts if is_firing(case, alert)}
+    ongoing = [reading for reading in readings if _is_ongoing(case, reading.symptom)]
+    alerting = (r for r in ongoing if r.symptom.fingerprint in firing and r.subject in case.by_ref)
+    graph = build_call_graph(case)
+    for ref, group in group_by(alerting, lambda reading: reading.subject).items():
+        latest = max(group, key=lambda r: (r.symptom.quantity.is_service_level, r.symptom.onset))
+        together = [r for r in group if _began_together(r.symptom, latest.symptom)]
+        main = min(together, key=lambda r: (list(Quantity).index(r.symptom.quantity), r.symptom.onset))
+        others = [r for r in readings if r is not main and r.symptom.quantity.is_service_level]
+        stepped = [r for r in others if r in ongoing and _began_together(r.symptom, main.symptom)]
+        # A proxy or probe in the namespace is part of the path, although only what it measures can be a dependency.
+        path = transitive_callees(graph, ref) | {ref, main.exporter}
+        if main.symptom.step and case.is_in_scope(ref, case.by_ref[ref].namespace):
+            steady = [r for r in others if r not in ongoing and _has_recent_samples(case, r.symptom)]
+            yield Outage(main.symptom, main.symptom.step, case.by_ref[ref], path, [main, *stepped], steady)
+
+
+def _resolve(case: Case, symptom: Symptom) -> Reading:
+    """Identify the workload by the alert, or else by a label that names a backend, or else by the scrape target."""
+    subjects, namespace = get_subject_resolver(case), case.evidence.namespace or symptom.labels.get("namespace", "")
+    exporter = subjects.resolve_workload(namespace, *(symptom.labels.get(name, "") for name in (*POD_LABELS, "job")))
+    alerted = [w.ref for alert, w in find_workload_alerts(case) if alert.fingerprint == symptom.fingerprint]
+    if case.incident and symptom.fingerprint:
+        alerted += [workload.ref for workload in case.workloads if workload.ref in case.target_refs]
+    address = re.compile(rf"(?:\w+://)?(?:{re.escape(namespace)}[-_])?([a-z0-9-]*)")
+    hosts = (address.match(value) for name, value in symptom.labels.items() if name not in _SCRAPE_LABELS)
+    named = (subjects.resolve_workload(namespace, host[1], host[1].rpartition("-")[0]) for host in hosts if host)
+    backends = [ref for ref in named if ref not in ("", exporter)]
+    return Reading(symptom, [*alerted, *backends, exporter or subjects.resolve(symptom.labels)][0], exporter)
+
+
+def _is_ongoing(case: Case, symptom: Symptom) -> bool:
+    """Return True if the series made a material step and has not come back."""
+    step, current = symptom.step, average(symptom.points, case.now.timestamp() - symptom.window_seconds)
+    if step is None or current is None or step.scale(current) < _MIN_ONGOING_LEVEL:
+        return False
+    peak = max(step.scale(value) for at, value in symptom.points if at >= step.first_bad_at)
+    if symptom.threshold is not None and 0 <= step.scale(symptom.threshold) <= peak:
+        return True
+    if symptom.quantity.is_ratio:
+        return abs(step.after - step.before) >= _MIN_RATIO_INCREASE
+    # Latency far below its threshold often doubles without any fault.
+    is_near_limit = symptom.threshold is None or step.after >= symptom.threshold / _MIN_SLOWDOWN_FACTOR
+    return symptom.sign < 0 or (is_near_limit and step.after >= _MIN_SLOWDOWN_FACTOR * step.before)
+
+
+def _has_recent_samples(case: Case, symptom: Symptom) -> bool:
+    return symptom.points[-1][0] >= case.now.timestamp() - symptom.window_seconds
+
+
+def _began_together(first: Symptom, second: Symptom) -> bool:
+    return bool(first.onset and second.onset and abs(first.onset[1] - second.onset[1]) <= _SAME_ONSET_SECONDS)

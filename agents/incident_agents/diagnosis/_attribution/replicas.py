@@ -1,0 +1,120 @@
+"""Compare a workload's pods with each other, and with the pods that they replaced."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from incident_agents.diagnosis._attribution.outages import Outage
+from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
+from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api.causes import Cause
+from incident_commander.evidence._symptoms.steps import Points, Step, average
+from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.storage import has_claims
+from incident_commander.evidence.queries import pod_pattern
+from incident_commander.ports import Object
+
+NORMAL, AFFECTED = 0.2, 0.5
+"""Positions on a step, where 0 is the baseline and 1 is the new level."""
+
+
+@dataclass(frozen=True, slots=True)
+class Replicas:
+    """One symptom's samples for each pod of a workload, including deleted pods."""
+
+    workload: Workload
+    symptom: Symptom
+    step: Step
+    by_pod: Mapping[str, Points]
+
+    def get_current(self, pod: Object) -> float | None:
+        """Return a pod's recent value."""
+        since = max(self.step.first_bad_at, self.symptom.points[-1][0] - 2 * self.symptom.window_seconds)
+        return average(self.by_pod.get(fields.name(pod), ()), since)
+
+    def partition(self) -> tuple[list[Object], list[Object]]:
+        """Return the ready pods that are clearly affected, and those that clearly are not."""
+        values = [(pod, self.get_current(pod)) for pod in self.workload.ready]
+        levels = [(pod, self.step.scale(value)) for pod, value in values if value is not None]
+        return [pod for pod, n in levels if n >= AFFECTED], [pod for pod, n in levels if n <= NORMAL]
+
+    def were_affected_without(self, new_pods: Sequence[Object]) -> bool:
+        """Return True if every other pod that served during the outage was affected too."""
+        new = set(map(fields.name, new_pods))
+        last = [points[-1] for name, points in self.by_pod.items() if name not in new and points]
+        levels = [self.step.scale(value) for at, value in last if at >= self.step.first_bad_at]
+        return bool(levels) and min(levels) > NORMAL
+
+    def began_healthy(self, new_pods: Sequence[Object]) -> bool:
+        """Return True if a pod served normally, for longer than a new error counter takes to show."""
+        needed = self.symptom.scrape_seconds * (1.5 if self.symptom.quantity.is_ratio else 0.5)
+        for points in filter(None, (self.by_pod.get(fields.name(pod)) for pod in new_pods)):
+            first_bad_at = next((at for at, value in points if self.step.scale(value) > NORMAL / 4), points[0][0])
+            if first_bad_at - points[0][0] > needed:
+                return True
+        return False
+
+
+def iter_replicas(outage: Outage, workload: Workload) -> Iterator[Replicas]:
+    """Yield each split of the outage's series whose values are the workload's pod names or addresses."""
+    by_address = {fields.text(pod, "status", "podIP"): fields.name(pod) for pod in workload.active_pods}
+    is_pod_name = re.compile(pod_pattern(workload.kind, workload.name)).fullmatch
+    for symptom in outage.on_path:
+        for groups in symptom.splits.values() if symptom.quantity.is_service_level else ():
+            named = {by_address.get(value.rpartition(":")[0] or value, value): p for value, p in groups.items()}
+            if symptom.step and (by_pod := {name: points for name, points in named.items() if is_pod_name(name)}):
+                yield Replicas(workload, symptom, symptom.step, by_pod)
+
+
+def describe_affected_pods(outage: Outage, workload: Workload) -> str | None:
+    """State which of the workload's pods are affected, and their node if only its pods are."""
+    for replicas in iter_replicas(outage, workload):
+        affected, normal = replicas.partition()
+        if len(affected) == len(workload.ready) > 1:
+            return f"all {len(affected)} pods of {workload.short_ref} are affected"
+        if affected and normal:
+            nodes, other_nodes = ({fields.text(p, "spec", "nodeName") for p in pods} for pods in (affected, normal))
+            location = f", on node {min(nodes)}" if len(nodes) == 1 and not nodes & other_nodes else ""
+            names = ", ".join(sorted(map(fields.name, affected))[:3])
+            return f"it affects {len(affected)} of {len(workload.ready)} pods ({names}{location})"
+    return None
+
+
+def find_degraded_replica(outage: Outage, workload: Workload) -> Finding | None:
+    """Return a finding if one pod got worse while all of its identical peers serve normally."""
+    for replicas in iter_replicas(outage, workload):
+        affected, normal = replicas.partition()
+        if (
+            len(affected) == 1
+            and 0 < len(normal) == len(workload.ready) - 1
+            and workload.only_newest(affected + normal)
+        ):
+            return _build_finding(outage, replicas, affected[0], normal)
+    return None
+
+
+def _build_finding(outage: Outage, replicas: Replicas, pod: Object, peers: Sequence[Object]) -> Finding:
+    workload, name = replicas.workload, fields.name(pod)
+    value, usual = (replicas.symptom.format_value(replicas.get_current(p) or 0) for p in (pod, peers[0]))
+    # Members with their own data or role, such as a primary, differ by design.
+    is_replaceable = workload.kind == "Deployment" and not has_claims(workload.object)
+    verb, advice = (
+        (("delete", "pod"), "Replace the pod") if is_replaceable else (("logs",), "Check the pod's role and log")
+    )
+    command = shlex.join(("kubectl", *verb, name, "-n", workload.namespace))
+    return build_workload_finding(
+        Cause.REPLICA_DEGRADED,
+        workload,
+        [pod],
+        confidence=estimate(Basis.OBSERVED, "baseline", "peers") if is_replaceable else MAX_REMARK_CONFIDENCE,
+        summary=f"{outage.describe()}; only pod {name} is affected, at {value} against {usual} for its peers",
+        evidence=[outage.cite()],
+        facts={"remedy": Remedy(advice, command=command)},
+        affected=[outage.workload],
+    )

@@ -1,0 +1,167 @@
+"""Score each change on the request path against an outage's onset."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from datetime import timedelta
+
+from incident_agents.diagnosis._attribution.outages import Outage
+from incident_agents.diagnosis._attribution.replicas import Replicas, iter_replicas
+from incident_agents.diagnosis._attribution.traffic import find_traffic_change, list_traffic
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
+from incident_commander.api.causes import Cause
+from incident_commander.evidence._symptoms.symptom import Quantity
+from incident_commander.evidence._workloads.changes import Change, ChangeKind, list_changes
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.revisions import pods_of_revision
+from incident_commander.ports import Object
+
+_MAX_DELAY_SECONDS = 600
+"""A change that took effect longer than this before the onset is no suspect."""
+_PROPAGATION_SECONDS = 30
+"""For a Service, route or replica count: DNS caches, proxies' reloads and open connections."""
+
+
+class Standing(enum.IntEnum):
+    """How well a change explains an outage."""
+
+    REFUTED = 0
+    EARLIER = 1
+    """The service was healthy for a while after the change."""
+    PLAUSIBLE = 2
+    MEASURED = 3
+
+
+@dataclass(frozen=True, slots=True)
+class Suspect:
+    """A change with its standing, and the observation that limits or supports it."""
+
+    change: Change
+    standing: Standing
+    reason: str = ""
+    rival: Finding | None = None
+    """A finding that explains the outage without the change."""
+
+
+def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> list[Suspect]:
+    """Return the changes around the onset, best first. At most one has measured harm."""
+    since = outage.onset[0] - _MAX_DELAY_SECONDS
+    # A setting takes effect at the next restart, which may be long after its edit.
+    changes = list_changes(case.evidence, timedelta(hours=1, seconds=case.now.timestamp() - since))
+    recent = (
+        c for c in changes if c.workloads & outage.path and c.effective and c.effective[-1].end.timestamp() >= since
+    )
+    suspects = [_score(case, outage, change, findings) for change in recent]
+    suspects.sort(key=lambda suspect: (suspect.standing, suspect.change.at), reverse=True)
+    close = [s for s in suspects if s.standing >= Standing.PLAUSIBLE and s.change.kind is not ChangeKind.RESTART]
+    if len(close) > 1:
+        for suspect in close:
+            other = next(s.change.main_edit for s in close if s is not suspect)
+            reason = f"{other.object.short_ref} was {other.verb} at about the same time"
+            suspects[suspects.index(suspect)] = replace(suspect, standing=Standing.PLAUSIBLE, reason=reason)
+    return suspects
+
+
+def _score(case: Case, outage: Outage, change: Change, findings: Sequence[Finding]) -> Suspect:
+    rollouts = list(_iter_rollouts(case, outage, change))
+    if outage.symptom.quantity.is_service_level and any(_has_only_new_pods_affected(*pair) for pair in rollouts):
+        return Suspect(change, Standing.MEASURED, "only the new pods are affected")
+    if reason := next(_iter_refutations(case, outage, change, rollouts), None):
+        return Suspect(change, Standing.REFUTED, reason)
+    rival = next((finding for finding in findings if _is_rival(case, outage, change, finding)), None)
+    earliest, latest = outage.onset
+    earliest -= 0 if change.kind in (ChangeKind.RELEASE, ChangeKind.CONFIG) else _PROPAGATION_SECONDS
+    coincides = any(start.timestamp() <= latest and earliest <= end.timestamp() for start, end in change.effective)
+    if not coincides or any(replicas.began_healthy(new_pods) for replicas, new_pods in rollouts):
+        return Suspect(change, Standing.EARLIER, "the service was healthy for a while after that", rival)
+    if rival is not None:
+        return Suspect(change, Standing.PLAUSIBLE, f"{rival.cause} would also explain it", rival)
+    doubt = next(_iter_doubts(case, outage, change), "")
+    return Suspect(change, Standing.PLAUSIBLE if doubt else Standing.MEASURED, doubt)
+
+
+def _iter_rollouts(case: Case, outage: Outage, change: Change) -> Iterator[tuple[Replicas, Sequence[Object]]]:
+    """Yield the per-pod series of each workload that the change rolled out, with the pods that it created."""
+    for edit in change.edits:
+        workload = case.by_ref.get(str(edit.object))
+        # A StatefulSet's new pods continue the series of the old ones.
+        if workload and workload.kind != "StatefulSet" and edit.revision and edit.is_current:
+            revisions = (revision for revision in workload.revisions if revision.number >= edit.revision.number)
+            new_pods = [pod for revision in revisions for pod in pods_of_revision(revision, workload.pods)]
+            yield from ((replicas, new_pods) for replicas in iter_replicas(outage, workload))
+
+
+def _has_only_new_pods_affected(replicas: Replicas, new_pods: Sequence[Object]) -> bool:
+    affected, normal = (set(map(fields.name, pods)) for pods in replicas.partition())
+    new = set(map(fields.name, new_pods))
+    return bool(affected and normal) and affected <= new and not normal & new and not replicas.began_healthy(new_pods)
+
+
+def _iter_refutations(
+    case: Case, outage: Outage, change: Change, rollouts: Sequence[tuple[Replicas, Sequence[Object]]]
+) -> Iterator[str]:
+    if change.effective[0].start.timestamp() > outage.onset[1]:
+        yield "the symptom began before that"
+    for replicas, new_pods in rollouts:
+        is_latest = replicas.workload.revisions[0] in (edit.revision for edit in change.edits)
+        if len(change.edits) == 1 and is_latest and replicas.were_affected_without(new_pods):
+            yield "the old pods were affected too"
+        if any(pod in new_pods for pod in replicas.partition()[1]):
+            yield "some of the new pods serve normally"
+    if traffic := find_traffic_change(outage):
+        yield traffic
+    graph = build_call_graph(case)
+    related = outage.path.union(*(transitive_callers(graph, ref) | {ref} for ref in change.workloads))
+    unrelated = sorted({r.subject for r in outage.stepped if r.subject in case.by_ref} - related)
+    if len(unrelated) > 1:
+        yield f"{unrelated[0]} and other unrelated services got worse at the same time"
+
+
+def _iter_doubts(case: Case, outage: Outage, change: Change) -> Iterator[str]:
+    symptom, graph = outage.symptom, build_call_graph(case)
+    if not symptom.quantity.is_service_level:
+        yield "the value does not show that requests are served worse"
+    elif not list_traffic(outage) and not (symptom.quantity is Quantity.AVAILABILITY and symptom.points[-1][1] == 0):
+        yield "no request rate shows whether the traffic changed"
+    dependants = change.workloads.union(*(transitive_callers(graph, ref) for ref in change.workloads))
+    for reading in outage.stepped[1:]:
+        if reading.subject in case.by_ref and reading.subject not in (*dependants, outage.workload.ref):
+            yield f"{reading.subject}, which does not depend on it, got worse too"
+    for ref in sorted(outage.path.intersection(case.by_ref) - dependants):
+        if case.list_unhealthy_pods(case.by_ref[ref]):
+            yield f"the dependency {ref} is unhealthy"
+    is_dependency = outage.workload.ref not in change.workloads and outage.workload.ref in dependants
+    if is_dependency and change.kind is ChangeKind.RELEASE and _is_measured_healthy(outage, change.workloads):
+        yield "its own requests are served as before"
+
+
+def _is_measured_healthy(outage: Outage, refs: frozenset[str]) -> bool:
+    """Return True if the alert's quantity is steady at one of the workloads, and none of them got worse."""
+    steady = (reading for reading in outage.steady if reading.symptom.quantity is outage.symptom.quantity)
+    return any(r.subject in refs for r in steady) and not any(r.subject in refs for r in outage.stepped)
+
+
+def _is_rival(case: Case, outage: Outage, change: Change, finding: Finding) -> bool:
+    """Return True if a confident finding locates the fault in something that the change did not touch."""
+    if finding.confidence < CONFIDENCE_THRESHOLD or finding.coincides or finding.cause.record.inferred:
+        return False
+    graph = build_call_graph(case)
+    touched = change.workloads | set(map(str, change.objects))
+    callers = touched.union(*(transitive_callers(graph, ref) for ref in change.workloads))
+    if finding.depends_on & touched or finding.cause is Cause.DEPENDENCY_ADDRESS_WRONG:
+        return False
+    if str(finding.object) not in callers:
+        is_own_part = (
+            str(finding.object).startswith(("Service/", "Ingress/", "Horizontal")) and finding.affected & touched
+        )
+        return not is_own_part and (finding.object is None or bool(finding.affected & outage.path))
+    blamed = finding.depends_on & outage.path.union(*(transitive_callees(graph, ref) for ref in change.workloads))
+    if blamed - callers:
+        return not _is_measured_healthy(outage, blamed - callers)
+    names_dependency = not blamed and not {"dependency", "unreachableHost"}.isdisjoint(finding.facts)
+    return names_dependency or finding.cause is Cause.TRAFFIC_SURGE

@@ -1,0 +1,177 @@
+"""The attribution stage: rank what the alert's own series shows against the analysers' findings."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from datetime import timedelta
+
+from incident_agents.diagnosis._attribution.findings import build_change_finding
+from incident_agents.diagnosis._attribution.outages import Outage, find_outages
+from incident_agents.diagnosis._attribution.replicas import describe_affected_pods, find_degraded_replica
+from incident_agents.diagnosis._attribution.scoring import Standing, Suspect, score_changes
+from incident_agents.diagnosis._attribution.traffic import describe_affected_group, find_traffic_change
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
+from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_status_or_scrape_alert
+from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
+from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure
+from incident_commander.api.causes import Cause
+from incident_commander.api.hypothesis_check import HypothesisCheck
+from incident_commander.evidence import citing
+from incident_commander.evidence._symptoms.signals import PLATFORM_METRIC
+from incident_commander.evidence._workloads.changes import ChangeKind, list_changes
+from incident_commander.evidence.alert_expression import list_selectors
+
+_ANALYSER = "regressions"
+_TIMING_CAUSES = (Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED, Cause.REPLICAS_CHANGED)
+_MAX_QUOTE_LENGTH = 160
+
+
+def drop_superseded(case: Case, findings: Sequence[Finding]) -> list[Finding]:
+    """Remove the findings that blame a change to healthy pods, where a measured onset decides that instead."""
+    measured = {ref for outage in find_outages(case) for ref in _list_measured(case, outage)}
+    return [f for f in findings if f.cause not in _TIMING_CAUSES or str(f.object) not in measured]
+
+
+def attribute(case: Case, ranked: Sequence[Finding]) -> list[Finding]:
+    """Add the change or replica behind each outage to the ranked findings. Return them best first."""
+    findings = list(ranked)
+    for outage in find_outages(case):
+        # Only the measurement may lead to a rollback of healthy pods.
+        measured = _list_measured(case, outage)
+        findings = [_withhold_rollback(f) if f in ranked and str(f.object) in measured else f for f in findings]
+        if (best := _explain(case, outage, ranked)) and not any(f.key == best.key for f in findings):
+            findings = [best, *(_subordinate(finding, best, outage) for finding in findings)]
+    if not any(finding.confidence >= CONFIDENCE_THRESHOLD for finding in findings):
+        findings += filter(None, [_suspect_last_change(case)])
+    return sorted(findings, key=lambda finding: -finding.confidence)
+
+
+def add_symptom(case: Case, finding: Finding) -> Finding:
+    """Open an Unknown finding with the symptom and what the measurement rules out, and cite it in any other."""
+    outage = next((o for o in find_outages(case) if not finding.affected or o.path & finding.affected), None)
+    if outage is None or outage.cite() in finding.evidence:
+        return finding
+    if finding.cause is not Cause.UNKNOWN:
+        return replace(finding, evidence=(*finding.evidence, outage.cite()))
+    traffic = find_traffic_change(outage)
+    notes = [
+        outage.describe(),
+        traffic,
+        describe_affected_pods(outage, outage.workload),
+        describe_affected_group(outage),
+    ]
+    refuted = (s for s in score_changes(case, outage, ())[:1] if s.standing is Standing.REFUTED and not traffic)
+    notes += (f"{_describe_change(suspect)}, but {suspect.reason}" for suspect in refuted)
+    summary = "; ".join(filter(None, (*notes, finding.summary)))
+    return replace(finding, summary=summary, evidence=(outage.cite(), *finding.evidence))
+
+
+def _list_measured(case: Case, outage: Outage) -> list[str]:
+    """Return the workloads on the path of an error or latency outage whose pods show no failure themselves."""
+    refs = sorted(outage.path.intersection(case.by_ref)) if outage.symptom.quantity.is_service_level else ()
+    return [ref for ref in refs if _is_healthy(case, ref)]
+
+
+def _is_healthy(case: Case, ref: str) -> bool:
+    workload = case.by_ref.get(ref)
+    return workload is not None and bool(workload.ready) and not case.list_unhealthy_pods(workload)
+
+
+def _explain(case: Case, outage: Outage, ranked: Sequence[Finding]) -> Finding | None:
+    suspects = (suspect for suspect in score_changes(case, outage, ranked) if _is_revertible(case, suspect))
+    suspect = next(suspects, None)
+    finding = _build_finding(case, outage, suspect, ranked) if suspect else None
+    if suspect is None or suspect.standing < Standing.PLAUSIBLE:
+        explained = {str(f.object) for f in ranked if f.confidence >= CONFIDENCE_THRESHOLD and f.cause.record.resource}
+        candidates = (case.by_ref[ref] for ref in _list_measured(case, outage) if ref not in explained)
+        replicas = list(filter(None, (find_degraded_replica(outage, workload) for workload in candidates)))
+        finding = replicas[0] if len(replicas) == 1 and not find_traffic_change(outage) else finding
+    message = citing.redact_and_truncate(outage.symptom.describe(), 256)
+    checks = (
+        HypothesisCheck(name="ExplainsSymptom", passed=True, message="it is on the path of the alert's requests"),
+        HypothesisCheck(name="DiffersFromBaseline", passed=True, message=message),
+    )
+    return finding and replace(finding.shorten(), analyser=_ANALYSER, checks=checks)
+
+
+def _suspect_last_change(case: Case) -> Finding | None:
+    """Offer a workload's last change before an alert whose series is unavailable or has no baseline."""
+    for alert, workload in find_workload_alerts(case):
+        measured = (symptom for symptom in case.evidence.symptoms if symptom.fingerprint == alert.fingerprint)
+        if is_status_or_scrape_alert(alert) or alert not in find_unexplained_alerts(case):
+            continue
+        if (selectors := list_selectors(alert)) and all(PLATFORM_METRIC.match(s.metric or "") for s in selectors):
+            continue
+        own = [change for change in list_changes(case.evidence) if workload.ref in change.workloads]
+        if not own or not own[-1].effective or not timedelta() <= alert.starts_at - own[-1].at <= MAX_ALERT_DELAY:
+            continue
+        suspect = Suspect(own[-1], Standing.PLAUSIBLE)
+        if _is_revertible(case, suspect) and all(s.points[0][0] > own[-1].at.timestamp() for s in measured):
+            finding = build_change_finding(
+                case,
+                suspect.change,
+                confidence=estimate(Basis.CIRCUMSTANTIAL, timing=True, alternatives=1),
+                summary=f"alert {alert.name} began after {_describe_change(suspect)}, but only the timing links them",
+                evidence=[citing.cite_alert(alert)],
+                measured=False,
+            )
+            return replace(finding.shorten(), analyser=_ANALYSER)
+    return None
+
+
+def _is_revertible(case: Case, suspect: Suspect) -> bool:
+    """Return False for a change that is refuted, already replaced or ours. Failing pods have their own analysers."""
+    change = suspect.change
+    is_users = change.is_current and not change.is_own and change.kind is not ChangeKind.RESTART
+    return is_users and suspect.standing > Standing.REFUTED and all(_is_healthy(case, ref) for ref in change.workloads)
+
+
+def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequence[Finding]) -> Finding:
+    change, is_measured = suspect.change, suspect.standing is Standing.MEASURED
+    changed = [case.by_ref[ref] for ref in sorted(change.workloads & outage.path)]
+    confident = [f for f in ranked if f.confidence >= CONFIDENCE_THRESHOLD and not f.coincides]
+    is_weak = suspect.standing is Standing.EARLIER or not outage.symptom.quantity.is_service_level
+    if is_measured:
+        confidence = estimate(Basis.OBSERVED, "baseline", suspect.reason, timing=True)
+    elif suspect.rival or (is_weak and confident):
+        confidence = min(MAX_REMARK_CONFIDENCE, 100 - confident[0].confidence)
+    else:
+        confidence = estimate(Basis.CIRCUMSTANTIAL, "baseline", timing=not is_weak, alternatives=1)
+    summary = f"{outage.describe()}, {'when' if is_measured else 'possibly because'} {_describe_change(suspect)}"
+    summary += "" if is_measured else f", but {suspect.reason}"
+    notes = [describe_affected_pods(outage, changed[0]), describe_affected_group(outage)]
+    evidence = [outage.cite()]
+    if mechanism := next((f for f in confident if f.affected & change.workloads and f is not suspect.rival), None):
+        notes.append(mechanism.summary)
+        evidence += mechanism.evidence[:4]
+    summary = "; ".join(filter(None, (summary, *notes)))
+    if mechanism is None and (failure := deepest_failure(case, changed)):
+        summary += failure.after(changed[0], _MAX_QUOTE_LENGTH)
+        evidence.append(failure.citation)
+    finding = build_change_finding(
+        case, change, confidence=confidence, summary=summary, evidence=evidence, measured=is_measured
+    )
+    return replace(finding, affected=finding.affected | {outage.workload.ref})
+
+
+def _describe_change(suspect: Suspect) -> str:
+    return f"{suspect.change.description} at {suspect.change.at:%H:%M}Z"
+
+
+def _withhold_rollback(finding: Finding) -> Finding:
+    return replace(finding, facts={name: value for name, value in finding.facts.items() if name != "servedRevision"})
+
+
+def _subordinate(finding: Finding, best: Finding, outage: Outage) -> Finding:
+    """Rank a finding about the same requests below their explanation."""
+    cap = min(100 - best.confidence, MAX_REMARK_CONFIDENCE)
+    if best.confidence < CONFIDENCE_THRESHOLD or finding.confidence <= cap or not finding.affected & outage.path:
+        return finding
+    reasons = (*finding.reasons, f"{cap} at most: the alert's series points to {best.cause}")
+    explained_by = finding.explained_by if best.coincides else finding.explained_by | {best.key}
+    return replace(finding, confidence=cap, reasons=reasons, explained_by=explained_by)

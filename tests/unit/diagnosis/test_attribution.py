@@ -1,0 +1,159 @@
+"""A change is blamed for errors or latency only if the alert's own series shows that it made the service worse."""
+
+import random
+from dataclasses import replace
+from urllib.parse import quote_plus
+
+import pytest
+
+from incident_agents.diagnosis.engine import diagnose
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Alert
+from incident_commander.evidence._symptoms.recording import decode_symptoms, encode_symptoms
+from incident_commander.evidence.collect.gatherer import gather
+from incident_commander.evidence.evidence import build_target_ref
+from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.dataplane._monitoring import RequestMonitoring
+from incident_rehearsal.dataplane.traffic import Traffic
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.world import World
+
+RELEASES = {"1": {}, "harmless": {}, "failing": {"error_ratio": 0.3}, "slow": {"delay_seconds": 0.9}}
+
+
+class Shop:
+    """A client calls web, which calls api. Another client calls mail and search."""
+
+    def __init__(self, monitoring=None):
+        self.monitoring = monitoring or RequestMonitoring()
+        self.world = world = World(1, rules=())
+        world.add_namespace("shop")
+        world.add_node("node-1", cpu="16")
+        Traffic(world, self.monitoring)
+        self.outside = {}
+        self.api, self.web = self.add("api", 2), self.add("web", 3, upstreams=("api",), failing_paths=("/export",))
+        self.add("mail"), self.add("search")
+        self.add("client", requests_per_second={"web": 10, "mail": 2, "search": 2})
+        self.wait(300)
+
+    def add(self, name, replicas=1, **behaviour):
+        def run(context):
+            return Behaviour(**behaviour | RELEASES[context.tag] | self.outside.get(name, {}))
+
+        env = {"API_URL": "http://api:8080"} if name == "web" else {}
+        service = Service(self.world, "shop", name, run, tuple(RELEASES), replicas, env=env)
+        service.deploy()
+        return service
+
+    def wait(self, seconds):
+        self.world.clock.advance(seconds)
+
+    def degrade(self, name, pods=None):
+        """Make running pods fail for a reason outside the cluster. Unless ``pods`` is given, new ones fail too."""
+        self.outside[name] = {} if pods else RELEASES["failing"]
+        running = [c for pod, c in self.world.kubelet.running() if pod["metadata"]["name"].startswith(name)]
+        for container in running[:pods]:
+            container.behaviour = replace(container.behaviour, **RELEASES["failing"])
+
+    async def gather(self, link=None):
+        self.wait(self.monitoring.for_seconds + 120)
+        world = self.world
+        alerts = [
+            Alert.model_validate({**alert, "status": "firing", "endsAt": None} | (link or {}))
+            for alert in world.alertmanager.active()
+            if alert["labels"]["service"] == "web"
+        ]
+        assert alerts
+        target = build_target_ref(world.api.get(kinds.DEPLOYMENT, "shop", "web"))
+        ports = {"cluster": world.cluster(), "metrics": world.metrics(), "clock": world.clock}
+        return await gather(target, namespace="shop", alerts=alerts, **ports)
+
+    async def diagnose(self, link=None):
+        evidence = await self.gather(link)
+        return diagnose(evidence, None, evidence.captured_at).hypotheses
+
+
+def summarise(hypothesis):
+    return hypothesis.cause, hypothesis.object.name, "measuredHarm" in hypothesis.facts
+
+
+def authorises_revert(hypotheses):
+    return any({"measuredHarm", "servedRevision"} & h.facts.keys() for h in hypotheses)
+
+
+@pytest.mark.parametrize("seed", range(6))
+async def test_names_and_the_form_of_the_rule_change_no_diagnosis(seed):
+    shop = Shop(RequestMonitoring.generate(random.Random(seed)))
+    shop.web.roll_out(tag=("failing", "slow")[seed % 2])
+    top, *_ = await shop.diagnose()
+    assert (summarise(top), top.confidence) == ((Cause.HARMFUL_CHANGE, "web", True), 88)
+    assert ("the error ratio rose from 0% to", "latency rose from")[seed % 2] in top.summary
+    assert "rate(" not in top.summary
+
+
+async def test_a_dependencys_release_is_found_from_a_link_without_an_expression():
+    shop = Shop(RequestMonitoring(error_alert="RolloutScrapeProblem"))
+    shop.api.roll_out(tag="failing")
+    top, *_ = await shop.diagnose({"generatorURL": "http://vmalert:8880/vmalert/alert?group_id=1&alert_id=2"})
+    assert summarise(top) == (Cause.HARMFUL_CHANGE, "api", True)
+
+
+async def test_two_close_suspects_need_approval():
+    shop = Shop()
+    shop.api.roll_out(tag="harmless")
+    shop.web.roll_out(tag="failing")
+    shop.degrade("api")
+    top, *_ = await shop.diagnose()
+    assert (top.cause, authorises_revert([top])) == (Cause.HARMFUL_CHANGE, False)
+
+
+COINCIDENCES = {
+    "earlier onset": (lambda shop: (shop.degrade("web"), shop.wait(40)), None, "began before"),
+    "later onset": (None, lambda shop: (shop.wait(100), shop.degrade("web")), "healthy for a while"),
+    "failing dependency": (None, lambda shop: shop.degrade("api"), "api"),
+    "shared cause": (None, lambda shop: [shop.degrade(name) for name in ("web", "mail", "search")], ""),
+    "new client": (
+        None,
+        lambda shop: shop.add("crawler", requests_per_second={"web": 2}, request_path="/export"),
+        "traffic rose from",
+    ),
+}
+
+
+@pytest.mark.parametrize("is_proxy", [False, True])
+@pytest.mark.parametrize("coincidence", COINCIDENCES)
+async def test_a_harmless_release_is_not_blamed(coincidence, is_proxy):
+    before, after, explanation = COINCIDENCES[coincidence]
+    shop = Shop(RequestMonitoring(is_proxy=is_proxy, error_alert="HighErrorRate"))
+    for event in filter(None, (before, lambda shop: shop.web.roll_out(tag="harmless"), after)):
+        event(shop)
+    hypotheses = await shop.diagnose()
+    assert not authorises_revert(hypotheses)
+    assert explanation in hypotheses[0].summary
+
+
+async def test_timing_alone_only_offers_the_rollback():
+    shop = Shop(RequestMonitoring(error_alert="HighErrorRate"))
+    shop.web.roll_out(tag="slow")
+    hypotheses = await shop.diagnose({"generatorURL": "/graph?g0.expr=" + quote_plus("unscraped > 1")})
+    assert (hypotheses[0].cause, authorises_revert(hypotheses)) == (Cause.HARMFUL_CHANGE, False)
+
+
+async def test_one_bad_replica_is_named_instead_of_the_release():
+    shop = Shop()
+    shop.web.roll_out(tag="harmless")
+    shop.wait(30)
+    shop.degrade("web", pods=1)
+    top, *_ = await shop.diagnose()
+    (failing,) = (pod["metadata"]["name"] for pod, c in shop.world.kubelet.running() if c.behaviour.error_ratio)
+    assert (top.cause, top.facts["pod"]) == (Cause.REPLICA_DEGRADED, failing)
+    assert top.facts["remedy"].endswith(f"kubectl delete pod {failing} -n shop")
+
+
+async def test_recorded_symptoms_replay_unchanged():
+    shop = Shop()
+    shop.web.roll_out(tag="failing")
+    symptoms = (await shop.gather()).symptoms
+    assert symptoms[0].splits
+    assert decode_symptoms(list(encode_symptoms(symptoms))) == list(symptoms)

@@ -1,0 +1,61 @@
+"""The onset of a symptom, and its course after a fix."""
+
+import random
+from datetime import UTC, datetime
+
+import pytest
+
+from incident_commander.evidence._symptoms.recovery import Course, assess_recovery
+from incident_commander.evidence._symptoms.steps import find_step
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+
+
+def sample(values):
+    return [(15.0 * n, value) for n, value in enumerate(values)]
+
+
+def count_errors(rng, ratios, requests=75):
+    """Return a one-minute error ratio over random requests."""
+    failed = [sum(rng.random() < ratio for _ in range(requests)) for ratio in ratios]
+    return sample(sum(failed[max(0, n - 3) : n + 1]) / requests / min(4, n + 1) for n in range(len(failed)))
+
+
+def test_the_onset_is_found_among_chronic_errors_and_earlier_outages():
+    for seed in range(200):
+        rng = random.Random(seed)
+        chronic, ratio = rng.choice((0, 0.005)), rng.choice((0.2, 0.5, 1))
+        before = [chronic] * 10 + [rng.choice((chronic, 1))] * rng.randint(1, 30) + [chronic] * rng.randint(16, 60)
+        step = find_step(count_errors(rng, before + [ratio] * rng.randint(6, 80)), 1, 0.05)
+        assert abs(step.first_bad_at - 15 * len(before)) <= 15, seed
+        assert step.after == pytest.approx(ratio, abs=0.08), seed
+
+
+def test_a_failure_that_later_got_worse_is_dated_by_its_first_breach():
+    assert find_step(sample([0] * 20 + [0.07] * 20 + [0.9] * 10), 1, 0.05).first_bad_at == 300
+
+
+def test_a_slow_climb_is_not_dated_by_its_end():
+    assert find_step(sample([0.1] * 20 + [0.1 + n / 50 for n in range(60)]), 1, 1.0).last_normal_at < 15 * 35
+
+
+@pytest.mark.parametrize("values", [[], [0.3], [0.3] * 50, [0, 0] + [0.3] * 50, [0.3, 0.31] * 25])
+def test_a_series_without_a_different_baseline_has_no_step(values):
+    assert find_step(sample(values), 1, 0.05) is None
+
+
+@pytest.mark.parametrize(
+    ("after", "traffic", "course"),
+    [
+        ([0.01] * 12, 10, Course.RECOVERED),
+        ([0.0] * 12, 1, Course.UNKNOWN),
+        ([], 10, Course.UNKNOWN),
+        ([0.1] * 12, 10, Course.BETTER),
+        ([0.38] * 12, 10, Course.UNCHANGED),
+        ([0.9] * 12, 10, Course.WORSE),
+    ],
+)
+def test_a_fix_is_compared_with_the_baseline_and_the_outage(after, traffic, course):
+    points, requests = sample([0] * 20 + [0.4] * 10 + after), sample([10] * 30 + [traffic] * 12)
+    symptom = Symptom("f", "calls", "", Quantity.ERROR_RATIO, 1, 0.05, 15, 60, points, requests)
+    fixed_at, now = (datetime.fromtimestamp(at, UTC) for at in (440, 620))
+    assert assess_recovery(symptom, fixed_at, fixed_at, now).course is course
