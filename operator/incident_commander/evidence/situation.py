@@ -38,12 +38,19 @@ _HISTORY: dict[str, Kind] = {
 }
 _RELATED_KINDS: dict[str, tuple[Kind, ...]] = {
     **{kind: (history, kinds.SERVICE, kinds.NETWORK_POLICY) for kind, history in _HISTORY.items()},
-    "ConfigMap": WORKLOAD_KINDS,
+    **dict.fromkeys(("ConfigMap", "Ingress", "HTTPRoute"), (*WORKLOAD_KINDS, kinds.SERVICE)),
     "Service": WORKLOAD_KINDS,
     "PersistentVolumeClaim": WORKLOAD_KINDS,
 }
 """Kinds listed in the target's namespace, by target kind."""
-_REVERTIBLE_KINDS = (kinds.CONFIG_MAP, kinds.SERVICE, kinds.HORIZONTAL_POD_AUTOSCALER, kinds.CRON_JOB)
+_REVERTIBLE_KINDS = (
+    kinds.CONFIG_MAP,
+    kinds.SERVICE,
+    kinds.HORIZONTAL_POD_AUTOSCALER,
+    kinds.CRON_JOB,
+    kinds.INGRESS,
+    kinds.HTTP_ROUTE,
+)
 """Kinds that RevertChange supports, in addition to scaled workloads."""
 _READABLE_KINDS = frozenset({*VOTER_SCOPE.kinds, *_REVERTIBLE_KINDS, kinds.ROLLOUT})
 """Kinds that the planner, voters and executor may read. Requesting others would add denials to the audit log."""

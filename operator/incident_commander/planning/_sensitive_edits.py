@@ -65,14 +65,16 @@ def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Ob
     name = _split_words(*context, change.key)
     if change.is_amount and _TUNING.search(_split_words(change.key)):
         return None
-    if any(holds_secret(change.key, value) for value in (change.old, change.new)):
+    if any(
+        "@" in value if change.is_endpoint else holds_secret(change.key, value) for value in (change.old, change.new)
+    ):
         return "a credential"
     text = f"{name} {_split_words(change.old)} | {name} {_split_words(change.new)}"
     if category := next((category for category, pattern in _CATEGORIES.items() if pattern.search(text)), None):
         return category
     by_name = {fields.name(service): service for service in services}
     hosts = change.list_changed_hosts(fields.namespace(services[0]) if services else "")
-    hosts |= {change.old, change.new} & by_name.keys()
+    hosts |= {re.split(r"[\s=]", value)[-1].strip("\"',;") for value in (change.old, change.new)} & by_name.keys()
     is_database_setting = _DATABASE.search(text) and (hosts or _LOCATION.search(_split_words(change.key)))
     if is_database_setting or any(is_database_service(by_name[host]) for host in hosts & by_name.keys()):
         return "a database address"
