@@ -31,7 +31,7 @@ class Shop:
     def __init__(self, *traits, kind="Deployment", rules=False, mode=Mode.AUTO, policies=()):
         services = [ServiceSpec("shop", "web", kind, traits=traits), ServiceSpec("shop", "db", replicas=1)]
         self.site = Site(1, services, (), () if rules else [rule.alert for rule in STOCK_RULES], stock_monitoring=True)
-        policy = build_policy(mode, detection="Watch", verification={"windowSeconds": 120})
+        policy = build_policy(mode, detection="Watch", release_grace_seconds=0, verification={"windowSeconds": 120})
         self.world, self.web = self.site.world, self.site.workloads["shop/web"]
         self.system = RehearsedSystem(self.world, policies=[policy, *policies], destinations={"pager": Pager()})
 

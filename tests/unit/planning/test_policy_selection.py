@@ -161,6 +161,7 @@ EVERY_FIELD = RemediationPolicySpec(
     user_edits=UserEdits.OVERRIDE,
     revert_harmful_edits=True,
     detection=Detection.WATCH,
+    release_grace_seconds=45,
     network_policies=NetworkPolicies.ENFORCED,
 )
 

@@ -1,0 +1,230 @@
+"""Revision records of both journals and their inferred fallback, on simulated controllers without the operator."""
+
+import copy
+import random
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from incident_commander.actions.action import Bounds
+from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander.api import kinds
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, OPERATOR_NAMESPACE
+from incident_commander.api.plan import ActionName
+from incident_commander.compat._revisions import was_never_ready
+from incident_commander.evidence._workloads.revisions_order import identify_template
+from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.evidence.situation import read_situation
+from incident_commander.history.changes import _revision_recorder
+from incident_commander.history.changes._revision_log import MAX_TEMPLATES, RevisionLog, find_common_records, parse_log
+from incident_commander.history.changes.memory import Memory
+from incident_commander.history.changes.watched import WRITERS, store_names
+from incident_commander.planning._rollbacks import explain_unfit_revision
+from incident_commander.ports._revision_records import Observed
+from incident_rehearsal.behaviour import Behaviour, Exit, Image
+from incident_rehearsal.identities import service_account
+from incident_rehearsal.journals import start_journals
+from incident_rehearsal.objects import kube_time
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.world import World
+
+EACH_KIND = pytest.mark.parametrize(
+    "kind", [kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET], ids=lambda kind: kind.kind
+)
+NOW = datetime(2026, 1, 5, tzinfo=UTC)
+
+
+class Releases:
+    def __init__(self, kind=kinds.DEPLOYMENT, **spec):
+        self.kind, self.world, self.crashing = kind, World(3, rules=()), {"bad"}
+        self.journals = start_journals(self.world.api.store, self.world.clock)
+        self.world.add_namespace("shop")
+        self.world.add_node("a")
+        service = Service(self.world, "shop", "app", self._behave, ("1", "2", "3", "bad"), 1)
+        self.world.registry.publish(Image(service.repository, frozenset(service.tags), self._behave))
+        self.repository, body = service.repository, service.build_deployment()
+        if kind != kinds.DEPLOYMENT:
+            del body["spec"]["strategy"], body["spec"]["replicas"]
+        if kind == kinds.STATEFUL_SET:
+            body["spec"] |= {"serviceName": "app", "replicas": 1, "podManagementPolicy": "Parallel"}
+        body["spec"] |= spec
+        self.world.apply(kind, "shop", body)
+        self.first = self.workload["spec"]["template"]
+        self.wait(150)
+
+    def _behave(self, context):
+        return Behaviour(exit_after=1.0, exit=Exit(1)) if context.tag in self.crashing else Behaviour()
+
+    @property
+    def workload(self):
+        return self.world.api.get(self.kind, "shop", "app")
+
+    def wait(self, seconds):
+        self.world.clock.advance_to(self.world.clock.now() + timedelta(seconds=seconds))
+
+    def release(self, tag, *, seconds=30, manager="helm", note="", **container):
+        template = copy.deepcopy(self.first)
+        template["spec"]["containers"][0] |= {"image": f"{self.repository}:{tag}", **container}
+        template["metadata"] |= {"annotations": {"pipeline": note}} if note else {}
+        self.world.api.change(
+            self.kind, "shop", "app", lambda old: old | {"spec": old["spec"] | {"template": template}}, manager=manager
+        )
+        self.wait(seconds)
+        return template
+
+    async def read(self, *, recorded=True):
+        cluster = self.world.cluster(service_account("executor"))
+        memory = Memory(cluster, self.world.clock.now, OPERATOR_NAMESPACE) if recorded else None
+        return await read_situation(cluster, build_target_ref(self.workload), memory)
+
+    async def explain_rollback(self, *, recorded=True, action=ActionName.ROLLBACK_ROLLOUT):
+        situation, now = await self.read(recorded=recorded), self.world.clock.now()
+        step = CATALOGUE[action].plan(situation, {}, bounds=Bounds(), issued_at=now, step_name="restore")
+        return explain_unfit_revision(step, situation, now)
+
+    def read_stored(self):
+        return self.world.api.store.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, store_names(WRITERS[0])[0])["data"]
+
+
+@EACH_KIND
+@pytest.mark.parametrize("note", ["", "run 8"], ids=["same-template", "old-image"])
+async def test_a_return_to_an_older_release_withdraws_the_newer_one_until_it_is_retried(kind, note):
+    app = Releases(kind)
+    app.release("2")
+    assert await app.explain_rollback() is None
+    app.release("1", note=note)
+    for recorded in (True, False):
+        assert "withdrawn by a user" in await app.explain_rollback(recorded=recorded)
+    for tag in ("2", "3"):
+        app.release(tag, note=note)
+        assert [await app.explain_rollback(recorded=recorded) for recorded in (True, False)] == [None, None]
+
+
+async def test_a_reverted_variable_is_not_restored_either():
+    app = Releases()
+    for run, value in enumerate(("off", "on", "off")):
+        app.release("1", env=[{"name": "CACHE", "value": value}], note=f"run {run}")
+    assert "withdrawn" in await app.explain_rollback(action=ActionName.SET_ENV)
+
+
+async def test_the_operators_rollback_is_not_attributed_to_a_user():
+    app = Releases()
+    app.release("2")
+    app.release("1", manager=FIELD_MANAGER_EXECUTOR)
+    for recorded in (True, False):
+        assert "rolled back earlier" in await app.explain_rollback(recorded=recorded)
+
+
+async def test_a_rollback_to_a_pruned_revision_is_recorded_after_downtime():
+    app = Releases(revisionHistoryLimit=1)
+    passed = [app.release("2"), app.release("3")]
+    for journal in app.journals.values():
+        journal.away = True
+    app.release("1")
+    for journal in app.journals.values():
+        journal.away = False
+        journal.restart_recorder()
+    app.wait(10)
+    assert all(map((await app.read()).revision_history.was_withdrawn, passed))
+    assert await app.explain_rollback(recorded=False) is None
+
+
+@EACH_KIND
+async def test_records_outlive_the_pods_and_a_restart(kind):
+    app = Releases(kind)
+    app.release("2", seconds=170)
+    app.release("bad")
+    app.release("3")
+    for pod in list(app.world.api.store.scan(kinds.POD, "shop")):
+        app.world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
+    for journal in app.journals.values():
+        journal.restart_recorder()
+    app.wait(60)
+    for recorded, expected in ((True, [False, True, True]), (False, [None] * 3)):
+        history = (await app.read(recorded=recorded)).revision_history
+        assert list(map(history.has_served, history.revisions[1:])) == expected
+    assert "failed when it last ran" in await app.explain_rollback()
+
+
+async def test_a_revision_that_recovers_is_no_longer_failed():
+    app = Releases()
+    digest = identify_template(app.release("bad")).digest
+    situation = await app.read()
+    assert situation.revision_records[digest] == Observed.FAILED
+    assert was_never_ready(situation.target, situation.related)
+    app.crashing.clear()
+    app.wait(200)
+    assert (await app.read()).revision_records[digest] == Observed.SERVED
+
+
+async def test_a_pending_pod_is_not_a_failure():
+    app = Releases()
+    app.world.edit(kinds.NODE, None, "a", spec={"unschedulable": True})
+    template = app.release("2", seconds=150)
+    assert (await app.read()).revision_records[identify_template(template).digest] == Observed.NOTHING
+
+
+@pytest.mark.parametrize("is_current", [True, False])
+async def test_a_migration_is_recorded_for_the_revision_that_was_diagnosed(is_current):
+    app = Releases()
+    app.release("2")
+    metadata = {"name": "i", "namespace": "shop", "creationTimestamp": kube_time(app.world.clock.now())}
+    if not is_current:
+        app.wait(5)
+        app.release("3")
+    hypothesis = {"object": build_target_ref(app.workload).to_json(), "facts": {"migrated": "applied 0042"}}
+    status = {"phase": "Escalated", "rejectedPlans": [{"reason": "DataMigrated"}], "hypotheses": [hypothesis]}
+    app.world.api.store.put(kinds.INCIDENT, kinds.INCIDENT.body(metadata=metadata, status=status))
+    app.wait(10)
+    assert ("migrated data" in (await app.explain_rollback() or "")) is is_current
+
+
+def test_storage_retains_the_latest_releases_of_existing_workloads(monkeypatch):
+    monkeypatch.setattr(_revision_recorder, "MAX_STORED_BYTES", 200)
+    app = Releases()
+    Service(app.world, "shop", "other", lambda _: Behaviour(), ("1",), 1).deploy()
+    app.wait(150)
+    app.release("2")
+    assert list(app.read_stored()) == [app.workload["metadata"]["uid"]]
+    app.world.api.delete(app.kind, "shop", "app")
+    app.wait(10)
+    assert not app.read_stored()
+
+
+def identify(version):
+    return identify_template({"spec": {"containers": [{"name": "app", "image": f"app:{version}"}]}})
+
+
+def test_one_journal_can_neither_add_an_observation_nor_clear_a_failure():
+    template = identify(1)
+    logs = {flags: RevisionLog(template, NOW, {template: flags}).serialise() for flags in map(Observed, range(32))}
+    for honest, forged in ((honest, forged) for honest in logs for forged in logs):
+        common = find_common_records(logs[honest], logs[forged])[template.digest]
+        assert common in honest
+        assert common == honest or forged != honest
+        assert Observed.FAILED not in honest or Observed.FAILED in common or Observed.SERVED not in common
+
+
+@pytest.mark.parametrize("text", ["", "{}", "[" * 5000, '["2026-01-05T00:00:00Z",3,[]]'], ids=len)
+def test_a_corrupt_record_is_ignored(text):
+    assert find_common_records(text, RevisionLog(identify(1), NOW).serialise()) == {}
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_a_version_is_withdrawn_exactly_if_an_older_one_followed_its_last_use(seed):
+    rng, versions, log = random.Random(seed), [0], RevisionLog(identify(0), NOW)
+    for _ in range(MAX_TEMPLATES - 1):
+        versions.append(rng.choice([max(versions) + 1, rng.choice(versions)]))
+        log.switch(identify(versions[-1]), NOW, by_user=True)
+        log = parse_log(log.serialise())
+    for version, last_use in {version: index for index, version in enumerate(versions)}.items():
+        assert (Observed.WITHDRAWN in log.templates[identify(version)]) == (min(versions[last_use:]) < version)
+
+
+def test_many_bad_releases_do_not_evict_the_one_that_served():
+    good = identify(0)
+    log = RevisionLog(good, NOW, {good: Observed.SERVED})
+    for version in range(1, 3 * MAX_TEMPLATES):
+        log.switch(identify(version), NOW, by_user=True)
+        log.switch(good, NOW, by_user=False)
+    assert (len(log.templates), log.templates[good]) == (MAX_TEMPLATES, Observed.SERVED)
