@@ -15,12 +15,13 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.revisions import Revision, list_skipped_revisions
+from incident_commander.planning._change_steps import MEASURED_HARM
 from incident_commander.planning.replacement.order import find_restored_revision
 
 
 def has_measured_harm(hypothesis: Hypothesis) -> bool:
     """Return True if the diagnosis measured harm from the release, whatever the state of its pods."""
-    return hypothesis.facts.get("measuredHarm") == "true"
+    return hypothesis.facts.get(MEASURED_HARM) == "true"
 
 
 def explain_unsafe_rollback(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
@@ -55,7 +56,9 @@ def _explain_missing_evidence(step: Step, situation: Situation, hypothesis: Hypo
     history, facts = situation.revision_history, hypothesis.facts
     # The diagnosis also reads readiness metrics.
     previous = facts.get("previousRevision", str(restored.number)) if facts.get("previousHealthy") == "true" else None
-    if str(restored.number) not in (facts.get("servedRevision"), previous) and not history.has_served(restored):
+    # Harm is measured against a baseline from the earlier revision.
+    has_served = history.has_served(restored, measured=has_measured_harm(hypothesis) or None)
+    if str(restored.number) not in (facts.get("servedRevision"), previous) and not has_served:
         return f"there is no evidence that revision {restored.number} of {step.target} was healthy"
     released = history.release_pods
     is_healthy = 0 < desired_pods(situation.target) <= len(released) and all(

@@ -15,9 +15,11 @@ from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
 from incident_commander.api.kinds import CONFIG_MAP, DEPLOYMENT
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.role import Role
+from incident_commander.evidence._workloads.revisions_order import identify_template
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.changes.watched import WRITERS
 from incident_commander.ports import Version
+from incident_commander.ports._revision_records import Observed
 from incident_commander.runtime.journaling import Journaling
 from tests.functional.installed import MERGE_PATCH, Installed
 from tests.functional.resources.incidents import deployment
@@ -95,3 +97,25 @@ async def test_what_was_changed_is_remembered_by_both_and_survives_them(
         pass
     (found,) = await remembered(installed_cluster, namespace, "plain")
     assert (found.content["data"], found.created) == ({"size": "0"}, False)
+
+
+async def test_a_withdrawal_is_recorded_across_a_restart(
+    installed_cluster: Installed, installed_namespace: str
+) -> None:
+    request, path = installed_cluster.plane.request, f"/apis/apps/v1/namespaces/{installed_namespace}/deployments"
+    created = request("POST", path, deployment())
+    uid, old = created["metadata"]["uid"], created["spec"]["template"]
+    new = {"spec": {"containers": [old["spec"]["containers"][0] | {"image": "registry.example/web:next"}]}}
+    digests = []
+    for template in (new, old):
+        async with kept(installed_cluster, *WRITERS):
+            stored = request("PATCH", f"{path}/web", {"spec": {"template": template}}, MERGE_PATCH)
+            digests.append(identify_template(stored["spec"]["template"]).digest)
+            await asyncio.sleep(2)
+    file = installed_cluster.plane.kubeconfig_for(f"{OPERATOR_NAMESPACE}/executor")
+    cluster = await KubernetesCluster.connect(str(file))
+    try:
+        records = await Memory(cluster, SystemClock().now, OPERATOR_NAMESPACE).read_revisions([uid])
+    finally:
+        await cluster.close()
+    assert [Observed.WITHDRAWN in records[uid][digest] for digest in digests] == [True, False]

@@ -9,28 +9,33 @@ import pytest
 from incident_commander.actions.action import Bounds
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident, IncidentStatus
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, OPERATOR_NAMESPACE
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import ActionName, Plan
+from incident_commander.api.policy import Mode
+from incident_commander.api.statement import Hypothesis
 from incident_commander.compat._revisions import was_never_ready
 from incident_commander.evidence._workloads.revisions_order import identify_template
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.situation import read_situation
+from incident_commander.guards._release_grace import check_release_grace
+from incident_commander.guards.guard import GuardInput
 from incident_commander.history.changes import _revision_recorder
 from incident_commander.history.changes._revision_log import MAX_TEMPLATES, RevisionLog, find_common_records, parse_log
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.changes.watched import WRITERS, store_names
-from incident_commander.planning._rollbacks import explain_unfit_revision
+from incident_commander.planning._rollbacks import explain_unfit_revision, explain_unsafe_rollback
 from incident_commander.ports._revision_records import Observed
 from incident_rehearsal.behaviour import Behaviour, Exit, Image
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.journals import start_journals
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import build_policy
 from incident_rehearsal.world import World
 
-EACH_KIND = pytest.mark.parametrize(
-    "kind", [kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET], ids=lambda kind: kind.kind
-)
+EACH_KIND = pytest.mark.parametrize("kind", [kinds.DEPLOYMENT, kinds.STATEFUL_SET], ids=lambda kind: kind.kind)
 NOW = datetime(2026, 1, 5, tzinfo=UTC)
 
 
@@ -43,10 +48,9 @@ class Releases:
         service = Service(self.world, "shop", "app", self._behave, ("1", "2", "3", "bad"), 1)
         self.world.registry.publish(Image(service.repository, frozenset(service.tags), self._behave))
         self.repository, body = service.repository, service.build_deployment()
-        if kind != kinds.DEPLOYMENT:
-            del body["spec"]["strategy"], body["spec"]["replicas"]
         if kind == kinds.STATEFUL_SET:
-            body["spec"] |= {"serviceName": "app", "replicas": 1, "podManagementPolicy": "Parallel"}
+            del body["spec"]["strategy"]
+            body["spec"] |= {"serviceName": "app", "podManagementPolicy": "Parallel"}
         body["spec"] |= spec
         self.world.apply(kind, "shop", body)
         self.first = self.workload["spec"]["template"]
@@ -155,6 +159,58 @@ async def test_a_revision_that_recovers_is_no_longer_failed():
     app.crashing.clear()
     app.wait(200)
     assert (await app.read()).revision_records[digest] == Observed.SERVED
+
+
+@pytest.mark.parametrize(
+    ("ready", "updated", "expected"), [(3, 3, Observed.SERVED), (3, 1, Observed.NOTHING), (2, 1, Observed.FAILED)]
+)
+async def test_a_daemon_set_is_assessed_from_its_own_status_fields(ready, updated, expected):
+    app = Releases(kinds.STATEFUL_SET)
+    template, store = app.release("bad"), app.world.api.store
+    # The simulator has no DaemonSet controller, so a StatefulSet lends its pods and ControllerRevisions.
+    owner = kinds.DAEMON_SET.body(name="app", uid="daemon", controller=True)
+    for kind in (kinds.POD, kinds.CONTROLLER_REVISION):
+        for obj in copy.deepcopy(list(store.scan(kind, "shop"))):
+            obj["metadata"] |= {"namespace": "nodes", "uid": f"x{obj['metadata']['uid']}", "ownerReferences": [owner]}
+            store.put(kind, obj)
+    status = {"desiredNumberScheduled": 3, "currentNumberScheduled": 3, "observedGeneration": 2}
+    status |= {"numberReady": ready, "updatedNumberScheduled": updated}
+    metadata = {"name": "app", "namespace": "nodes", "uid": "daemon", "generation": 2}
+    store.put(kinds.DAEMON_SET, kinds.DAEMON_SET.body(metadata=metadata, spec={"template": template}, status=status))
+    app.wait(130)
+    assert list(parse_log(app.read_stored()["daemon"]).templates.values()) == [expected]
+
+
+async def plan_rollback(app, cause, *, recorded=True, **facts):
+    """Return the approval reason of a rollback, and whether the grace period allows it."""
+    situation, now = await app.read(recorded=recorded), app.world.clock.now()
+    step = CATALOGUE[ActionName.ROLLBACK_ROLLOUT].plan(situation, {}, bounds=Bounds(), issued_at=now, step_name="back")
+    plan = Plan.model_construct(steps=[step], issued_at=now, cause=cause)
+    hypothesis = Hypothesis.model_construct(cause=cause, facts=facts)
+    incident = Incident.model_construct(status=IncidentStatus.model_construct(hypotheses=[hypothesis]))
+    inputs = GuardInput(now, incident, plan, step, situation.target, build_policy(Mode.AUTO), related=situation.related)
+    return explain_unsafe_rollback(plan, hypothesis, {str(step.target): situation}), check_release_grace(inputs).allowed
+
+
+async def test_harm_is_a_failure_without_a_grace_period():
+    app = Releases()
+    app.release("2")
+    assert "no pod" in (await plan_rollback(app, Cause.CRASH_AFTER_ROLLOUT))[0]
+    assert await plan_rollback(app, Cause.CRASH_AFTER_ROLLOUT, measuredHarm="true") == (None, True)
+    assert await plan_rollback(app, Cause.APPLICATION_ERROR) == (None, True)
+    app.release("bad")
+    assert await plan_rollback(app, Cause.CRASH_AFTER_ROLLOUT) == (None, False)
+    assert await plan_rollback(app, Cause.CRASH_AFTER_ROLLOUT, measuredHarm="true") == (None, True)
+
+
+async def test_the_restored_revision_must_be_known_to_have_served():
+    app = Releases()
+    app.release("2", seconds=150)
+    app.release("3")
+    assert await plan_rollback(app, Cause.APPLICATION_ERROR) == (None, True)
+    assert "no evidence" in (await plan_rollback(app, Cause.APPLICATION_ERROR, recorded=False))[0]
+    assert await plan_rollback(app, Cause.APPLICATION_ERROR, recorded=False, servedRevision="2") == (None, True)
+    assert await plan_rollback(app, Cause.HARMFUL_CHANGE, recorded=False, measuredHarm="true") == (None, True)
 
 
 async def test_a_pending_pod_is_not_a_failure():

@@ -1,0 +1,6 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: web-settings
+  namespace: ${NAMESPACE}
+data: {currency: EUR}
