@@ -25,6 +25,7 @@ nav:
       - policies.md
       - runbooks.md
       - diagnosis.md
+      - errors-and-latency.md
       - localisation.md
       - consensus.md
       - blast-radius.md
