@@ -21,9 +21,9 @@ from incident_commander.evidence._promql_syntax import (
 )
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.signals import (
-    OUTCOME_LABEL,
     Condition,
     derive_signal,
+    is_outcome,
     shorten_ranges,
 )
 from incident_commander.evidence._symptoms.steps import Points
@@ -86,7 +86,7 @@ class SymptomReader:
         if not splits or symptom.step is None:
             return symptom
         by_label = {}
-        for label in _select_split_labels(own(inputs))[:splits]:
+        for label in _select_split_labels(value, own(inputs))[:splits]:
             groups: dict[str, list[Series]] = {}
             for series in own(await self.query(tree.keep_label(value, label))):
                 groups.setdefault(series.labels.get(label, ""), []).append(series)
@@ -163,14 +163,19 @@ def _combine(group: Iterable[Series], merge: Callable[[list[float]], float]) -> 
     return tuple((at, merge(values)) for at, values in sorted(by_time.items()))
 
 
-def _select_split_labels(inputs: Sequence[Series]) -> list[str]:
+def _select_split_labels(value: Node, inputs: Sequence[Series]) -> list[str]:
     """Return the labels that partition the input series differently, those of replicas first."""
-    names = sorted({name for series in inputs for name in series.labels} - {"__name__", "le", "quantile"})
+    selectors = tree.list_selectors(value)
+    # A label that tells a ratio's failures from its total would only split off the failures.
+    outcomes = {matcher.label for matcher in set(selectors[0].matchers) ^ set(selectors[-1].matchers)}
+    pairs = {pair for series in inputs for pair in series.labels.items()}
+    outcomes |= {name for name, text in pairs if is_outcome(name, text)}
+    names = sorted({name for name, _ in pairs} - outcomes - {"__name__", "le", "quantile"})
     by_partition: dict[tuple[int, ...], str] = {}
     for name in sorted(names, key=lambda name: (name not in POD_LABELS, name not in REPLICA_LABELS)):
         ranks: dict[str | None, int] = {}
         partition = tuple(ranks.setdefault(series.labels.get(name), len(ranks)) for series in inputs)
-        is_useful = name in POD_LABELS or (len(ranks) > 1 and not OUTCOME_LABEL.search(name))
+        is_useful = name in POD_LABELS or len(ranks) > 1
         if is_useful and len(ranks) <= _MAX_SERIES and tree.NAME.fullmatch(name):
             by_partition.setdefault(partition, name)
     return list(by_partition.values())

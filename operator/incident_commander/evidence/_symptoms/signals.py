@@ -20,9 +20,8 @@ from incident_commander.evidence._promql_syntax import (
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.symptom import Quantity
 
-OUTCOME_LABEL = re.compile(r"code|status|outcome|result|error|exception|success|classification|response_flags")
-"""Labels that describe the response, rather than the request or the server."""
-
+_OUTCOME_LABEL = re.compile(r"code|status|outcome|result|error|exception|success|classification|response_flags")
+_STATUS_CODE = re.compile(r"[\^(]*(?:[1-5]|\[[-1-5]+\])(?:[\d.xX]{2}(?![\w.])|\.[*+]|\[|\\d)")
 _COMPARISONS = frozenset({">", ">=", "<", "<=", "==", "!="})
 _ARITHMETIC: dict[str, Callable[[float, float], float]] = {
     "+": operator.add,
@@ -82,6 +81,11 @@ def is_about_application(node: Node) -> bool:
     return any(not PLATFORM_METRIC.match(tree.get_metric(selector)) for selector in tree.list_selectors(node))
 
 
+def is_outcome(label: str, value: str) -> bool:
+    """Return True if a label, given a value or pattern, describes the response rather than the request or server."""
+    return bool(_OUTCOME_LABEL.search(label) or (label != "le" and _STATUS_CODE.match(value)))
+
+
 def derive_signal(condition: Condition) -> Signal:
     """Classify a condition, after removing the constants and filters around its value."""
     condition = _unwrap(condition)
@@ -102,9 +106,7 @@ def derive_signal(condition: Condition) -> Signal:
         quantity = Quantity.SLOW_RATIO if any(name.endswith("_bucket") for name in metrics) else Quantity.ERROR_RATIO
         return Signal(replace(condition, value=value), quantity, _to_rate(total))
     if any(isinstance(n, Call) and n.function in _RATES for n in tree.walk(value)):
-        total = tree.rewrite_matchers(
-            value, lambda matchers: (m for m in matchers if not OUTCOME_LABEL.search(m.label))
-        )
+        total = tree.rewrite_matchers(value, lambda matchers: (m for m in matchers if not is_outcome(m.label, m.value)))
         if total == value or condition.sign < 0:
             return Signal(condition, Quantity.RATE)
         if not isinstance(value, Aggregate):
@@ -200,5 +202,5 @@ def _to_rate(node: Node) -> Node:
 
 
 def _list_outcome_labels(node: Node) -> tuple[str, ...]:
-    labels = (m.label for selector in tree.list_selectors(node) for m in selector.matchers)
-    return tuple(dict.fromkeys(filter(OUTCOME_LABEL.search, labels)))
+    matchers = (matcher for selector in tree.list_selectors(node) for matcher in selector.matchers)
+    return tuple(dict.fromkeys(m.label for m in matchers if is_outcome(m.label, m.value)))
