@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
 
+from incident_agents._failing_calls import mark_failing_call
 from incident_agents.alert_series import AlertSeries
 from incident_agents.diagnosis.certainty import MIN_CERTAIN_CONFIDENCE, confirm_cause, get_required_kinds
 from incident_agents.diagnosis.engine import build_case, diagnose
@@ -196,7 +197,7 @@ class EvidenceSource:
                     return snapshot.evidence, snapshot.diagnosed[1]  # computed while this task waited
                 diagnosis = diagnose(evidence, incident, self._clock.now())
             if self._full_scope.custom:  # Voters do not publish their diagnosis.
-                diagnosis = await series.annotate(diagnosis)
+                diagnosis = mark_failing_call(evidence, incident, await series.annotate(diagnosis))
             runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             if runway is not None:
                 diagnosis = apply_forecast(diagnosis, incident, runway)

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 
 from incident_agents.agent import Case
 from incident_agents.wording import format_duration
+from incident_commander.api._forwarding import list_own_alerts
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode, RemediationPolicy
@@ -41,7 +42,7 @@ def build_account(
 
 def list_audience(incident: Incident, objects: Mapping[str, Object]) -> list[str]:
     """Return the teams named on the alerts, the target and its namespace, plus on-call for a critical Incident."""
-    owners = [alert.labels.get(key, "") for alert in incident.spec.alerts for key in TEAM_KEYS]
+    owners = [alert.labels.get(key, "") for alert in list_own_alerts(incident.spec.alerts) for key in TEAM_KEYS]
     owners += [team for obj in objects.values() for team in list_teams(obj)]
     names = [name[:256] for name in dict.fromkeys(owners) if name]
     return (["on-call"] if incident.spec.severity is Severity.CRITICAL else []) + names[:7]

@@ -59,6 +59,7 @@ class Gateway:
         self._reviewer = reviewer
         self._settings = settings
         self._receiver = Receiver(cluster, clock, settings, metrics, reviewer)
+        self.forwarder = self._receiver.forwarder
         self._predictions = PredictionReceiver(cluster, clock, settings)
         self._admission = Admission(settings.requests_in_flight, settings.bytes_in_flight)
         self._readiness = Readiness(cluster, clock)

@@ -17,6 +17,7 @@ from typing import Any
 
 from pydantic_core import from_json
 
+from incident_commander.api._forwarding import FORWARDED_FROM
 from incident_commander.api.evaluation import STATE_REASON
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import InvalidPayload
@@ -30,8 +31,8 @@ from incident_commander.intake.target import TARGET_LABELS
 from incident_commander.intake.times import has_zone, read_time
 
 _PRIORITY_KEYS = ("alertname", "severity", *TARGET_LABELS, STATE_REASON)
-_GATEWAY_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS)
-_RESERVED_ANNOTATIONS = (*_GATEWAY_ANNOTATIONS, STATE_REASON)
+_GATEWAY_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS, FORWARDED_FROM)
+_RESERVED_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS, STATE_REASON)
 """Annotations that an alert may get once it is recorded."""
 _FINGERPRINT_LIMIT = 64
 _MAX_TRUNCATED = 1_000_000

@@ -10,6 +10,7 @@ from typing import Any
 
 from pydantic import ValidationError
 
+from incident_commander.api._forwarding import list_own_alerts
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import AlertStatus, DestinationStatus, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.names import LABEL_MUTED
@@ -220,7 +221,7 @@ def matches(match: NotificationMatch, incident: Incident) -> bool:
         and (not match.namespaces or any(fnmatchcase(namespace, pattern) for pattern in match.namespaces))
         and (not match.severities or spec.severity in match.severities)
         and (not match.kinds or (spec.target_ref is not None and spec.target_ref.kind in match.kinds))
-        and (not match.labels or any(match.labels.items() <= alert.labels.items() for alert in spec.alerts))
+        and (not match.labels or any(match.labels.items() <= a.labels.items() for a in list_own_alerts(spec.alerts)))
     )
 
 

@@ -237,7 +237,9 @@ def add_gateway(process: Process) -> None:
         serving = asyncio.create_task(web.serve(sockets=[listen(bind)]))
         stopping = asyncio.create_task(process.stop.wait())
         renewing = asyncio.create_task(certificate.watch()) if certificate is not None else None
+        forwarding = asyncio.create_task(app.state.gateway.forwarder.run())
         await asyncio.wait({serving, stopping}, return_when=asyncio.FIRST_COMPLETED)
+        forwarding.cancel()
         if renewing is not None:
             renewing.cancel()
         app.state.gateway.draining = True

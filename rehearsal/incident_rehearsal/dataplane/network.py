@@ -47,8 +47,9 @@ class Network:
         return list(self._processes.values())
 
     def find_endpoints(self, client: Process, service: str) -> list[Process]:
-        """Return the ready backends that a client can reach through a Service in its namespace."""
-        namespace = namespace_of(client.pod)
+        """Return the ready backends that a client can reach through ``SERVICE`` or ``SERVICE.NAMESPACE``."""
+        service, _, domain = service.partition(".")
+        namespace = domain.partition(".")[0] or namespace_of(client.pod)
         selector = dig(self._store.get(SERVICE, namespace, service), "spec", "selector")
         return [
             server

@@ -13,6 +13,10 @@ rules:
   - apiGroups: [""]
     resources: [namespaces, nodes, persistentvolumeclaims, pods, services]
     verbs: [get]
+  # Find the namespaces that agree to forward alerts.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [list]
   # Find the node, pod or Service of an alert that has only an address or a name.
   - apiGroups: [""]
     resources: [nodes, pods, services]

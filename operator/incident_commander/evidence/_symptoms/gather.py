@@ -63,9 +63,10 @@ async def measure_symptoms(
     plans: dict[object, tuple[Alert, AlertRule, list[_Readings]]] = {}
     gaps = []
     for alert in measurable:
+        owner = tenant.for_alert(alert)
         try:
-            for rule in find_alert_rules(alert, rules, tenant.namespace) if len(plans) < _MAX_ALERTS else ():
-                if conditions := _plan(rule, rules, tenant, alert.labels):
+            for rule in find_alert_rules(alert, rules, owner.namespace) if len(plans) < _MAX_ALERTS else ():
+                if conditions := _plan(rule, rules, owner, alert.labels):
                     plans[conditions[0][0], *sorted(identify(rule.labels).items())] = alert, rule, conditions
         except PromQLError:
             gaps.append(f"the expression of alert {alert.name} is too large or uses unsupported PromQL")
@@ -74,7 +75,7 @@ async def measure_symptoms(
     symptoms = list(filter(None, await asyncio.gather(*reads)))
     if split and any(symptom.step for symptom in symptoms):
         reader, known = readers[max(readers)], [(symptom.promql, symptom.labels) for symptom in symptoms]
-        compared = [conditions[0] for _, _, conditions in plans.values()]
+        compared = [conditions[0] for alert, _, conditions in plans.values() if tenant.for_alert(alert) is tenant]
         compared += await _find_other_conditions(reader, rules, tenant, now)
         distinct = list({shorten_ranges(r[0].value, 1): r for r in compared}.values())[:_MAX_COMPARISONS]
         groups = await asyncio.gather(*(_read_services(reader, readings) for readings in distinct))

@@ -7,6 +7,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from incident_commander.api import kinds
+from incident_commander.api._forwarding import Consent, get_origin_namespace
+from incident_commander.api.incident import Alert
 from incident_commander.errors import QueryRefused
 from incident_commander.evidence._promql_syntax import Call, Matcher, Node
 from incident_commander.evidence._symptoms import tree
@@ -27,14 +29,23 @@ class Tenant:
     namespace: str
     names: frozenset[str] = frozenset()
     hosts: frozenset[str] = frozenset()
+    callers: frozenset[str] = frozenset()
+    """The namespaces that may forward alerts to this one."""
 
     @classmethod
-    def of(cls, namespace: str, objects: Iterable[Object]) -> Tenant:
-        """Read the names and hosts of the namespace's Services, Ingresses and HTTPRoutes."""
+    def of(cls, namespace: str, objects: Iterable[Object], namespaces: Iterable[Object] = ()) -> Tenant:
+        """Read the names and hosts of the namespace's Services, Ingresses and HTTPRoutes, and its callers' consent."""
         own = [obj for obj in objects if fields.namespace(obj) == namespace]
         hosts = {fields.text(rule, "host") for obj in own for rule in fields.items(obj, "spec", "rules")}
         hosts |= {str(host) for obj in own for host in fields.mapping(obj, "spec").get("hostnames") or ()}
-        return cls(namespace, frozenset(map(fields.name, own)), frozenset(hosts - {""}))
+        consent = Consent(namespaces)
+        callers = frozenset(caller for caller in consent.callers if consent.allows(caller, namespace))
+        return cls(namespace, frozenset(map(fields.name, own)), frozenset(hosts - {""}), callers)
+
+    def for_alert(self, alert: Alert) -> Tenant:
+        """Return the tenant in which an alert is measured: a consenting caller if it forwarded the alert."""
+        origin = get_origin_namespace(alert)
+        return Tenant(origin) if origin in self.callers else self
 
     def owns_all(self, promql: str) -> bool:
         """Return True if every selector of an expression is confined to this namespace."""

@@ -528,7 +528,8 @@ class _Gathering:
         if self._metrics is None or self._namespace is None or not alerts:
             return
         addressed = (obj for kind in ADDRESSED_KINDS for obj in self._objects.get(kind.resource, ()))
-        tenant, source = Tenant.of(self._namespace, addressed), "the alert's series"
+        namespaces = self._objects.get(kinds.NAMESPACE.resource, ())
+        tenant, source = Tenant.of(self._namespace, addressed, namespaces), "the alert's series"
         measure = partial(measure_symptoms, self._metrics, alerts, tenant, self._calls.started)
         self._symptoms, gaps = await self._calls.run(source, measure) or ((), ())
         if not self._symptoms and self._calls.late:

@@ -14,6 +14,7 @@ from pydantic import ValidationError
 
 from incident_commander import errors
 from incident_commander.api import kinds
+from incident_commander.api._forwarding import list_own_alerts
 from incident_commander.api.incident import Alert, AlertStatus, IncidentSpec, Phase
 from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.evidence.kube import fields
@@ -133,7 +134,7 @@ def _list_firings(incident: Object) -> dict[_Firing, tuple[Lane, str]]:
     if not known.accepts_repeats or not known.lane or spec.storm:
         return {}
     lane = Lane(known.namespace, known.lane, spec.target_ref)
-    firing = (alert for alert in spec.alerts if alert.status is AlertStatus.FIRING)
+    firing = (alert for alert in list_own_alerts(spec.alerts) if alert.status is AlertStatus.FIRING)
     return {_identify(alert): (lane, alert.annotations.get(RESOLVED_BY, "")) for alert in firing}
 
 

@@ -13,6 +13,7 @@ from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.kinds import SERVICE
 from incident_commander.gateway.alerts import request_log
 from incident_commander.gateway.alerts._directory import Directory
+from incident_commander.gateway.alerts._forwarder import Forwarder
 from incident_commander.gateway.alerts._routing import Route, Router
 from incident_commander.gateway.alerts.backends import BackendFinder
 from incident_commander.gateway.alerts.incident_writer import AlertOutcome, Committer
@@ -62,6 +63,7 @@ class Receiver:
         self._backends = BackendFinder(cluster, clock, slots)
         self._committer = Committer(cluster, clock, storms, slots, metrics, self._targets.present)
         self._lanes = Lanes(self._committer.commit, clock, metrics)
+        self.forwarder = Forwarder(cluster, clock, self._targets, self._backends, self._lanes.submit)
 
     async def receive(self, notification: Notification, user: User | None = None, client: str = "") -> Receipt:
         """Store a notification sent from the address ``client``.

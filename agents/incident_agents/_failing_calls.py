@@ -1,0 +1,62 @@
+"""Name the Service in another namespace to which an Incident's alerts should be forwarded. Pure."""
+
+from __future__ import annotations
+
+from collections import Counter
+from contextlib import closing
+
+from incident_agents.diagnosis.engine import build_case
+from incident_commander.api import kinds
+from incident_commander.api._forwarding import REMOTE_SERVICE_FACT, Consent, list_own_alerts
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
+from incident_commander.api.statement import MAX_FACTS, MIN_CONFIDENCE, Diagnosis
+from incident_commander.evidence.addresses import parse_hosts
+from incident_commander.evidence.citing import redact_and_truncate
+from incident_commander.evidence.evidence import Evidence
+from incident_commander.evidence.logs.heads import get_level
+from incident_commander.evidence.logs.levels import Level
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
+from incident_commander.evidence.remote_services import resolve_remote_service
+
+_MIN_ERRORS = 3
+_SYMPTOMS = frozenset({Cause.UNKNOWN, Cause.APPLICATION_ERROR, Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW})
+"""Causes that a remote dependency may explain."""
+
+
+def mark_failing_call(evidence: Evidence, incident: Incident, diagnosis: Diagnosis) -> Diagnosis:
+    """Add the remote Service to the top hypothesis, if there is no local cause and both namespaces consent.
+
+    Failing calls to several Services suggest a fault of the caller or the network, so none is named.
+    """
+    consent, namespace = Consent(evidence.list_objects(kinds.NAMESPACE)), evidence.namespace or ""
+    is_forwardable = incident.spec.target_ref is not None and list_own_alerts(incident.spec.alerts)
+    if namespace not in consent.callers or not is_forwardable or not diagnosis.hypotheses:
+        return diagnosis
+    top, *others = diagnosis.hypotheses
+    if top.cause not in _SYMPTOMS and top.confidence >= MIN_CONFIDENCE:
+        return diagnosis
+    services = _list_failing_services(evidence, str(top.object))
+    if len(services) != 1 or not consent.allows(namespace, services[0][0]):
+        return diagnosis
+    callee, name = services[0]
+    note = f"; calls to Service {name} fail, so the alert is forwarded to namespace {callee}"
+    facts = dict([*top.facts.items()][: MAX_FACTS - 1]) | {REMOTE_SERVICE_FACT: f"{callee}/{name}"}
+    top = top.model_copy(update={"facts": facts, "summary": redact_and_truncate(top.summary, 1024 - len(note)) + note})
+    return diagnosis.model_copy(update={"hypotheses": [top, *others]})
+
+
+def _list_failing_services(evidence: Evidence, suspect: str) -> list[tuple[str, str]]:
+    """Return the remote Services in the ongoing errors of the target and of the suspected workload."""
+    errors: Counter[tuple[str, str] | None] = Counter()
+    names = tuple(f".{obj['metadata']['name']}" for obj in evidence.list_objects(kinds.NAMESPACE))
+    with closing(build_case(evidence, None, evidence.captured_at)) as case:
+        for workload in (w for w in case.workloads if w.ref in case.target_refs or w.ref == suspect):
+            # A pod that exits on the first failed call logs it only once.
+            weight = _MIN_ERRORS if case.list_unhealthy_pods(workload) else 1
+            for log in case.listen_to(workload):
+                for group in log.iter_containing(names):
+                    if get_level(group.line) >= Level.ERROR and log.recency(group.last) >= RECENCY_CURRENT:
+                        for address in parse_hosts(group.line):
+                            errors[resolve_remote_service(evidence, address.host)] += weight * group.count
+    return [service for service, count in errors.items() if service is not None and count >= _MIN_ERRORS]

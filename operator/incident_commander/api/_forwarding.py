@@ -1,0 +1,50 @@
+"""Alerts that are copied to the namespace of a failing dependency, and the consent that this needs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from incident_commander.api.incident import Alert
+from incident_commander.api.names import GROUP
+
+FORWARD_ALERTS_TO = f"{GROUP}/forward-alerts-to"
+"""On a Namespace: the namespaces that may receive its alerts and read its series, comma-separated, or ``*``."""
+ACCEPT_ALERTS_FROM = f"{GROUP}/accept-alerts-from"
+"""On a Namespace: the namespaces whose alerts may open Incidents in it, comma-separated, or ``*``."""
+FORWARDED_FROM = f"{GROUP}/forwarded-from"
+"""On a copied alert: the caller's Incident as ``namespace/name``."""
+FORWARDED_TO = f"{GROUP}/forwarded-to"
+"""On the caller's Incident: the dependency's Incident as ``namespace/name``."""
+REMOTE_SERVICE_FACT = "remoteService"
+"""In the top hypothesis: the Service to forward the alerts to, as ``namespace/name``."""
+
+
+class Consent:
+    """The forwarding annotations of a cluster's Namespaces."""
+
+    def __init__(self, objects: Iterable[Mapping[str, Any]]) -> None:
+        namespaces = [obj["metadata"] for obj in objects if obj.get("kind") == "Namespace"]
+        self.callers, self.callees = (
+            {
+                metadata["name"]: {name.strip() for name in str(value).split(",")}
+                for metadata in namespaces
+                if (value := (metadata.get("annotations") or {}).get(annotation))
+            }
+            for annotation in (FORWARD_ALERTS_TO, ACCEPT_ALERTS_FROM)
+        )
+
+    def allows(self, caller: str, callee: str) -> bool:
+        """Return True if both namespaces agree that the caller's alerts are forwarded to the callee."""
+        is_sent = not {callee, "*"}.isdisjoint(self.callers.get(caller, ()))
+        return caller != callee and is_sent and not {caller, "*"}.isdisjoint(self.callees.get(callee, ()))
+
+
+def get_origin_namespace(alert: Alert) -> str:
+    """Return the namespace that an alert claims to be forwarded from, or an empty string."""
+    return alert.annotations.get(FORWARDED_FROM, "").partition("/")[0]
+
+
+def list_own_alerts(alerts: Iterable[Alert]) -> list[Alert]:
+    """Return the alerts that were not forwarded. A forwarded alert's labels name the caller's audience."""
+    return [alert for alert in alerts if FORWARDED_FROM not in alert.annotations]
