@@ -25,7 +25,7 @@ from incident_rehearsal.faults import Fault
 from tests.unit.gateway.harness import OPEN, Bench, Reviews, alert, webhook
 
 WORKLOADS = {
-    "bank/portal": {},
+    "bank/portal": {"QUEUE": "letters"},
     "bank/ledger": {"OTEL_SERVICE_NAME": "LedgerService"},
     "bank/audit": {"KAFKA_GROUP_ID": "audit.v2"},
     "bank/accounts-db": {},
@@ -56,7 +56,11 @@ class Site(Bench):
             self.api.create(kinds.NAMESPACE, None, {"metadata": {"name": namespace}})
         for key, env in WORKLOADS.items():
             self.add_workload(key, env)
-            self.put(kinds.SERVICE, key, spec={"selector": {"app": key.split("/")[1]}, "ports": [{"name": "admin"}]})
+            self.put(
+                kinds.SERVICE,
+                key,
+                spec={"selector": {"app": key.split("/")[1]}, "ports": [{"name": "admin", "port": 81}]},
+            )
         for version in ("v1", "v2"):
             self.add_workload(f"bank/cards-{version}", {}, app="cards")
         self.put(kinds.SERVICE, "bank/cards", spec={"selector": {"app": "cards"}, "clusterIP": "10.96.0.9"})
@@ -142,12 +146,24 @@ CASES = {
     "bank/portal destination_workload_namespace=unknown destination_service=kafka.data.svc": "data/kafka",
     "destination_service=cards.bank.svc": "bank/cards",
     "destination_service=cards.bank.svc destination_workload=cards-v2": "bank/cards-v2",
+    "upstream=ledger.bank.81.svc": "bank/ledger",
+    "source=bank/portal destination=bank/ledger": "bank/ledger",
+    "source_workload=rates source_workload_namespace=bank": "bank/rates",
     # Addresses
+    "obs/blackbox instance=10.1.0.2:80": "bank/ledger",
+    "node=rabbit@kafka-0.kafka.data": "data/kafka",
+    "node=n1 service=ledger": f"{OPERATOR_NAMESPACE}/n1",
     "job=pods instance=10.1.0.2:8080": "bank/ledger",
     "instance=10.96.0.9:80": "bank/cards",
     "job=ledger instance=10.0.0.1:9100": f"{OPERATOR_NAMESPACE}/n1",
     f"pod=audit{POD_SUFFIX}": "bank/audit",
     # Names
+    "job=portal grpc_service=ledger": "bank/portal",
+    "bank/portal exported_instance=ledger": "bank/portal",
+    "vhost=ledger": NOWHERE,
+    "queue=letters": "bank/portal",
+    "data/kafka queue=letters": "data/kafka",
+    "data/kafka consumer_name=audit.v2": "bank/audit",
     "slo_service=portal team=ledger": "bank/portal",
     "namespace=bank owner=ledger team=ledger topic=ledger": "bank/",
     "application=rates": NOWHERE,

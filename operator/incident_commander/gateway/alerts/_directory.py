@@ -36,7 +36,7 @@ _CUSTOM_KINDS = (kinds.ROLLOUT, kinds.HTTP_ROUTE)
 _PAGE_SIZE = 250
 _INDEX_TTL_SECONDS, _NO_INDEX_TTL_SECONDS, _RECORDED_TTL_SECONDS = 60.0, 300.0, 15.0
 _MAX_INDEXES, _MAX_CACHED_PODS = 64, 1024
-_POD_LOOKUP_BURST, _POD_LOOKUPS_PER_SECOND = 40, 1.0
+_POD_LOOKUP_BURST, _POD_LOOKUPS_PER_SECOND = 40, 0.5
 _log = structlog.get_logger("incident_commander.gateway.directory")
 _Firing = tuple[str, str, datetime]
 

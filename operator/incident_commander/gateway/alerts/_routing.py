@@ -74,7 +74,9 @@ class Router:
             lane = lane or await self._find_labelled_lane(alert, candidates, permits)
         if lane.target is not None and lane.target.kind == kinds.NAMESPACE.kind:
             return IgnoreReason.NAMESPACE_DELETED
-        if lane.target is None and candidates.namespace not in (None, lane.namespace):
+        # Kubernetes' own metrics mean a real namespace, so the diagnosis reports it as deleted.
+        is_unknown = candidates.namespace not in (None, lane.namespace) and not is_from_platform(alert.labels)
+        if lane.target is None and is_unknown:
             alert = record_target(alert, None, f"{candidates.namespace} is not an active namespace of this cluster")
         return Route(alert, lane)
 
@@ -180,11 +182,12 @@ def _is_named_directly(alert: Alert, candidates: Candidates) -> bool:
     first = candidates.refs[0]
     if is_from_platform(alert.labels):
         return True
-    if first.kind in _SCRAPE_KINDS and "exporter" in first.name and "job" in alert.labels:
+    if first.kind in _SCRAPE_KINDS and re.search("exporter|metrics", first.name) and "job" in alert.labels:
         return False
     for best in list_readings(alert, use_expression=False).entries[:1]:
         if first.kind == kinds.NODE.kind:
-            return best.form > Form.ADDRESS or best.label == "instance"
+            is_request = best.form in (Form.UPSTREAM, Form.ROUTE, Form.ADDRESS) and best.label != "instance"
+            return not is_request and best.rank is not Rank.DESTINATION
         if first.kind not in _SCRAPE_KINDS:
             return best.value == first.name or not best.label.startswith(("dst", "dest"))
         return best.value == first.name

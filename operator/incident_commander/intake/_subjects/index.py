@@ -67,6 +67,8 @@ class ClusterIndex:
     def _add_service(self, key: Key, service: Object) -> None:
         self._selectors[key] = fields.strings(service, "spec", "selector")
         for port in fields.items(service, "spec", "ports"):
+            # Kong's upstreams and Emissary's clusters put the namespace second.
+            self._upstreams[f"{key.name}-{key.namespace}-{port.get('port')}"].append(key)
             if name := fields.text(port, "name"):
                 self._upstreams[f"{key.namespace}-{key.name}-{name}"].append(key)
         balancers = fields.items(service, "status", "loadBalancer", "ingress")

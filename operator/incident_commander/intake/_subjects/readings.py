@@ -43,8 +43,11 @@ class Form(enum.IntEnum):
     ADDRESS = 6
     APPLICATION = 7
     JOB = 8
-    OBJECT = 9
-    """The name of a custom resource or container, which identifies a workload only within a namespace."""
+    MENTION = 9
+    """A name that often means something else, such as an RPC service or a server's nickname."""
+    OBJECT = 10
+    """The name of a custom resource or component, which identifies a workload only within a namespace."""
+    QUEUE = 11
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -82,13 +85,15 @@ _FORMS = {
         Form.WORKLOAD: "deployment deploy statefulset daemonset rollout workload scaledobject canary",
         Form.POD: "pod",
         Form.SERVICE: "service svc",
-        Form.UPSTREAM: "backend upstream proxy router envoycluster authority",
+        Form.UPSTREAM: "backend upstream proxy router envoycluster authority destination dst",
         Form.ROUTE: "ingress httproute route",
         Form.GROUP: "consumergroup group consumer subscription durable",
         Form.ADDRESS: "instance target host hostname vhost domain fqdn url addr address ip server serverzone peer",
         Form.APPLICATION: "app application microservice appkubernetesio",
         Form.JOB: "job",
-        Form.OBJECT: "name container component",
+        Form.MENTION: "container grpcservice rpcservice peerservice",
+        Form.OBJECT: "name component",
+        Form.QUEUE: "queue",
     }.items()
     for word in words.split()
 }
@@ -101,7 +106,7 @@ _WORD = re.compile(r"[A-Z]?[a-z0-9]+|[A-Z][A-Z0-9]*")
 _PLACEHOLDERS = frozenset({"", "unknown", "none", "-", "_", "*"})
 _PLATFORM = re.compile(r"state-metrics|kubelet|cadvisor|(node|windows|smartctl)[-_]exporter|node-problem-detector")
 _COLLECTOR = re.compile(r"\b(collector|otelcol|alloy|beyla|tempo|grafana-agent|pushgateway|statsd|telegraf|blackbox)\b")
-_RELAY = re.compile(r"exporter|probe|ingress|proxy|nginx|traefik|envoy|kong|apisix|caddy|skipper|burrow|minion|gatus")
+_RELAY = re.compile(r"exporter|probe|ingress|proxy|nginx|traefik|envoy|kong|apisix|caddy|skipper|burrow|minion|gateway")
 _OWN_METRIC = re.compile(r"up$|(scrape|process|go|kube|container)_")
 _LITERAL_PATTERN = re.compile(r"\^?((?:[-\w/:@]|\\?\.(?![*+]))+)(\.[*+])?\$?")
 _MAX_VALUE_LENGTH, _MAX_READINGS = 512, 24
@@ -122,16 +127,18 @@ def list_readings(alert: Alert, *, use_expression: bool = True) -> Readings:
     if is_from_platform(labels):
         own = {"instance", "app", "app_kubernetes_io_name", "component", "name", *find_exporter_labels(labels)}
         labels = {name: value for name, value in labels.items() if name not in own}
-    is_collected = _COLLECTOR.search(reporter) is not None
-    is_relayed = is_collected or _RELAY.search(reporter) is not None
+    entries = sorted(_iter_readings(labels, reporter))
+    if not entries:  # A caller or controller is the subject only if nothing else is named.
+        labels = {re.sub("^(source|controller)_", "", name): value for name, value in labels.items()} | labels
+        entries = sorted(_iter_readings(labels, reporter))
     namespaces = sorted((rank, value) for name, value in labels.items() if (rank := _rank_namespace(name)) is not None)
     return Readings(
-        tuple(sorted(_iter_readings(labels, is_relayed=is_relayed, is_collected=is_collected))[:_MAX_READINGS]),
+        tuple(entries[:_MAX_READINGS]),
         subject_namespace=next((value for rank, value in namespaces if rank < _NamespaceRank.PLAIN), ""),
         reporter_namespace=next((value for rank, value in namespaces if rank in _REPORTER_RANKS), ""),
         logical_namespace=dict(namespaces).get(_NamespaceRank.LOGICAL, ""),
         path=labels.get("path", ""),
-        is_collected=is_collected,
+        is_collected=_COLLECTOR.search(reporter) is not None,
         is_about_reporter=bool(selectors) and all(_OWN_METRIC.match(selector.metric or "") for selector in selectors),
         has_namespace_filter=any(
             _rank_namespace(matcher.label) is not None and matcher.label not in labels
@@ -147,25 +154,42 @@ def is_from_platform(labels: Mapping[str, str]) -> bool:
     return _PLATFORM.search(f"{labels.get('job', '')} {labels.get('service', '')}") is not None
 
 
-def _iter_readings(labels: Mapping[str, str], *, is_relayed: bool, is_collected: bool) -> Iterator[Reading]:
+def _iter_readings(labels: Mapping[str, str], reporter: str) -> Iterator[Reading]:
+    is_collected = _COLLECTOR.search(reporter) is not None
+    is_relayed = is_collected or _RELAY.search(reporter) is not None
     for label, value in labels.items():
-        rank, form = _classify_label(label)
-        if form is None and ".svc" in value and not _UNRELATED_WORDS.search(" ".join(_split_words(label))):
-            form = Form.ADDRESS
-        if form is None or value.startswith("/"):
+        rank, form = _classify_value(label, value)
+        if form is None:
             continue
-        is_remote = is_relayed and form in (Form.UPSTREAM, Form.ROUTE, Form.GROUP, Form.ADDRESS)
-        is_forwarded = is_collected and form in (Form.SERVICE, Form.APPLICATION)
-        is_probed = label == "instance" and ("://" in value or (is_relayed and value[0].isalpha()))
-        is_qualified = form in (Form.UPSTREAM, Form.SERVICE) and re.search(r"[@|]|[-_/.]\d+$", value) is not None
-        if is_probed:
+        if label == "instance":
             # Without a pod label, a probe's service label was set by the rule's author and takes precedence.
-            rank = Rank.RELAYED if "pod" in labels else rank
-        elif rank is Rank.HINT and (is_remote or is_forwarded or is_qualified):
-            rank = Rank.RELAYED
-        elif rank is Rank.REPORTER and form is Form.SERVICE and re.search(r"[@|._/]", value) and is_relayed:
-            rank = Rank.RELAYED  # With honorLabels, a proxy's own service label replaces the scrape target's.
-        yield Reading(rank, form, label, value)
+            is_remote = "://" in value or "blackbox" in reporter or (is_relayed and value[0].isalpha())
+            is_remote = is_remote and "pod" in labels
+        elif rank is Rank.REPORTER:
+            # With honorLabels, a proxy's own service label replaces the scrape target's.
+            is_remote = is_relayed and form is Form.SERVICE and re.search(r"[@|._/]", value) is not None
+        else:
+            is_remote = (
+                (is_relayed and form in (Form.UPSTREAM, Form.ROUTE, Form.GROUP, Form.ADDRESS))
+                or (is_collected and form <= Form.MENTION)
+                or (form is Form.GROUP and label != "group")
+                or (form in (Form.UPSTREAM, Form.SERVICE) and re.search(r"[@|]|[-_/.]\d+$", value) is not None)
+            )
+        yield Reading(min(rank, Rank.RELAYED) if is_remote else rank, form, label, value)
+
+
+def _classify_value(label: str, value: str) -> tuple[Rank, Form | None]:
+    """Classify a label by its name, corrected for whether its value looks like an address."""
+    rank, form = _classify_label(label)
+    if value.startswith("/"):
+        return rank, None
+    if form is None and (".svc" in value or (label == "node" and "@" in value)):
+        return Rank.HINT, None if _UNRELATED_WORDS.search(" ".join(_split_words(label))) else Form.ADDRESS
+    if form is Form.ADDRESS and label != "instance" and "." not in value and ":" not in value:
+        return Rank.HINT, Form.MENTION if label.endswith(
+            ("server", "target", "host", "hostname")
+        ) and label != "vhost" else None
+    return rank, form
 
 
 @lru_cache(maxsize=4096)
@@ -179,7 +203,7 @@ def _classify_label(label: str) -> tuple[Rank, Form | None]:
     form = Form.SERVICE if parsed is not None and parsed.concept == "service" else _FORMS.get(noun)
     if words[0] == "app" and noun == "instance":
         return Rank.HINT, Form.OBJECT  # app.kubernetes.io/instance names a release.
-    if form is Form.OBJECT or noun == "app":
+    if noun == "app" or (form is not None and form >= Form.MENTION):
         return Rank.DESTINATION if words[0] == "destination" else Rank.HINT, form
     if words[0] in ("exported", "destination", "dest", "dst", "k8s"):
         return Rank.DESTINATION, form

@@ -18,6 +18,7 @@ _MEANINGS = {
     Form.UPSTREAM: "a proxy's name for it",
     Form.ROUTE: "a route to it",
     Form.GROUP: "a group that it belongs to",
+    Form.QUEUE: "a queue that only it is configured with",
     Form.ADDRESS: "one of its hosts or addresses",
 }
 
@@ -117,7 +118,7 @@ class _Search:
 
     def _look_up_qualified(self, reading: Reading) -> set[Key]:
         """Look up a value that identifies its own namespace: an address, a DNS name or a proxy's backend."""
-        if reading.form in (Form.POD, Form.GROUP, Form.OBJECT):
+        if reading.form in (Form.POD, Form.GROUP) or reading.form >= Form.MENTION:
             return set()
         location = parse_location(reading.value.rstrip("*"))
         if location is not None and (owner := self._addresses.get(location.host)) is not None:
@@ -141,11 +142,15 @@ class _Search:
             return index.find_pod_owner(value, namespace)
         if reading.form is Form.ROUTE:
             return index.find_route(value, namespace, self._readings.path)
-        if reading.form is Form.GROUP:
+        if reading.form in (Form.GROUP, Form.QUEUE):
             consumers = index.find_consumers(value, namespace)
             named = index.find_name(value, namespace) if reading.rank is Rank.DESTINATION else set()
             return consumers | {key for key in named if all(key.namespace != other.namespace for other in consumers)}
-        if reading.form in (Form.ADDRESS, Form.UPSTREAM) and not whole and (location := parse_location(value)):
+        if (
+            reading.form in (Form.ADDRESS, Form.UPSTREAM, Form.MENTION)
+            and not whole
+            and (location := parse_location(value))
+        ):
             host = location.host
             return index.find_name(host, namespace, prefer_service=True) or index.find_pod_owner(host, namespace)
         if reading.form is Form.JOB and not whole:

@@ -13,7 +13,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.intake._subjects.hosts import parse_location
 from incident_commander.ports import Object
 
-_GROUP_SETTING = re.compile(r"group|consumer|subscription|durable", re.IGNORECASE)
+_GROUP_SETTING = re.compile(r"group|consumer|subscription|durable|queue", re.IGNORECASE)
 _ADDRESS_SETTING = re.compile(r"host|addr|ur[il]|server|source|dsn|broker|endpoint|conn|target|^$", re.IGNORECASE)
 _MAX_SETTINGS, _MAX_SETTING_LENGTH = 200, 1024
 
@@ -77,7 +77,7 @@ def list_images(workload: Object) -> list[str]:
 
 
 def list_consumer_groups(workload: Object) -> set[str]:
-    """Return the values of the settings that name a consumer group or subscription."""
+    """Return the values of the settings that name a consumer group, subscription or queue."""
     return {value for name, value in _iter_settings(workload) if _GROUP_SETTING.search(name)}
 
 
