@@ -3561,6 +3561,101 @@ spec:
                       description: The evidence for the recovery.
                       type: string
                       maxLength: 1024
+                failure:
+                  description: The failure to which the diagnosis, plan, approval, claim and snooze apply.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  required: [identity]
+                  properties:
+                    identity:
+                      description: The failure at its worst, so that a relapse is not mistaken for a new one.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [mode, observedAt, severity]
+                      properties:
+                        observedAt:
+                          description: Time of the observation.
+                          type: string
+                          format: date-time
+                        revision:
+                          description: Digest of the target's pod template. Empty if it has none.
+                          type: string
+                          maxLength: 256
+                        mode:
+                          description: >-
+                            How a failure shows in the target's pods. AlertOnly: none fails. Degraded: some fail. Down: all
+                            fail.
+                          type: string
+                          enum: [AlertOnly, Degraded, Down]
+                        severity:
+                          description: Severity of the Incident.
+                          type: string
+                          enum: [Critical, Warning, Info]
+                        alerts:
+                          description: Digests of the alert names.
+                          type: array
+                          maxItems: 50
+                          x-kubernetes-list-type: atomic
+                          items: {type: string, maxLength: 256}
+                        lastAlertAt:
+                          description: Start of the newest alert.
+                          type: string
+                          format: date-time
+                    fixRevision:
+                      description: Digest of the pod template after the operator's last fix or undo.
+                      type: string
+                      maxLength: 256
+                    suspected:
+                      description: New symptoms, while a diagnosis checks whether they have the same cause.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [mode, observedAt, severity]
+                      properties:
+                        observedAt:
+                          description: Time of the observation.
+                          type: string
+                          format: date-time
+                        revision:
+                          description: Digest of the target's pod template. Empty if it has none.
+                          type: string
+                          maxLength: 256
+                        mode:
+                          description: >-
+                            How a failure shows in the target's pods. AlertOnly: none fails. Degraded: some fail. Down: all
+                            fail.
+                          type: string
+                          enum: [AlertOnly, Degraded, Down]
+                        severity:
+                          description: Severity of the Incident.
+                          type: string
+                          enum: [Critical, Warning, Info]
+                        alerts:
+                          description: Digests of the alert names.
+                          type: array
+                          maxItems: 50
+                          x-kubernetes-list-type: atomic
+                          items: {type: string, maxLength: 256}
+                        lastAlertAt:
+                          description: Start of the newest alert.
+                          type: string
+                          format: date-time
+                    changedAt:
+                      description: When this failure replaced an earlier one. Omitted for the Incident's first failure.
+                      type: string
+                      format: date-time
+                    afterRound:
+                      description: The last voting round about an earlier failure.
+                      type: integer
+                      minimum: 0
+                    earlierClaim:
+                      description: >-
+                        spec.claim.at of a claim for an earlier failure. It still stops changes, but acknowledges no page.
+                      type: string
+                      format: date-time
+                    earlierSnooze:
+                      description: spec.snooze.until of a snooze for an earlier failure. It delays no reminder.
+                      type: string
+                      format: date-time
                 delivered:
                   description: Per notification destination, the timeline serial number up to which delivery is complete.
                   type: object

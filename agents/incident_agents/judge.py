@@ -168,7 +168,7 @@ class Judge:
         if self._relies_on_readers and plan.reverts_invalid_edit:  # The error may postdate the published diagnosis.
             hypothesis = hypothesis.model_copy(update={"facts": hypothesis.facts | {REJECTED_IN_LOGS: "true"}})
         runbooks = merge_runbooks(parse_runbooks(runbook_objects)[0], self._packaged)
-        tried = tried_runbooks(incident.status.consensus.history, incident.status.execution.attempts)
+        tried = tried_runbooks(incident.status.current_rounds, incident.status.current_attempts)
         derived, rulebook = await self._rules.candidates(
             incident, [hypothesis], runbooks, tried, case.now, plan.issued_at
         )

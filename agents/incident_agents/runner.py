@@ -106,9 +106,7 @@ class AgentRunner:
         if incident is None or incident.metadata.deletion_timestamp is not None:
             return None
         phase = incident.status.phase
-        if phase is not Phase.VOTING and phase not in self._agent.speaks_in:
-            return None
-        if phase is Phase.VERIFYING and not is_cause_check_requested(incident.status.verification):
+        if not self._is_requested(incident):
             return None
         agents = await self._roster.agents()
         if not self._has_valid_identity(agents):
@@ -117,6 +115,15 @@ class AgentRunner:
             with require_fresh_reads():
                 return await self._vote(incident, agents)
         return await self._publish_statement(incident, agents)
+
+    def _is_requested(self, incident: Incident) -> bool:
+        """Return True if the coordinator may be waiting for this agent's vote or statement."""
+        status = incident.status
+        if self._agent.role is Role.DIAGNOSIS and status.failure is not None and status.failure.suspected is not None:
+            return True
+        if status.phase is Phase.VERIFYING and not is_cause_check_requested(status.verification):
+            return False
+        return status.phase is Phase.VOTING or status.phase in self._agent.speaks_in
 
     async def _publish_statement(self, incident: Incident, agents: Sequence[AgentResource]) -> float | None:
         """Sign and write the statement annotation if its content changed. Return the requeue delay in seconds."""

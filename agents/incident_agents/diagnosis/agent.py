@@ -15,6 +15,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Decision, Diagnosis, Hypothesis, RuleMatch
 from incident_commander.evidence.evidence import Evidence
+from incident_commander.ports.freshness import require_fresh_reads
 from incident_commander.verification.cause import LOGS_UNREAD, is_cause_check_requested
 
 _MIN_CONFIDENCE_CHANGE = 5
@@ -48,6 +49,8 @@ class DiagnosisAgent:
             if case.previous_statement is not None and isinstance(case.previous_statement.body, Diagnosis)
             else None
         )
+        if (failure := case.incident.status.failure) is not None and failure.check_id is not None:
+            return await self._diagnose_new_symptoms(case, before, failure.check_id)
         if case.incident.status.phase is Phase.VERIFYING:
             return await self._diagnose_after_change(case, before)
         previous_top = _get_top_hypothesis(before) if before is not None else None
@@ -66,6 +69,14 @@ class DiagnosisAgent:
         namespace = case.incident.metadata.namespace
         matches = await self._adviser(namespace, evidence, diagnosis) if self._adviser and namespace else None
         return diagnosis.model_copy(update={"rule_matches": matches or None})
+
+    async def _diagnose_new_symptoms(self, case: Case, before: Diagnosis | None, check_id: str) -> Diagnosis | None:
+        """Diagnose a waiting Incident once, so that the coordinator can determine whether its failure has changed."""
+        if before is not None and before.after == check_id:
+            return None
+        with require_fresh_reads():
+            evidence, diagnosis = await self._source.diagnosis(case.incident)
+        return redact_diagnosis(case, evidence, diagnosis).model_copy(update={"after": check_id})
 
     async def _diagnose_after_change(self, case: Case, before: Diagnosis | None) -> Diagnosis | None:
         """Diagnose the state after a remediation, once per attempt and only when verification requests it."""

@@ -112,7 +112,7 @@ class ResolutionAgent:
             hypotheses = current.hypotheses if is_confident(current, MIN_ACTION_CONFIDENCE) else hypotheses
             hypotheses = [add_reported_facts(own, case.diagnosis(), read_logs=read_logs) for own in hypotheses]
         incident, status = case.incident, case.incident.status
-        tried = tried_runbooks(status.consensus.history, status.execution.attempts)
+        tried = tried_runbooks(status.current_rounds, status.current_attempts)
         runbooks = await self._load_runbooks()
         candidates, rulebook = await self._rules.candidates(incident, hypotheses, runbooks, tried, case.now, case.now)
         lacks_history = any(entry.reason in _NEEDS_JOURNAL for entry in candidates.declined)

@@ -13,6 +13,7 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from incident_commander.api._effect import FixEffect, WorkloadState
+from incident_commander.api._failure import CurrentFailure
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.feedback import Feedback, FollowUp
@@ -733,6 +734,7 @@ class IncidentStatus(Model):
     investigation: Investigation | None = None
     memory: MemorySearch | None = None
     problem: Problem | None = None
+    failure: CurrentFailure | None = None
     delivered: Annotated[dict[str, int], Field(max_length=16)] = {}
     """Per notification destination, the timeline serial number up to which delivery is complete."""
     told: Annotated[dict[str, DestinationStatus], Field(max_length=16)] = {}
@@ -744,6 +746,21 @@ class IncidentStatus(Model):
     def proposing_role(self) -> Role:
         """The role from which plans are requested."""
         return self.proposer or Role.RESOLUTION
+
+    @property
+    def earlier_rounds(self) -> int:
+        """The number of voting rounds about earlier failures."""
+        return (self.failure.after_round or 0) if self.failure else 0
+
+    @property
+    def current_attempts(self) -> list[Attempt]:
+        """The attempts to fix the current failure."""
+        return [attempt for attempt in self.execution.attempts if attempt.round > self.earlier_rounds]
+
+    @property
+    def current_rounds(self) -> list[PastRound]:
+        """The finished rounds about the current failure."""
+        return [past for past in self.consensus.history if past.round > self.earlier_rounds]
 
 
 class Incident(Model):
@@ -765,6 +782,18 @@ class Incident(Model):
         """The UID in the votes and certificate. For a restored Incident, this is the original UID."""
         return self.metadata.labels.get(LABEL_RESTORED, self.metadata.uid)
 
+    @property
+    def current_claim(self) -> Claim | None:
+        """The claim, unless it was made for an earlier failure."""
+        claim, failure = self.spec.claim, self.status.failure
+        return None if claim and failure and claim.at == failure.earlier_claim else claim
+
+    @property
+    def current_snooze(self) -> Snooze | None:
+        """The snooze, unless it was made for an earlier failure."""
+        snooze, failure = self.spec.snooze, self.status.failure
+        return None if snooze and failure and snooze.until == failure.earlier_snooze else snooze
+
     def outdates(self, generation: int, issued_at: datetime | None = None) -> bool:
         """Return True if a statement predates the current diagnosis, which restarted or waited for a root Incident."""
         condition = find_condition(self.status.conditions, ConditionType.RESOLVED)
@@ -773,9 +802,10 @@ class Incident(Model):
         if self.status.cascade is not None and issued_at is not None and issued_at <= self.status.cascade.since:
             return True
         reopened_at = self.status.started_at if self.spec.prediction and self.status.hypotheses else None
-        restarts = filter(None, (reopened_at, *(attempt.finished_at for attempt in self.status.execution.attempts)))
+        changed_at = self.status.failure.changed_at if self.status.failure else None
+        restarts = filter(None, (reopened_at, changed_at, *(a.finished_at for a in self.status.execution.attempts)))
         if issued_at is not None and any(issued_at < at for at in restarts):
-            return True  # A forecast or a failed attempt restarts the diagnosis without changing the generation.
+            return True  # These restart the diagnosis without changing the generation.
         return generation < (condition.observed_generation or 0)
 
     def undo_asked(self, attempt: Attempt) -> bool:

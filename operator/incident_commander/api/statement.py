@@ -151,7 +151,7 @@ class Diagnosis(Model):
     explained: bool | None = None
     """True if every firing alert has a lasting, harmless explanation and needs no page. Otherwise omitted."""
     after: ShortText | None = None
-    """ID of the preceding attempt, if this diagnosis checks whether that attempt removed the cause."""
+    """ID of the attempt whose effect, or of the new symptoms whose cause, this follow-up diagnosis checks."""
     rule_matches: Annotated[list[RuleMatch], Field(max_length=MAX_RULE_MATCHES)] | None = None
     """Advice from the namespace's DiagnosisRules. It is only displayed."""
 

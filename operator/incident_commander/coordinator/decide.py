@@ -10,6 +10,7 @@ from incident_commander.api.incident import AlertStatus, CheckResult, Incident, 
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind
+from incident_commander.coordinator._failure.rule import follow_failure
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
 from incident_commander.coordinator.phases.prediction import follow_forecast
 from incident_commander.coordinator.phases.recovery import describe_healthy_target, has_symptom_cleared
@@ -75,7 +76,7 @@ def escalates_without_changes(incident: Incident, transition: Transition) -> boo
 
 
 def _decide(view: View) -> Transition:
-    """Choose the next transition, handling user claims, undo requests and recurrences before the current phase."""
+    """Choose the next transition, handling claims, undo requests and new failures before the current phase."""
     phase = view.incident.status.phase
     draft = Draft(view.incident, view.now)
     if (claim_change := claim.record_claim(view)) is not None:
@@ -84,6 +85,8 @@ def _decide(view: View) -> Transition:
         undo = view.incident.spec.undo
         requester = undo.requester if undo else ""
         return execution.roll_back(view, draft, f"{requester} requested an undo", Reason.UNDO_REQUESTED)
+    if (changed := follow_failure(view)) is not None:
+        return changed
     if (phase.terminal or phase is Phase.VERIFYING) and (
         followed := gitops.report_pause(view) or gitops.retry_after_outage(view)
     ):
@@ -121,7 +124,8 @@ def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
         reason = Reason.TARGET_DELETED
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, reason, message, resolved=False).build()
     # The claimant may have fixed the target manually after an earlier attempt.
-    if is_pending and (not acted or view.incident.spec.claim is not None) and has_symptom_cleared(view):
+    is_untouched = not (acted and view.incident.status.current_attempts)
+    if is_pending and (is_untouched or view.incident.spec.claim is not None) and has_symptom_cleared(view):
         if again.may_still_recur(view):
             return None
         return again.wait_for_next_crash(view, draft) or _close_recovered(

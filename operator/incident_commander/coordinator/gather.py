@@ -21,6 +21,7 @@ from incident_commander.api.plan import ActionName, Plan, VerificationPlan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import AlertState, Assessment, CitationKind, Diagnosis, Proposal, Statement, Vote
 from incident_commander.consensus.envelope import open_envelope, read_unverified
+from incident_commander.coordinator._failure.tracking import add_symptoms, is_failure_followed
 from incident_commander.coordinator.cascades import Topologies, read_effect
 from incident_commander.coordinator.failures import Audience
 from incident_commander.coordinator.measurement import observe, observe_undo
@@ -69,7 +70,7 @@ class CoordinatorContext:
 
 async def gather_view(context: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]) -> View:
     """Read the inputs that ``decide`` needs in the current phase. Raises ``ClusterError``."""
-    view = await _gather_for_phase(context, incident, earlier)
+    view = await add_symptoms(context.cluster, await _gather_for_phase(context, incident, earlier))
     if not is_forecast_followed(incident):
         return view
     if incident.status.phase.terminal:
@@ -94,14 +95,20 @@ async def _gather_for_phase(
         effect = await context.find_root(incident) if incident.status.cascade is not None else None
         obj, state = await _read_target(context.cluster, target)
         policy = await read_policy(context.cluster, incident, obj)
-        return replace(view, effect=effect, policy=policy, target=state)
-    if phase.terminal and incident.spec.undo is None:
+        return replace(view, effect=effect, policy=policy, target=state, target_object=obj)
+    is_checking = incident.status.failure is not None and incident.status.failure.suspected is not None
+    if phase.terminal and incident.spec.undo is None and not is_checking:
+        if is_failure_followed(incident):
+            obj, state = await _read_target(context.cluster, target)
+            return replace(view, target=state, target_object=obj)
         return replace(view, observation=await _observe(context, incident, {})) if may_heal(incident) else view
     if phase is Phase.VOTING and not view.overdue and not are_alerts_resolved(incident) and is_undecidable(incident):
         # Every vote triggers a reconcile, but too few have arrived to decide the round.
         return replace(view, target=(await _read_target(context.cluster, target))[1])
     # Executing and Verifying reconcile often and ignore statements, so skip reading the Agents.
-    needs_statements = phase not in _ACTING_PHASES or is_cause_check_requested(incident.status.verification)
+    needs_statements = (
+        is_checking or phase not in _ACTING_PHASES or is_cause_check_requested(incident.status.verification)
+    )
     (obj, state), agents = await asyncio.gather(
         _read_target(context.cluster, target), read_agents(context.cluster) if needs_statements else _no_agents()
     )
@@ -133,6 +140,7 @@ async def _gather_for_phase(
         invalid=tuple(invalid),
         policy=policy,
         target=state,
+        target_object=obj,
         stale=stale,
         observation=observation,
         undo_seen=undo_seen,

@@ -10,7 +10,7 @@ import structlog
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
-from incident_commander.api.detection import are_all_detected, is_detected
+from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import AlertStatus, CheckResult, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, OPERATOR_NAMESPACE
@@ -120,15 +120,18 @@ class ProblemMonitor:
             return self._states
 
     async def _match_detected(self, states: Mapping[str, bool] | None, incident: Incident) -> Mapping[str, bool] | None:
-        """Return ``states``, or match the silences directly if only the detector's alerts are firing."""
+        """Add the detector's alerts, which Alertmanager does not have, to ``states``."""
         firing = [alert for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING]
-        if states is None or self._silences is None or not are_all_detected(firing):
+        if states is None or self._silences is None or not any(map(is_detected, firing)):
             return states
         try:
             silences = await self._silences()
         except Unavailable:
             return None
-        return {alert.fingerprint: is_silenced(alert, silences, strict=True) for alert in firing}
+        # A rule's alert that started later reports the same failure, and decides for both.
+        ruled_at = max((alert.starts_at for alert in firing if alert.fingerprint in states), default=None)
+        detected = (a for a in firing if is_detected(a) and (ruled_at is None or a.starts_at > ruled_at))
+        return {**states, **{alert.fingerprint: is_silenced(alert, silences, strict=True) for alert in detected}}
 
     async def _find_recovery(
         self, incident: Incident, problem: Problem, states: Mapping[str, bool] | None

@@ -17,6 +17,7 @@ from incident_commander.api.incident import Incident, IncidentStatus, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIVED
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
+from incident_commander.coordinator._failure.tracking import record_failure
 from incident_commander.coordinator.archiving import Change, apply_label_change
 from incident_commander.coordinator.cascades import (
     Topologies,
@@ -163,7 +164,7 @@ class Coordinator:
         if escalates_without_changes(incident, transition):
             view = await recheck_health(context, view)
             transition = decide(view)
-        return view, await apply_shared_fix(context, view, transition)
+        return view, await record_failure(context.cluster, view, await apply_shared_fix(context, view, transition))
 
     def _build_bookkeeping_patch(self, incident: Incident, after: IncidentStatus) -> dict[str, Any]:
         """Return the delivery and plan-ranking fields to write together with a transition."""

@@ -15,6 +15,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Proposal, Statement
+from incident_commander.coordinator._failure.identity import Symptoms
 from incident_commander.coordinator.failures import Correlation
 from incident_commander.forecasting.runway import Runway
 from incident_commander.intake.cascade import Effect
@@ -99,6 +100,9 @@ class View:
     """Whether the target shows the pre-image again; None when it could not be read."""
     undo_waits: str = ""
     """Why the restored pod template is not rolling out; empty if it is."""
+    target_object: Object | None = None
+    symptoms: Symptoms | None = None
+    """The target's present failure; read only while the Incident could hide a new one."""
 
     @property
     def mode(self) -> Mode:

@@ -182,10 +182,10 @@ def _claim(incident: Incident, request: DecisionRequest, now: datetime) -> SpecC
     claim = incident.spec.claim
     if incident.status.phase.terminal and not needs_attention(incident):
         raise NotApplicable(f"the Incident has ended: {incident.status.outcome}")
-    if claim is not None and claim.by == request.user:
+    if claim is not None and claim.by == request.user and incident.current_claim is not None:
         message = f"you already claimed the Incident {format_age(now - claim.at)} ago"
         raise AlreadyDecided(message, "to release it", "claim --release")
-    if claim is not None and claim.by != request.take_over_from:
+    if claim is not None and claim.by not in (request.user, request.take_over_from):
         raise ClaimHeld(f"the Incident is claimed by {claim.by}", "to take it over", "claim")
     confirmation = f"Recorded: {request.user} claimed {incident.key}."
     return SpecChange("claim", Claim(by=request.user, at=now), confirmation, describe_claim_effect(incident))
@@ -202,7 +202,7 @@ def _release(incident: Incident, request: DecisionRequest) -> SpecChange:
 
 
 def _snooze(incident: Incident, request: DecisionRequest, now: datetime) -> SpecChange:
-    snooze, length = incident.spec.snooze, request.snooze_for
+    snooze, length = incident.current_snooze, request.snooze_for
     if length is None:
         if snooze is not None and snooze.until > now:
             raise AlreadyDecided(

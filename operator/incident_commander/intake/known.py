@@ -140,8 +140,15 @@ def summarise_incident(obj: Object) -> StoredIncident:
         is_forecast=fields.text(obj, "status", "cause") == Cause.EXHAUSTION_PREDICTED,
         tracks_alerts="handledAlerts" in fields.mapping(obj, "status"),
         finished_at=fields.moment(obj, "status", "finishedAt"),
-        revision="" if _has_template_fix(obj) else fields.text(annotations, ANNOTATION_TARGET_REVISION),
+        revision=_get_revision(obj),
     )
+
+
+def _get_revision(obj: Object) -> str:
+    """Return the digest of the revision that the Incident last diagnosed or produced; empty if unknown."""
+    if failure := fields.mapping(obj, "status", "failure"):
+        return fields.text(failure, "fixRevision") or fields.text(failure, "identity", "revision")
+    return "" if _has_template_fix(obj) else fields.text(obj, "metadata", "annotations", ANNOTATION_TARGET_REVISION)
 
 
 def _has_template_fix(obj: Object) -> bool:

@@ -44,7 +44,14 @@ from incident_commander.history.words.plans import describe_changes, describe_st
 from incident_commander.history.words.story import describe_status
 from incident_commander.history.words.text import format_age
 from incident_commander.notifier.links import expand_links
-from incident_commander.notifier.pages import RECOVERED, REMINDER, SILENCED, USER_DECISIONS, page_effect
+from incident_commander.notifier.pages import (
+    ATTENTION_REASONS,
+    RECOVERED,
+    REMINDER,
+    SILENCED,
+    USER_DECISIONS,
+    page_effect,
+)
 from incident_commander.ports import Notice
 from incident_commander.views.blockers import describe_blocker, list_blocking_reasons
 
@@ -79,6 +86,12 @@ def build_notice(
     """
     meta, status, plan = incident.metadata, incident.status, incident.status.plan
     entry = next(entry for entry in status.timeline if entry.serial == serial)
+    if (
+        plan is not None
+        and status.failure
+        and plan.issued_at < (status.failure.changed_at or plan.issued_at) <= entry.at
+    ):
+        plan = plan if status.consensus.round > status.earlier_rounds else None  # It was made for an earlier failure.
     is_current = next((e for e in reversed(status.timeline) if e.phase is not None), None) == entry
     expires_at = status.approval.expires_at if status.approval is not None and is_current else None
     act_by = expires_at if entry.phase is Phase.AWAITING_APPROVAL else None
@@ -243,13 +256,13 @@ def _describe_next_step(
         return ""
     if entry.phase is Phase.CLOSED and entry.outcome in USER_DECISIONS:
         return "No further automatic remediation will be attempted. Open pages resolve when the workload recovers."
-    claim, plan = incident.spec.claim, incident.status.plan
+    claim, plan = incident.current_claim, incident.status.plan
     reminder = f"No response for {format_age(now - entry.at)}. " if event == REMINDER and claim is None else ""
     if claim is not None and (event == Event.CLAIMED or act_by or entry.phase is Phase.ESCALATED):
         return f"Claimed by {claim.by}; automatic remediation is paused."
     if entry.phase is Phase.AWAITING_MERGE or entry.reason in (
         Reason.PULL_REQUEST_MERGED,
-        Reason.PAUSE_NEEDS_ATTENTION,
+        *ATTENTION_REASONS,
     ):
         return f"{reminder}{entry.message[:1].upper()}{entry.message[1:]}"
     delivery = f" {describe_delivery(plan.repository_change)}" if plan and plan.repository_change else ""
@@ -387,7 +400,7 @@ def _list_decisions(incident: Incident, act_by: datetime | None) -> Iterator[str
     if undo is None and any(step.undo_possible for step in applied_steps) and not attempts[-1].is_in_git:
         yield "Undo"
     if incident.spec.claim is not None and (needs_attention(incident) or not incident.status.phase.terminal):
-        yield "Release"
+        yield from ("Release",) if incident.current_claim else ("Release", "Claim")
     elif act_by is not None or incident.status.phase in (Phase.ESCALATED, Phase.AWAITING_MERGE):
         yield from ("Claim", "Snooze")
     elif needs_attention(incident):

@@ -15,6 +15,8 @@ from incident_commander.intake.severity import get_highest_severity, get_severit
 REMINDER, RECOVERED, SILENCED = "Reminder", "Recovered", "Silenced"
 USER_DECISIONS = (Outcome.REJECTED, Outcome.ROLLED_BACK)
 """Outcomes with which a user closes an Incident. They imply nothing about the workload's health."""
+ATTENTION_REASONS = (Reason.PAUSE_NEEDS_ATTENTION, Reason.CLAIM_BLOCKS_FIX)
+"""Reasons that page although the Incident is not escalated."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +46,7 @@ def desired_page(incident: Incident) -> DesiredPage | None:
         return DesiredPage(PageState.ACKNOWLEDGED, problem.silenced_since, SILENCED, entry)
     if ending is PageState.ACKNOWLEDGED:
         return DesiredPage(ending, entry.at, Event.ENDED, entry)
-    if incident.spec.claim is not None:
+    if incident.current_claim is not None:
         claimed = _last_entry(incident, Reason.CLAIMED)
         return DesiredPage(PageState.ACKNOWLEDGED, claimed.at, Event.CLAIMED, claimed) if claimed else None
     event = paging_event(entry)
@@ -75,7 +77,7 @@ def page_effect(event: str, entry: TimelineEntry) -> PageState | None:
 
 def paging_event(entry: TimelineEntry) -> Event | None:
     """Return the event that pages for a phase entry, or None if the phase needs no human."""
-    if entry.reason == Reason.PAUSE_NEEDS_ATTENTION:
+    if entry.reason in ATTENTION_REASONS:
         return Event.ESCALATED
     if entry.phase is not None and entry.phase.awaits_user:
         return Event.APPROVAL_REQUIRED

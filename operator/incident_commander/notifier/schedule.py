@@ -38,6 +38,8 @@ _MIN_REMINDER_INTERVAL = timedelta(minutes=1)
 """Enforced here as well, for policies that bypassed CRD validation."""
 IMPACT_WAIT = timedelta(seconds=1)
 """How long a closing notification waits for the impact estimate, which is computed just afterwards."""
+_DIAGNOSIS_WAIT = timedelta(minutes=2)
+"""The longest that a page for a higher severity waits for the check that the diagnosis still applies."""
 EXAMPLES: Mapping[Event, tuple[Phase | None, Outcome | None, Reason]] = {
     Event.OPENED: (Phase.DIAGNOSING, None, Reason.RECEIVED),
     Event.ACTING: (Phase.EXECUTING, None, Reason.APPROVED),
@@ -196,6 +198,7 @@ def build_watch_filter(destination: str, rules: Callable[[], Rules | None]) -> C
             Outcome.RECOMMENDED,
             *pages.USER_DECISIONS,
         )
+        may_repeat |= last.get("reason") == Reason.CLAIM_BLOCKS_FIX
         if not new and not any(missed) and not may_repeat and not paged:
             return None
         if current_rules is None:
@@ -339,7 +342,9 @@ def _reroute(
     if raised is not None and (
         state.severity is None or get_highest_severity((state.severity, severity)) is not state.severity
     ):
-        yield raised, entry, event
+        failure = incident.status.failure
+        is_undiagnosed = failure is not None and failure.identity.severity is not severity
+        yield raised + _DIAGNOSIS_WAIT if is_undiagnosed else raised, entry, event
     elif resumed is not None and desired.state is PageState.TRIGGERED and not triggered:
         yield max(resumed, entry.at), entry, event
 
@@ -363,7 +368,7 @@ def _schedule_reminders(
         return
     was_notified = state.at is not None and state.at >= entry.at
     event = REMINDER if was_notified else pages.paging_event(entry) or Event.ESCALATED
-    not_before = incident.spec.snooze.until if incident.spec.snooze is not None else first
+    not_before = incident.current_snooze.until if incident.current_snooze is not None else first
     for step in spec.escalation:
         due = first + parse_duration(step.after)
         applies = step.unless is Unless.ENDED or not _has_response(incident, entry)
@@ -441,7 +446,7 @@ def _get_unresolved_entry(incident: Incident) -> TimelineEntry | None:
     if last is None or _is_recovering(incident):
         return None
     declined = last.outcome in pages.USER_DECISIONS and not pages.predates_page_tracking(incident)
-    return last if last.phase in _AWAITING_USER_PHASES or declined else None
+    return last if last.phase in _AWAITING_USER_PHASES or declined or last.reason == Reason.CLAIM_BLOCKS_FIX else None
 
 
 def _is_recovering(incident: Incident) -> bool:
@@ -457,7 +462,7 @@ def _is_recovering(incident: Incident) -> bool:
 
 def _has_response(incident: Incident, entry: TimelineEntry) -> bool:
     """Return True if a user has responded to this entry. An approval does not answer a later escalation."""
-    if incident.spec.claim is not None or entry.phase is Phase.CLOSED:
+    if incident.current_claim is not None or entry.phase is Phase.CLOSED:
         return True
     plan, approval = incident.status.plan, incident.spec.approval
     decided = plan is not None and approval is not None and approval.plan_digest == plan.digest
@@ -475,7 +480,7 @@ def _classify_entry(phase: str | None, outcome: str | None, reason: str | None) 
         return (Event.CLAIMED,)
     if phase == Phase.AWAITING_APPROVAL:
         return (Event.APPROVAL_REQUIRED,)
-    if reason == Reason.PAUSE_NEEDS_ATTENTION:
+    if reason in pages.ATTENTION_REASONS:
         return (Event.ESCALATED,)
     if phase == Phase.AWAITING_MERGE:
         return Event.APPROVAL_REQUIRED, Event.RECOMMENDED  # Whichever a route uses for a fix that needs a user.

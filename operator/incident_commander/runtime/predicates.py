@@ -52,12 +52,13 @@ def coordinator_interest(body: Mapping[str, Any]) -> object:
     needs_follow_up |= phase == Phase.ESCALATED and bool(fields.mapping(body, "spec", "prediction"))
     needs_follow_up |= has_git_follow_up(body) or get_forge_outage(body) == ForgeOutage.ENDED
     recurred_at = _find_recurrence_time(body)
-    if _is_terminal(phase) and not needs_follow_up and recurred_at is None:
+    unseen = _list_failure_inputs(body)
+    if _is_terminal(phase) and not needs_follow_up and recurred_at is None and unseen is None:
         return None
     spec = {key: value for key, value in (body.get("spec") or {}).items() if key not in ("alerts", "omittedAlerts")}
     annotations = {key: value for key, value in _filter_annotations(body, "").items() if key != ANNOTATION_OMITTED}
     deleted = bool((body.get("metadata") or {}).get("deletionTimestamp"))
-    return [spec, _are_alerts_resolved(body), annotations, status.get("execution"), phase, deleted, recurred_at]
+    return [spec, _are_alerts_resolved(body), annotations, status.get("execution"), phase, deleted, recurred_at, unseen]
 
 
 def executor_interest(body: Mapping[str, Any]) -> object:
@@ -128,6 +129,8 @@ def agent_interest(agent: str, role: str, phases: Collection[Phase]) -> Interest
         """Return the Incident fields whose change triggers this agent, or None if it has nothing to do."""
         status = body.get("status") or {}
         phase = status.get("phase")
+        if role == Role.DIAGNOSIS and (suspected := fields.mapping(status, "failure", "suspected")):
+            return AgentInputs(suspected, frozenset())
         if phase != Phase.VOTING and phase not in phases:
             return None
         if phase == Phase.VERIFYING and not _has_cause_check(status):
@@ -224,6 +227,13 @@ def _find_recurrence_time(body: Mapping[str, Any]) -> str | None:
         return None
     starts = (fields.moment(alert, "startsAt") for alert in _get_alerts(body) if alert.get("status") != "resolved")
     return max((at.isoformat() for at in starts if at is not None and at > finished_at), default=None)
+
+
+def _list_failure_inputs(body: Mapping[str, Any]) -> list[list[str]] | None:
+    """Return the alert states of an unfixed Incident whose failure may still change, otherwise None."""
+    failure, states = fields.mapping(body, "status", "failure"), _list_alert_states(body)
+    is_over = fields.text(body, "status", "phase") == Phase.RESOLVED or _are_alerts_resolved(body)
+    return states if "suspected" in failure or (failure and states and not is_over) else None
 
 
 def _is_claimed(body: Mapping[str, Any]) -> bool:

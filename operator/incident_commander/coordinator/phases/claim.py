@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.incident import Phase
+from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import parse_claimant
@@ -29,9 +29,12 @@ def record_claim(view: View) -> Transition | None:
     previous = incident.status.claimed_by or parse_claimant(claimed) or "the claimant"
     claimant = claim.by if claim is not None else None
     # Comparing the message too prevents a write loop if an outdated CRD prunes claimedBy.
-    if claimed == (describe_claim(claim)[:1024] if claim is not None else "") or claimant == previous:
+    is_recorded = claimed == (describe_claim(claim)[:1024] if claim is not None else "") or claimant == previous
+    draft, failure = Draft(incident, view.now).set(claimed_by=claimant), incident.status.failure
+    if failure is not None and failure.earlier_claim is not None and incident.current_claim is not None:
+        draft.set(failure=failure.model_copy(update={"earlier_claim": None}))  # It was renewed for this failure.
+    elif is_recorded:
         return None
-    draft = Draft(incident, view.now).set(claimed_by=claimant)
     if claim is None:
         message = f"{previous} released the claim"  # Admission control allows only the claimant to release it.
         draft.condition(ConditionType.CLAIMED, False, Reason.RELEASED, message).record(Reason.RELEASED, message)
@@ -59,6 +62,16 @@ def wait_for_release(view: View, draft: Draft, plan: Plan) -> Transition:
     """Show the plan without executing it, and wait without a deadline for the claim to be released."""
     claim, shown = view.incident.spec.claim, view.incident.status.plan
     if shown is None or shown.digest != plan.digest:
-        draft.record(Reason.PLANNED, plan.summary or plan.steps[0].summary)
+        if claim is not None and view.incident.current_claim is None and not _has_reported_block(view.incident):
+            blocked = (
+                f"the failure has changed since {claim.by} claimed this Incident; release the claim to allow a fix"
+            )
+            draft.record(Reason.CLAIM_BLOCKS_FIX, blocked, warning=True)
+        elif view.incident.current_claim is not None:
+            draft.record(Reason.PLANNED, plan.summary or plan.steps[0].summary)
     message = describe_claim(claim) if claim is not None else ""
     return draft.set(phase=Phase.PLANNING, deadline=None, message=message[:1024]).build(60.0)
+
+
+def _has_reported_block(incident: Incident) -> bool:
+    return [entry.reason for entry in incident.status.timeline if entry.phase][-1:] == [Reason.CLAIM_BLOCKS_FIX]

@@ -13,6 +13,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Assessment, Diagnosis, Forecast, Proposal
+from incident_commander.coordinator._failure.restart import explain_no_further_fix, is_withdrawing_request
 from incident_commander.coordinator.cascades import stop_waiting, wait_for_root
 from incident_commander.coordinator.diagnosis_queue import wait_for_turn
 from incident_commander.coordinator.failures import is_waiting
@@ -84,7 +85,7 @@ def diagnose(view: View) -> Transition:
     has_fix = proposal is not None and any(not plan.only_asks for plan in proposal.plans[:1])
     min_confidence = MIN_ACTION_CONFIDENCE if has_fix else view.settings.min_confidence
     has_cause = best is not None and best.cause is not Cause.UNKNOWN and best.confidence >= min_confidence
-    if not has_cause and not view.overdue:
+    if (not has_cause or is_withdrawing_request(view.incident)) and not view.overdue:
         return draft.build(view.until_deadline())
     if best is not None and (ended := restore_previous_outcome(view, draft, best)) is not None:
         return ended
@@ -198,6 +199,9 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
         draft.condition(ConditionType.PLANNED, False, Reason.NO_PLAN, message)
         return escalate(draft, Reason.NO_PLAN, message)
     plan = plans[0]
+    if obstacle := explain_no_further_fix(incident):
+        message = f"no fix is applied because {obstacle}. Recommended: {plan.summary or plan.steps[0].summary}"
+        return escalate(draft, Reason.HELD_UP, message)
     _record_rejected_plans(draft, proposal.message)
     draft.condition(ConditionType.PLANNED, True, Reason.PLANNED, plan.summary or plan.steps[0].summary)
     if plan.only_asks:

@@ -149,10 +149,9 @@ def report_pause(view: View) -> Transition | None:
 
 
 def _restore_outcome(view: View, draft: Draft) -> Transition:
-    """Finish the Incident as before, unless it has absorbed a new alert while it was open."""
+    """Finish the Incident as it had finished before its pause needed attention."""
     end = next((entry for entry in reversed(view.incident.status.timeline) if entry.outcome is not None), None)
-    starts = [alert.starts_at for alert in view.incident.spec.alerts if alert.status is AlertStatus.FIRING]
-    if end is None or end.phase is None or end.outcome is None or any(start > end.at for start in starts):
-        return escalate(draft, Reason.ESCALATED, "an alert started while reconciliation was paused; check the target")
+    if end is None or end.phase is None or end.outcome is None:
+        return escalate(draft, Reason.ESCALATED, "the outcome before the pause is not recorded; check the target")
     draft.end(end.phase, end.outcome, Reason(end.reason), end.message, resolved=end.phase is Phase.RESOLVED)
     return draft.set(finished_at=end.at).build()

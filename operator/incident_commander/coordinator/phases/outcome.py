@@ -31,7 +31,7 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
     if used := _describe_exhausted_limits(view, draft):
         advice = _advise_on_diagnosis(draft) or "Investigate and fix the problem manually"
         return escalate(draft, reason, f"{message}; {used}. {advice}")
-    tried = tried_runbooks(consensus.history, status.execution.attempts)
+    tried = tried_runbooks(status.model_copy(update={"consensus": consensus}).current_rounds, status.current_attempts)
     runbook = status.plan.runbook if status.plan else ""
     # Retry the same Runbook only if its plan was outdated or the round had too few votes.
     can_retry = reason in (Reason.PLAN_STALE, Reason.RELEASED) or (
@@ -74,8 +74,9 @@ def _describe_exhausted_limits(view: View, draft: Draft) -> str:
     max_rounds = view.policy.spec.consensus.max_rounds if view.policy else 3
     max_attempts = _get_max_attempts(view)
     attempts = len(view.incident.status.execution.attempts)
-    outdated = sum(past.decision is RoundDecision.OUTDATED for past in consensus.history)
-    rounds = consensus.round - outdated
+    earlier = view.incident.status.earlier_rounds
+    outdated = sum(past.decision is RoundDecision.OUTDATED for past in consensus.history if past.round > earlier)
+    rounds = consensus.round - earlier - outdated
     if rounds < max_rounds and attempts < max_attempts and consensus.round < MAX_ROUNDS:
         return ""
     used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
@@ -89,7 +90,7 @@ def _unblocks_rollout(plan: Plan | None) -> bool:
 
 def escalate(draft: Draft, reason: Reason, message: str) -> Transition:
     """Escalate the Incident. The outcome is RolledBack if an attempt was undone."""
-    undone = any(a.outcome is StepOutcome.UNDONE for a in draft.incident.status.execution.attempts)
+    undone = any(a.outcome is StepOutcome.UNDONE for a in draft.incident.status.current_attempts)
     outcome = Outcome.ROLLED_BACK if undone else Outcome.ESCALATED
     return draft.end(Phase.ESCALATED, outcome, reason, message, resolved=False).build()
 

@@ -165,7 +165,7 @@ class GitDelivery:
         """Open, poll or withdraw the pull request."""
         request, phase = attempt.pull_request, incident.status.phase
         if attempt.pause is None:
-            is_needed = attempt.outcome is StepOutcome.INTENDED and not phase.terminal
+            is_needed = attempt.outcome is StepOutcome.INTENDED and not (phase.terminal or phase.before_acting)
         else:
             is_needed = attempt.outcome is StepOutcome.APPLIED and not attempt.pause.revision
         if request is None and (phase.terminal or phase is Phase.AWAITING_MERGE):

@@ -1,0 +1,62 @@
+"""Set aside what was decided for an earlier failure, and diagnose the current one. Pure."""
+
+from __future__ import annotations
+
+from incident_commander.api._failure import CurrentFailure, FailureIdentity
+from incident_commander.api.conditions import ConditionType
+from incident_commander.api.incident import MAX_ROUNDS, CheckResult, Incident, Outcome, Phase
+from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._failure.identity import list_firing
+from incident_commander.coordinator.phases.again import reopen_incident
+from incident_commander.coordinator.phases.execution import current_attempt
+from incident_commander.coordinator.phases.vote import discard_round
+from incident_commander.coordinator.transition import Draft, Transition
+from incident_commander.coordinator.view import View
+
+
+def restart_diagnosis(view: View, identity: FailureIdentity, change: str) -> Transition:
+    """Return to Diagnosing for a different failure. Applied changes stay, and pending plans are withdrawn."""
+    incident, spec, status = view.incident, view.incident.spec, view.incident.status
+    message, consensus = f"{change}; diagnosing again", status.consensus
+    failure = CurrentFailure(
+        identity=identity,
+        changed_at=view.now,
+        after_round=consensus.round,
+        earlier_claim=spec.claim.at if spec.claim else None,
+        earlier_snooze=spec.snooze.until if spec.snooze else None,
+    )
+    newest = max(list_firing(incident), key=lambda alert: alert.starts_at)
+    draft = Draft(incident, view.now).set(
+        failure=failure,
+        alert=newest.name[:256],
+        hypotheses=[],
+        cause="",
+        confidence=None,
+        story="",
+        rejected_plans=None,
+        conditions=[c for c in status.conditions if c.type in (ConditionType.CLAIMED, ConditionType.RESOLVED)],
+    )
+    # The executor and the guards still read a plan that was executed or rejected.
+    if current_attempt(incident) is None and status.outcome is not Outcome.REJECTED:
+        draft.set(plan=None, action="", votes="", approval=None)
+        if status.phase is Phase.AWAITING_APPROVAL:
+            draft.set(consensus=discard_round(view, message))
+    if status.phase is Phase.VERIFYING and status.verification is not None:
+        result = {"result": CheckResult.INCONCLUSIVE, "message": change}
+        draft.set(verification=status.verification.model_copy(update=result))
+    return reopen_incident(view, draft.record(Reason.FAILURE_CHANGED, message, warning=True), message)
+
+
+def is_withdrawing_request(incident: Incident) -> bool:
+    """Return True until the executor has closed the unmerged pull request of an earlier failure."""
+    return any(a.needs_follow_up and a.pause is None for a in incident.status.execution.attempts[-1:])
+
+
+def explain_no_further_fix(incident: Incident) -> str:
+    """Return why the Incident cannot apply a fix for its new failure, or an empty string."""
+    status = incident.status
+    if status.consensus.round >= MAX_ROUNDS:
+        return f"the Incident has used all {MAX_ROUNDS} voting rounds"
+    if not status.current_attempts and any(attempt.needs_follow_up for attempt in status.execution.attempts[-1:]):
+        return "the previous fix is not in git yet"
+    return ""

@@ -1,0 +1,149 @@
+"""The rule that precedes the phase handlers: a different failure is diagnosed and paged again. Pure.
+
+A failing release or the loss of all pods is a different failure. Other new symptoms are first diagnosed without leaving
+the phase, so that a second alert about the same cause voids no approval and sends no page.
+"""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from incident_commander.api._failure import CurrentFailure, FailureIdentity, OutageMode
+from incident_commander.api.causes import Cause
+from incident_commander.api.detection import is_detected
+from incident_commander.api.incident import Incident, Outcome, Phase
+from incident_commander.api.role import Role
+from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothesis
+from incident_commander.coordinator._failure.identity import (
+    Symptoms,
+    has_new_alert,
+    is_worse,
+    list_firing,
+    merge_identities,
+)
+from incident_commander.coordinator._failure.restart import restart_diagnosis
+from incident_commander.coordinator.phases.again import has_recurred
+from incident_commander.coordinator.transition import Draft, Transition
+from incident_commander.coordinator.view import View
+from incident_commander.evidence.health.crashing import FAILURE_GRACE_PERIOD
+from incident_commander.intake.naming import short_hash
+from incident_commander.intake.severity import get_severity
+from incident_commander.verification.cause import is_cause_check_requested
+
+_ALERT_WAIT = timedelta(minutes=3)
+"""How long a finished Incident leaves a failing release to an alert, which opens an Incident of its own."""
+_MIN_ALERT_DELAY = timedelta(seconds=30)
+"""An alert that starts sooner after a release was evaluated on the previous revision's samples."""
+_MIN_CHECK_INTERVAL = timedelta(seconds=30)
+
+
+def follow_failure(view: View) -> Transition | None:
+    """Return the transition that a changed failure calls for, or None to continue with the current phase."""
+    failure, symptoms = view.incident.status.failure, view.symptoms
+    if failure is None or symptoms is None:
+        return None
+    if change := _describe_clear_change(view, failure, symptoms):
+        return restart_diagnosis(view, symptoms.identity, change)
+    draft = Draft(view.incident, view.now)
+    if (suspected := failure.suspected) is None:
+        if not _needs_check(view, failure, symptoms):
+            return None
+        return draft.set(failure=failure.model_copy(update={"suspected": symptoms.identity})).build(0.0)
+    diagnosis = view.get_statement(Role.DIAGNOSIS, Diagnosis)
+    hypotheses = diagnosis.hypotheses if diagnosis is not None and diagnosis.after == failure.check_id else None
+    remaining = view.settings.diagnosis_seconds - (view.now - suspected.observed_at).total_seconds()
+    if hypotheses is None and remaining > 0:
+        return draft.build(remaining)
+    if change := _describe_diagnosed_change(view, failure.identity, suspected, hypotheses[0] if hypotheses else None):
+        return restart_diagnosis(view, symptoms.identity, change)
+    update = {"identity": merge_identities(failure.identity, suspected), "suspected": None}
+    return draft.set(failure=failure.model_copy(update=update)).build(0.0)
+
+
+def _describe_clear_change(view: View, failure: CurrentFailure, symptoms: Symptoms) -> str:
+    """Describe a change that needs no diagnosis to be a different failure, or return an empty string."""
+    status, known, observed = view.incident.status, failure.identity, symptoms.identity
+    if observed.revision not in (known.revision, failure.fix_revision) and _has_release_failed(view, symptoms):
+        return "a new revision is failing"
+    if status.phase is Phase.VERIFYING:
+        return ""  # The fix may have done the harm, in which case verification undoes it.
+    if (known.mode, observed.mode) == (OutageMode.ALERT_ONLY, OutageMode.DOWN):
+        return "all pods are now failing"
+    end = next((entry for entry in reversed(status.timeline) if entry.outcome is not None), None)
+    if end is not None and end.phase is Phase.RESOLVED and (failure.changed_at or end.at) <= end.at:
+        return "an alert has started since the fix was verified" if (observed.last_alert_at or end.at) > end.at else ""
+    return ""
+
+
+def _has_release_failed(view: View, symptoms: Symptoms) -> bool:
+    """Return True if the newest revision fails by itself. A hotfix that is still starting does not."""
+    if (released_at := symptoms.released_at) is None:
+        return False
+    since = max(released_at, view.incident.status.started_at or released_at)
+    alerts = [alert for alert in list_firing(view.incident) if alert.starts_at > since]
+    if symptoms.is_release_failing:
+        wait = _ALERT_WAIT if view.incident.status.phase.terminal else FAILURE_GRACE_PERIOD
+        return bool(alerts) or view.now - released_at >= wait
+    return any(is_detected(a) or (symptoms.is_ready and a.starts_at - released_at >= _MIN_ALERT_DELAY) for a in alerts)
+
+
+def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> bool:
+    """Return True if there are symptoms that no diagnosis has seen."""
+    incident, known, observed = view.incident, failure.identity, symptoms.identity
+    is_due = has_new_alert(observed, known) and view.now - known.observed_at >= _MIN_CHECK_INTERVAL
+    if incident.status.phase is Phase.VERIFYING:
+        recovered_at = _find_recovery(incident) if known.mode is not OutageMode.ALERT_ONLY else None
+        return is_due and recovered_at is not None and (observed.last_alert_at or recovered_at) > recovered_at
+    if is_worse(observed, known):
+        return True
+    if has_recurred(incident) and not _is_acknowledged(view):
+        return False  # The recurrence is diagnosed anyway.
+    return is_due and (known.mode is not OutageMode.DOWN or symptoms.is_ready)
+
+
+def _find_recovery(incident: Incident) -> datetime | None:
+    """Return the time after which a new alert is no after-effect of the failure whose fix is being verified."""
+    verification = incident.status.verification
+    if verification is None or verification.well_since is None or is_cause_check_requested(verification):
+        return None
+    return verification.well_since + FAILURE_GRACE_PERIOD
+
+
+def _describe_diagnosed_change(
+    view: View, known: FailureIdentity, suspected: FailureIdentity, top: Hypothesis | None
+) -> str:
+    """Describe why the suspected symptoms are a different failure, or return an empty string.
+
+    ``top`` is the best hypothesis for them, or None if the diagnosis timed out.
+    """
+    status = view.incident.status
+    is_same_cause = top is not None and any(_is_same_cause(top, earlier) for earlier in status.hypotheses[:1])
+    is_verifying = status.phase is Phase.VERIFYING
+    if top is not None and not is_same_cause and top.cause is not Cause.UNKNOWN and top.confidence >= MIN_CONFIDENCE:
+        # Verification waits for a dependency to return.
+        is_external = top.cause is Cause.DEPENDENCY_DOWN or str(top.object) != str(view.incident.spec.target_ref)
+        return "" if is_verifying and is_external else "new symptoms have another cause"
+    if is_verifying:
+        return ""
+    is_acknowledged = _is_acknowledged(view)
+    if is_worse(suspected, known) and (is_acknowledged or not is_same_cause):
+        return "the failure has become more severe"
+    # While the pods are ready, only their alerts distinguish two failures.
+    has_other_alert = suspected.mode is OutageMode.ALERT_ONLY and any(
+        short_hash(alert.name) not in known.alerts and get_severity(alert.labels) is suspected.severity
+        for alert in list_firing(view.incident)
+    )
+    is_declined = status.outcome is Outcome.REJECTED and not is_same_cause
+    return "another alert is firing" if has_other_alert and (is_acknowledged or is_declined) else ""
+
+
+def _is_same_cause(first: Hypothesis, second: Hypothesis) -> bool:
+    """Compare the causes and their objects. A replaced pod is not another object."""
+    objects = {str(h.object) for h in (first, second) if h.object is not None and h.object.kind != "Pod"}
+    return first.cause is second.cause and len(objects) <= 1
+
+
+def _is_acknowledged(view: View) -> bool:
+    """Return True if a claim or a snooze keeps the current failure from paging."""
+    snooze = view.incident.current_snooze
+    return view.incident.current_claim is not None or (snooze is not None and snooze.until > view.now)

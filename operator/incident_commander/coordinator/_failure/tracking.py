@@ -1,0 +1,129 @@
+"""The reads that keep ``status.failure`` current."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from incident_commander.actions.rollouts import desired_pods, ready_pods
+from incident_commander.api import kinds
+from incident_commander.api._failure import CurrentFailure
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident, Outcome, Phase
+from incident_commander.api.names import LABEL_ARCHIVED, LABEL_TARGET_HASH, NOT_ARCHIVED
+from incident_commander.api.paging import Problem
+from incident_commander.coordinator._failure.identity import (
+    has_new_alert,
+    identify_baseline,
+    list_firing,
+    merge_identities,
+    observe_symptoms,
+)
+from incident_commander.coordinator._failure.rule import follow_failure
+from incident_commander.coordinator.transition import Transition
+from incident_commander.coordinator.view import TargetState, View
+from incident_commander.evidence.collect.listing import format_selector
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.owners import Objects
+from incident_commander.guards.past_attempts import may_have_written
+from incident_commander.intake.known import summarise_incident
+from incident_commander.intake.revision import revision_digest
+from incident_commander.ports import Cluster, Object
+
+_POLL_SECONDS, _SLOW_POLL_SECONDS, _SLOW_POLL_AFTER_SECONDS = 30.0, 120.0, 3600
+_WAITING_PHASES = (Phase.PLANNING, Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE, Phase.VERIFYING, Phase.ESCALATED)
+"""A diagnosis, vote or write is not interrupted: each is brief, and is followed by one of these phases."""
+_UNFIXED_OUTCOMES = (Outcome.RECOMMENDED, Outcome.REJECTED, Outcome.ROLLED_BACK)
+_WRITING_PHASES = (Phase.EXECUTING, Phase.ROLLING_BACK)
+_REVISION_KINDS = {
+    "Deployment": kinds.REPLICA_SET,
+    "Rollout": kinds.REPLICA_SET,
+    "StatefulSet": kinds.CONTROLLER_REVISION,
+    "DaemonSet": kinds.CONTROLLER_REVISION,
+}
+
+
+def is_failure_followed(incident: Incident) -> bool:
+    """Return True if the Incident waits while an alert fires, so that it could hide another failure."""
+    status = incident.status
+    if status.failure is None or LABEL_ARCHIVED in incident.metadata.labels:
+        return False
+    if status.cause == Cause.EXHAUSTION_PREDICTED:
+        return False  # The gateway opens another Incident for an outage.
+    is_waiting = status.phase in _WAITING_PHASES or status.outcome in _UNFIXED_OUTCOMES
+    return is_waiting and bool(list_firing(incident)) and (status.problem or Problem()).recovered_at is None
+
+
+async def add_symptoms(cluster: Cluster, view: View) -> View:
+    """Return the view with the target's present symptoms, if its failure is followed. Raises ``ClusterError``."""
+    incident, target, failure = view.incident, view.target_object, view.incident.status.failure
+    if failure is None or target is None or view.target is not TargetState.PRESENT or not is_failure_followed(incident):
+        return view
+    is_released = revision_digest(target) not in (failure.identity.revision, failure.fix_revision)
+    is_degraded = ready_pods(target) < desired_pods(target) and incident.status.phase is not Phase.VERIFYING
+    related = await _read_related(cluster, target) if is_released or is_degraded else {}
+    symptoms = observe_symptoms(incident, target, related, view.now)
+    is_silenced = (incident.status.problem or Problem()).silenced_since is not None
+    if is_silenced and not has_new_alert(symptoms.identity, failure.identity):
+        return view  # The silence may cover maintenance. An alert that it does not match still arrives.
+    observed = replace(view, symptoms=symptoms)
+    if incident.status.phase.terminal and follow_failure(observed) and await _has_successor(cluster, incident):
+        return view
+    return observed
+
+
+async def record_failure(cluster: Cluster, view: View, transition: Transition) -> Transition:
+    """Add the failure's baseline to a transition, and poll while it is followed. Raises ``ClusterError``."""
+    status = transition.status.model_copy(update={"failure": await _update_baseline(cluster, view, transition)})
+    delay = transition.requeue_seconds
+    if is_failure_followed(view.incident.model_copy(update={"status": status})):
+        is_old = (view.now - (status.finished_at or view.now)).total_seconds() > _SLOW_POLL_AFTER_SECONDS
+        poll = _SLOW_POLL_SECONDS if is_old else _POLL_SECONDS
+        delay = poll if delay is None else min(delay, poll)
+    return replace(transition, status=status, requeue_seconds=delay)
+
+
+async def _update_baseline(cluster: Cluster, view: View, transition: Transition) -> CurrentFailure | None:
+    """Record the symptoms that a starting diagnosis or a finished verification covers, and the operator's revisions.
+
+    An open Incident without a record adopts the present failure, so an upgrade voids no approval and sends no page.
+    """
+    incident, target, failure = view.incident, view.target_object, transition.status.failure
+    before, after = incident.status.phase, transition.status.phase
+    if failure is not None and failure.suspected and (view.symptoms is None or before is not after):
+        failure = failure.model_copy(update={"suspected": None})
+    if target is None or incident.spec.storm or after is Phase.PENDING:
+        return failure
+    if (failure is None and not before.terminal) or before is Phase.PENDING:
+        identity = identify_baseline(incident, target, await _read_related(cluster, target), view.now)
+        return failure.model_copy(update={"identity": identity}) if failure else CurrentFailure(identity=identity)
+    if failure is None or before is after:
+        return failure
+    if before in _WRITING_PHASES and any(map(may_have_written, incident.status.current_attempts[-1:])):
+        failure = failure.model_copy(update={"fix_revision": revision_digest(target)})
+    if (
+        after is Phase.DIAGNOSING
+        or before is Phase.ROLLING_BACK
+        or (before, after) == (Phase.VERIFYING, Phase.ESCALATED)
+    ):
+        identity = identify_baseline(incident, target, await _read_related(cluster, target), view.now)
+        failure = failure.model_copy(update={"identity": merge_identities(failure.identity, identity)})
+    return failure
+
+
+async def _read_related(cluster: Cluster, target: Object) -> Objects:
+    """List a workload's revisions and pods. Any other target has neither."""
+    if (revisions := _REVISION_KINDS.get(fields.text(target, "kind"))) is None:
+        return {}
+    namespace, selector = fields.namespace(target), format_selector(target)
+    return {kind.resource: await cluster.list(kind, namespace, labels=selector) for kind in (revisions, kinds.POD)}
+
+
+async def _has_successor(cluster: Cluster, incident: Incident) -> bool:
+    """Return True if a later Incident handles the same target."""
+    meta = incident.metadata
+    if (label := meta.labels.get(LABEL_TARGET_HASH)) is None or (created := meta.creation_timestamp) is None:
+        return False
+    others = await cluster.list(kinds.INCIDENT, meta.namespace, labels=f"{LABEL_TARGET_HASH}={label},{NOT_ARCHIVED}")
+    return any(
+        (fields.created(other) or created) > created and not summarise_incident(other).recovered for other in others
+    )
