@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 
 from incident_commander.actions import withheld
@@ -26,9 +27,12 @@ from incident_commander.evidence.kube.pods import all_containers
 from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.planning._change_steps import MEASURED_HARM
 from incident_commander.planning._sensitive_edits import find_sensitive_edit, is_database_service
+from incident_commander.planning.config_values import diff_container_settings
+from incident_commander.planning.invalid_edits import may_be_invalid
 from incident_commander.planning.replacement.order import find_restored_revision
 from incident_commander.ports import Object
 
+_ADDRESS_FIELD = re.compile(r"/(?:env/\d+/value|args|image)$|/metadata/")
 _REVERTS = (ActionName.REVERT_CHANGE, ActionName.ROLLBACK_ROLLOUT)
 
 
@@ -62,16 +66,30 @@ def find_revert_conflict(step: Step, situation: Situation, policy: RemediationPo
         before, after = _read_versions(step, situation)
     except Refusal as refusal:
         return str(refusal)
+    if _leads_nowhere(step, situation, before, after):
+        return None
     if category := _find_sensitive_target(step, situation) or find_sensitive_edit(
         before, after, situation.related.get(kinds.SERVICE.resource, ())
     ):
         return f"the plan reverts an edit of {step.target} that involves {category}, which may be deliberate"
-    if _list_images(before) != _list_images(after) or (policy is not None and policy.spec.revert_harmful_edits):
+    if _list_programs(before) != _list_programs(after) or (policy is not None and policy.spec.revert_harmful_edits):
         return None
     return (
         f"the plan reverts an edit of {step.target}, which may be deliberate "
         "(spec.revertHarmfulEdits in the policy allows that when the harm was measured)"
     )
+
+
+def _leads_nowhere(step: Step, situation: Situation, before: Object, after: Object) -> bool:
+    """Return True for an invalid edit: a Service without backends, or only addresses that no Service offers."""
+    if step.target.kind == kinds.SERVICE.kind:
+        return may_be_invalid(step, situation)
+    if not all(_ADDRESS_FIELD.search(operation.path) for operation in step.operations):
+        return False
+    pairs = zip(all_containers(pod_spec(before)), all_containers(pod_spec(after)), strict=False)
+    changes = [change for old, new in pairs for change in diff_container_settings(old, new)]
+    services = situation.related.get(kinds.SERVICE.resource, ())
+    return bool(changes) and all(change.is_dangling(services) for change in changes)
 
 
 def _find_sensitive_target(step: Step, situation: Situation) -> str | None:
@@ -107,5 +125,6 @@ def _read_template(template: Object, situation: Situation) -> Object:
     return {"spec": spec, "annotations": fields.strings(template, "metadata", "annotations"), "data": data}
 
 
-def _list_images(settings: Object) -> list[str]:
-    return [fields.text(container, "image") for container in all_containers(fields.mapping(settings, "spec"))]
+def _list_programs(settings: Object) -> list[tuple[str, str]]:
+    """Return each container's image and executable."""
+    return [(fields.text(c, "image"), fields.text(c, "command", 0)) for c in all_containers(pod_spec(settings))]

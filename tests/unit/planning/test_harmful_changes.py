@@ -25,7 +25,7 @@ from incident_commander.planning._sensitive_edits import find_sensitive_edit
 from incident_commander.planning.planner import derive
 from incident_commander.planning.provenance import require_provenance
 from incident_rehearsal.system import build_policy
-from tests.unit.actions.test_revert_spec import edited
+from tests.unit.actions.test_revert_spec import edited, pods, service
 from tests.unit.actions.workloads import NOW
 from tests.unit.guards.scene import scene
 from tests.unit.planning.test_intent import roll_out
@@ -71,6 +71,7 @@ LIMIT = tuple({"resources": {"limits": {"cpu": cpu}}} for cpu in ("1", "50m"))
     ("versions", "by_default", "with_opt_in"),
     [
         (IMAGE, True, True),
+        ((env(STORE="db:5432"), env(STORE="bd:5432")), True, True),
         (LIMIT, False, True),
         ((env(WORKERS="8"), env(WORKERS="1")), False, True),
         ((IMAGE[0] | env(DB_HOST="a"), IMAGE[1] | env(DB_HOST="b")), False, False),
@@ -110,6 +111,12 @@ def test_step_outside_the_namespace_does_not_match_the_runbook():
     forged = plan.model_copy(update={"steps": [*plan.steps, plan.steps[0].model_copy(update=foreign)]})
     with pytest.raises(Refusal, match="outside the namespace"):
         require_provenance(Incident(), forged, RUNBOOK)
+
+
+def test_service_without_backends_needs_no_opt_in():
+    ready, policy = pods(app="stock"), build_policy(Mode.AUTO)
+    assert derive_revert(service(), ready, policy).approval_reason is None
+    assert derive_revert(service(), pods(app="stock", tier="backend"), policy).approval_reason
 
 
 def reroute(kind, old, new):

@@ -87,6 +87,12 @@ def is_starting(case: Case) -> bool:
     return (state := assess_health(case)) is not None and state.reason == _STARTING
 
 
+def is_release_starting(case: Case, workload: Workload) -> bool:
+    """Return True if a release has just replaced all pods, and the new ones have neither become ready nor failed."""
+    is_new = workload.recent_release and workload.rollout_age is not None and workload.rollout_age <= 2 * _STARTUP_GRACE
+    return is_new and not workload.ready and all(_is_pod_starting(case, pod) for pod in workload.active_pods)
+
+
 def _assess(case: Case, target: TargetRef, workload: Workload | None) -> WorkloadHealth:
     """Assess one object's health, allowing for pods that are still starting.
 

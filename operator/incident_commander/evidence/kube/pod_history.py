@@ -46,7 +46,7 @@ def has_only_crashed(pod: Object, container: pods.Container) -> bool:
         return False
     backoff = timedelta(seconds=sum_backoff_seconds(container.restarts - 1))  # The first restart is immediate.
     unexplained = started - created - backoff - container.restarts * (finished - started)
-    return finished - started <= _MAX_STARTUP_CRASH_RUN and unexplained < MIN_HEALTHY_RUN
+    return finished - started <= MIN_HEALTHY_RUN / 2 and unexplained < MIN_HEALTHY_RUN
 
 
 def has_run(container: pods.Container) -> bool:

@@ -11,6 +11,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
+from incident_agents.diagnosis.symptoms.health import is_release_starting
 from incident_agents.diagnosis.symptoms.log_highlights import is_fatal_line
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.topology.callers import find_configured_services, list_failed_calls
@@ -209,6 +210,9 @@ def _assess_dependency(
             estimate(Basis.INTERPRETED, alternatives=1, gaps=1) if error_count and unhealthy else 0
         ), "it logs connection errors; the endpoints could not be read"
     if addresses == 0:
+        if error_count and (server := find_service_backend(case, service)) and is_release_starting(case, server):
+            # A confident finding would end the diagnosis before the new pods show whether they can start.
+            return estimate(Basis.CIRCUMSTANTIAL), "that Service has no ready endpoint while its new pods start"
         if error_count:
             return estimate(
                 Basis.OBSERVED, error_count >= 2, alternatives=rollout_faults
