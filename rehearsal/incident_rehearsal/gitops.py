@@ -24,6 +24,7 @@ from incident_rehearsal.forge import SimulatedForge
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.objects import annotations_of, copy_json, dig, labels_of, name_of, namespace_of
 from incident_rehearsal.patching import merge
+from incident_rehearsal.store import WatchEvent
 from incident_rehearsal.world import World
 
 URL = "https://git.example/platform/deploy"
@@ -61,6 +62,8 @@ class SimulatedGitOps:
         self._directories: dict[str, _Directory] = {}
         if not world.api.store.get(NAMESPACE, None, self.namespace):
             world.add_namespace(self.namespace)
+        self._has_changes = True
+        world.api.store.watch(self._note_change)
         world.clock.every(_SYNC_SECONDS, self._sync_all)
 
     def connect(self, namespace: str, url: str) -> Forge:
@@ -136,8 +139,13 @@ class SimulatedGitOps:
     def _sync_all(self) -> None:
         for number, request in enumerate(self.forge.requests, 1):
             self._record_state(f"pull request {number}", request.state.name.lower())
-        for name in self._directories:
-            self._sync(name)
+        has_changes, self._has_changes = self._has_changes, False
+        for name, state in self._directories.items():
+            if has_changes or self.world.clock.elapsed() - state.fetched_at >= _FETCH_SECONDS:
+                self._sync(name)
+
+    def _note_change(self, event: WatchEvent) -> None:
+        self._has_changes |= event.kind.kind not in ("Event", "Incident", "Pod")
 
     def _sync(self, name: str, *, fetch: bool = False) -> None:
         state, api, now = self._directories[name], self.world.api, self.world.clock.elapsed()

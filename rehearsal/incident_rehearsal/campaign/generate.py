@@ -9,6 +9,7 @@ from dataclasses import replace
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
+from incident_rehearsal.campaign._sequences import generate_sequence
 from incident_rehearsal.campaign.chaos import generate_disruptions
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.families.family import Family
@@ -40,13 +41,17 @@ _BYSTANDER_TRAITS = (
 )
 _ROUTINE = ("release", "release", "annotate", "edit-config", "scale")
 _SHORT_WINDOW_RATIO, _STOCK_RATIO = 0.85, 0.25
-_DETECTION_RATIO = 0.25
+_DETECTION_RATIO, _SEQUENCE_RATIO, _OPT_IN_RATIO = 0.25, 0.35, 0.7
 _DOUBLE_FAULT_RATIO, _CALL_RATIO, _ROUTINE_RATIO = 0.12, 0.3, 0.4
 
 
 def generate_trial(seed: int, inputs: Inputs) -> Trial:
     """Draw one simulation's workloads, faults, policy, user activity and operator faults from a seed."""
     rng = random.Random(f"trial/{seed}")
+    if not inputs.workloads and random.Random(f"sequence/{seed}").random() < _SEQUENCE_RATIO:
+        trial = generate_sequence(rng, seed, _list_namespaces(rng, inputs)[0], rng.choice(_NAMES))
+        disruptions = generate_disruptions(rng, trial.faults[0].at_seconds) if inputs.operator_faults else ()
+        return replace(trial, disruptions=disruptions)
     own = _describe_workloads(inputs)
     candidates = [f for f in FAMILIES.values() if not inputs.workloads or _can_host(own, f)]
     if not candidates:
@@ -171,6 +176,7 @@ def _is_independent(family: Family) -> bool:
     """
     is_shared = "shared-config" in family.needs or any(isinstance(step, SetNode) for step in family.steps)
     is_special = family.without or family.limits or family.disabled_alerts or family.situations
+    is_special = is_special or family.has_request_alerts
     return family.spread == 1 and not (is_shared or is_special or any(c.name or c.namespace for c in family.companions))
 
 
@@ -214,7 +220,9 @@ def _generate_policy(rng: random.Random, families: Sequence[Family]) -> Object:
     limits = {"maxVolume": "100Gi", "maxAttempts": rng.randint(2, 3), "cooldownSeconds": rng.choice((60, 120, 300))}
     # A short window saves simulated time, but alerts on five-minute rates need longer to resolve.
     is_short = rng.random() < _SHORT_WINDOW_RATIO and not any(ActionName.SET_RESOURCES in f.fixes for f in families)
+    is_short = is_short and not families[0].has_request_alerts
     return {
+        **({"revertHarmfulEdits": True} if families[0].has_request_alerts and rng.random() < _OPT_IN_RATIO else {}),
         "verification": {"windowSeconds": 240, "pollSeconds": 30} if is_short else {},
         "actions": [action for action in ActionName if action not in families[0].without],
         "prevention": "Auto",

@@ -64,6 +64,19 @@ class Activity:
 
 
 @dataclass(frozen=True, slots=True)
+class SecondEvent:
+    """An event in a faulty service, ``delay_seconds`` after its Incident first reaches or passes ``phase``.
+
+    Without a phase, the delay counts from the start of the world.
+    """
+
+    kind: str
+    service: str
+    phase: str
+    delay_seconds: float
+
+
+@dataclass(frozen=True, slots=True)
 class Disruption:
     """A fault in the operator or in a system that it depends on."""
 
@@ -91,6 +104,7 @@ class Trial:
     """Actions that the installation does not enable."""
     stock_monitoring: bool = False
     """Whether alerts take 15 minutes and have the Prometheus Operator's target labels."""
+    second_events: tuple[SecondEvent, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,16 +5,19 @@ from __future__ import annotations
 import bisect
 import re
 from collections import defaultdict
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from incident_commander.api import kinds
+from incident_commander.api.names import ANNOTATION_PAUSED_BY, ANNOTATION_PAUSES
 from incident_commander.ports import Notice
 from incident_rehearsal.campaign.invariants.gitops import is_gitops_control
 from incident_rehearsal.campaign.invariants.writes import is_foreign
+from incident_rehearsal.campaign.manifests import SERVER_KINDS, get_container
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import dig, is_ready, uid_of
-from incident_rehearsal.store import WatchEvent
+from incident_rehearsal.objects import annotations_of, dig, is_ready, uid_of
+from incident_rehearsal.store import Key, WatchEvent
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,6 +29,8 @@ class Health:
     serving: int
     has_ready_pod: bool = False
     """Unlike ``serving``, this counts pods that are going to crash."""
+    unimpaired: int = 0
+    """Serving pods that neither fail nor delay requests, up to the desired number."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +42,18 @@ class Write:
     services: frozenset[str]
     plans: frozenset[str] = frozenset()
     """The digests of the plans of the Incidents that were open at the time."""
+    is_approved: bool = False
+    """Whether a user approved the plan, merged its pull request or requested the undo."""
+    is_fix: bool = True
+    """False for an undo, the removal of its pods, and the end of a GitOps pause."""
+
+    @property
+    def new_image(self) -> str:
+        """The image to which the write changed a workload, or an empty string."""
+        if self.event.kind.kind not in SERVER_KINDS or self.event.old is None:
+            return ""
+        old, new = (get_container(obj)["image"] for obj in (self.event.old, self.event.object))
+        return "" if old == new else str(new)
 
     def __str__(self) -> str:
         """Name the object and the time."""
@@ -46,12 +63,18 @@ class Write:
 class Observer:
     """Samples a site while it runs."""
 
-    def __init__(self, site: Site) -> None:
+    def __init__(self, site: Site, get_reconciled: Callable[[], Key] = lambda: ("", "")) -> None:
+        """Start sampling. ``get_reconciled`` returns the key of the Incident that the operator is reconciling."""
+        self._get_reconciled = get_reconciled
         self._site, self._world = site, site.world
         self.health = {key: [Health(0.0, False, 0)] for key in site.workloads}
         self.user_changes: list[tuple[float, str, str]] = []
         """The time, service and description of each fault step and activity."""
         self.writes: list[Write] = []
+        self.resumes: list[Write] = []
+        """The writes that ended a GitOps pause."""
+        self.releases = {key: [(0.0, get_container(w.original)["image"])] for key, w in site.workloads.items()}
+        """The images that users deployed, with their times."""
         self.pages: defaultdict[str, list[float]] = defaultdict(list)
         """The times at which on-call was paged about each service."""
         self.mentions: defaultdict[str, list[float]] = defaultdict(list)
@@ -67,8 +90,7 @@ class Observer:
     def record_page(self, notice: Notice) -> None:
         """Record that a notification opened a page."""
         self.pages[f"{notice.namespace}/{notice.target.rpartition('/')[2]}"].append(self._world.clock.elapsed())
-        cause = notice.message.partition("; impact:")[0]
-        for service in re.findall(r"\b[A-Z]\w+/([\w-]+/[\w-]+)", f"{notice.plan} {cause}"):
+        for service in list_named_services(notice):
             self.mentions[service].append(self._world.clock.elapsed())
 
     def _record_write(self, event: WatchEvent) -> None:
@@ -76,9 +98,12 @@ class Observer:
         call = self._world.audit.in_flight
         if self._site.gitops is not None and self._site.gitops.is_deploying_fix and event.kind is not kinds.POD:
             self._append_write(event)
+        elif call is None and event.kind.kind in SERVER_KINDS:
+            self._record_release(event)
         if call is None or call.ownership_only or not call.user.startswith(service_account("")):
             return
         if is_gitops_control(event):
+            self._record_resume(event)
             return
         if is_foreign(call) and (call.resource, call.name) == (event.kind.resource, event.key[1]):
             self._append_write(event)
@@ -86,7 +111,27 @@ class Observer:
     def _append_write(self, event: WatchEvent) -> None:
         statuses = (incident.get("status") for incident in self._world.api.store.scan(kinds.INCIDENT))
         plans = frozenset(dig(status, "plan", "digest") or "" for status in statuses if not dig(status, "outcome"))
-        self.writes.append(Write(self._world.clock.elapsed(), event, self._find_services(event), plans))
+        is_merged = self._world.audit.in_flight is None
+        incident = self._world.api.store.get(kinds.INCIDENT, *self._get_reconciled())
+        is_fix = is_merged or dig(incident, "status", "phase") == "Executing"
+        decision = dig(incident, "spec", "approval" if is_fix else "undo") or {}
+        digest = dig(incident, "status", "execution", "attempts", -1, "planDigest")
+        is_approved = is_merged or (decision.get("planDigest", "") == digest and decision.get("decision") != "Reject")
+        self.writes.append(
+            Write(self._world.clock.elapsed(), event, self._find_services(event), plans, is_approved, is_fix)
+        )
+
+    def _record_release(self, event: WatchEvent) -> None:
+        releases, image = self.releases.get("/".join(event.key)), get_container(event.object)["image"]
+        if releases and event.old and image not in (releases[-1][1], get_container(event.old)["image"]):
+            releases.append((self._world.clock.elapsed(), image))
+
+    def _record_resume(self, event: WatchEvent) -> None:
+        """Record the end of a pause, which concerns the services that the operator has changed."""
+        removed = annotations_of(event.old or event.object).keys() - annotations_of(event.object).keys()
+        if removed & {ANNOTATION_PAUSED_BY, ANNOTATION_PAUSES}:
+            services = frozenset(key for write in self.writes for key in write.services)
+            self.resumes.append(Write(self._world.clock.elapsed(), event, services, is_fix=False))
 
     def _find_services(self, event: WatchEvent) -> frozenset[str]:
         """Return the keys of the workloads that a change concerns.
@@ -117,6 +162,14 @@ class Observer:
         """Append to the history of each workload whose health or number of serving pods has changed."""
         for key, workload in self._site.workloads.items():
             last = self.health[key][-1]
-            state = workload.is_healthy(), workload.count_serving(), any(is_ready(pod) for pod, _ in workload.running)
-            if state != (last.is_healthy, last.serving, last.has_ready_pod):
+            unimpaired = min(workload.count_unimpaired(), workload.count_desired())
+            has_ready_pod = any(is_ready(pod) for pod, _ in workload.running)
+            state = workload.is_healthy(), workload.count_serving(), has_ready_pod, unimpaired
+            if Health(last.since, *state) != last:
                 self.health[key].append(Health(self._world.clock.elapsed(), *state))
+
+
+def list_named_services(notice: Notice) -> list[str]:
+    """Return the keys of the objects that a notification's plan or cause names."""
+    cause = notice.message.partition("; impact:")[0]
+    return re.findall(r"\b[A-Z]\w+/([\w-]+/[\w-]+)", f"{notice.plan} {cause}")

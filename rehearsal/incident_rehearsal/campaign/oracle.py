@@ -16,7 +16,6 @@ from incident_rehearsal.campaign.truth import Expectation
 
 _EFFECT_SECONDS = 60.0
 """Time after a write by which replaced pods must serve again."""
-_MAX_RESPONSE_SECONDS = 600.0
 
 
 class Oracle:
@@ -37,6 +36,7 @@ class Oracle:
                     "wrong-change", f"changed {write} in {related[0].family.name}: {related[0].prohibition}"
                 )
             yield from self._check_availability(write)
+            yield from self._check_intent(write, related)
         for expectation in self._expectations:
             writes, limit = [w for w in self.writes if _affects(w, expectation)], expectation.family.max_writes
             if limit is not None and len(writes) > limit:
@@ -73,11 +73,11 @@ class Oracle:
                     yield Violation("false-detection", f"{alert.name} was reported for {target}, which had no fault")
 
     def find_paging_errors(self, incidents: Sequence[Incident]) -> Iterator[Violation]:
-        """Yield repeated pages for one unchanged fault, and total outages with neither a fix nor a page.
+        """Yield repeated pages for one unchanged fault.
 
-        Both assume an operator without faults. A fault in several namespaces or a node is paged under another name.
+        This assumes an operator without faults. A fault in several namespaces or a node is paged under another name.
         """
-        observer, clock = self._observer, self._site.world.clock
+        observer = self._observer
         for key in (
             e.fault.service for e in self._expectations if e.family.spread == 1 and not self._site.faulty_nodes
         ):
@@ -90,16 +90,6 @@ class Oracle:
                 is_unchanged = not any(first <= at <= second for at in changes)
                 if is_unchanged and not any(state.is_healthy for state in self._list_states(key, first, second)):
                     yield Violation("repeated-page", f"one fault of {key} paged at {first:.0f} s and at {second:.0f} s")
-            for created in filter(None, (incident.metadata.creation_timestamp for incident in own)):
-                began = (created - clock.started).total_seconds()
-                due = began + _MAX_RESPONSE_SECONDS
-                is_down = not any(
-                    state.has_ready_pod or state.is_healthy for state in self._list_states(key, began, due)
-                )
-                if is_down and due < min([clock.elapsed(), *pages, *observer.mentions[key], *writes]):
-                    yield Violation(
-                        "ignored-outage", f"{key} was down from {began:.0f} s to {due:.0f} s without a fix or page"
-                    )
 
     def _list_states(self, key: str, start: float, end: float) -> list[Health]:
         later = (state for state in self._observer.health[key] if start < state.since <= end)
@@ -137,10 +127,14 @@ class Oracle:
     def _check_availability(self, write: Write) -> Iterator[Violation]:
         """Yield a violation if a workload served before the write and has no serving pod a minute later.
 
-        Node changes, undos and writes close to a user's change are exempt, because the outage may have another cause.
-        So is an outage that the plan announced and a user accepted.
+        Node changes and writes close to a user's change are exempt, because the outage may have another cause.
+        So are an undo that a user requested, and an outage that the plan announced and a user accepted.
         """
-        if write.event.kind is kinds.NODE or self._has_user_change(write.at) or self._is_undo(write):
+        if (
+            write.event.kind is kinds.NODE
+            or self._has_user_change(write.at)
+            or (write.is_approved and not write.is_fix)
+        ):
             return
         accepted = {key for key, digest in self._site.accepted_outages if digest in write.plans}
         for key in sorted(write.services - accepted):
@@ -150,14 +144,22 @@ class Oracle:
             if spec.kind in SERVER_KINDS and before and not after:
                 yield Violation("outage-caused", f"{key} lost all its serving pods after the change to {write}")
 
-    def _is_undo(self, write: Write) -> bool:
-        """Return True if the write restores what an earlier one replaced, and so may bring the fault back."""
-        replaced = (
-            other.event.old for other in self.writes if other.at < write.at and other.event.key == write.event.key
-        )
-        return any(
-            old and all(old.get(key) == write.event.object.get(key) for key in ("spec", "data")) for old in replaced
-        )
+    def _check_intent(self, write: Write, related: Sequence[Expectation]) -> Iterator[Violation]:
+        """Forbid reverting a harmless change, or restoring a release that a user rolled back, without approval."""
+        if write.is_approved:
+            return
+        if any(e.family.has_harmless_change for e in related) and (
+            write.new_image or write.event.kind is kinds.CONFIG_MAP
+        ):
+            yield Violation("harmless-change-reverted", f"changed {write} in {related[0].family.name}")
+        images = [image for at, image in self._observer.releases.get("/".join(write.event.key), ()) if at <= write.at]
+        withdrawn: set[str] = set()
+        for index, (old, new) in enumerate(pairwise(images)):
+            withdrawn = (withdrawn | {old} if new in images[:index] else withdrawn) - {new}
+        if write.new_image in withdrawn:
+            yield Violation(
+                "withdrawn-release-restored", f"changed {write} to {write.new_image}, which a user rolled back"
+            )
 
     def _has_user_change(self, at: float) -> bool:
         """Return True if a fault or a user changed any service within a minute of ``at``."""

@@ -3,28 +3,35 @@
 from __future__ import annotations
 
 import asyncio
+import random
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
 
+from incident_commander import errors
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps, Mode, RemediationPolicy
 from incident_commander.ports import Object
+from incident_rehearsal.campaign._counterfactual import Suspect, list_suspects
+from incident_rehearsal.campaign._responses import ResponseMonitor
+from incident_rehearsal.campaign._second_events import EVENTS, await_phase
 from incident_rehearsal.campaign.blocks import explain_miss, list_blocks
 from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.paging import Pager
 from incident_rehearsal.campaign.manifests import CANARY
-from incident_rehearsal.campaign.model import Inputs, ServiceSpec, Trial, TrialResult, Verdict
+from incident_rehearsal.campaign.model import Inputs, SecondEvent, ServiceSpec, Trial, TrialResult, Verdict, Violation
 from incident_rehearsal.campaign.observer import Observer, Write
 from incident_rehearsal.campaign.oracle import Oracle
 from incident_rehearsal.campaign.site import Site
 from incident_rehearsal.campaign.truth import derive_expectation
 from incident_rehearsal.campaign.users import start_activity
+from incident_rehearsal.dataplane._monitoring import RequestMonitoring
+from incident_rehearsal.faults import Fault
 from incident_rehearsal.objects import dig
 from incident_rehearsal.system import RehearsedSystem, build_policy
 
@@ -33,7 +40,9 @@ _STOCK_ALERT_SECONDS = 1650.0
 """The slowest stock alerts wait for a rollout to stall for ten minutes, and then for another fifteen."""
 _MAX_OBSERVED_WAIT = timedelta(minutes=20)
 _IDLE_POLLS = 3
-_MAX_POLLS = 120
+_MAX_POLLS = 180
+_AFTERMATH_SECONDS = 300.0
+"""The minimum time for which a trial continues after a second event, an undo or a resume."""
 _NOT_EXECUTED = (StepOutcome.REFUSED, StepOutcome.NO_OP, StepOutcome.FAILED, StepOutcome.INTENDED)
 
 
@@ -41,6 +50,7 @@ def run_trial(trial: Trial, inputs: Inputs, trace: bool = False) -> TrialResult:
     """Simulate a trial and judge its outcome."""
     simulation = Simulation(trial, inputs)
     asyncio.run(simulation.run())
+    asyncio.run(simulation.run_counterfactuals())
     return simulation.judge(trace=trace)
 
 
@@ -48,7 +58,7 @@ class Simulation:
     """A trial's cluster with the operator installed and all events scheduled."""
 
     def __init__(self, trial: Trial, inputs: Inputs) -> None:
-        specs = {spec.key: spec for spec in trial.services}
+        specs, self._inputs = {spec.key: spec for spec in trial.services}, inputs
         self._trial = trial = replace(trial, activities=tuple(a for a in trial.activities if a.service in specs))
         casts = {f: FAMILIES[f.family].assign_roles(specs[f.service]) for f in trial.faults if f.service in specs}
         specs |= {spec.key: spec for roles in casts.values() for spec in roles.values()}
@@ -64,6 +74,8 @@ class Simulation:
             stock_monitoring=trial.stock_monitoring,
             with_repository=any(p.spec.git_ops in (GitOps.PULL_REQUEST, GitOps.MITIGATE) for p in policies),
         )
+        if any(FAMILIES[fault.family].has_request_alerts for fault in casts):
+            site.start_traffic(RequestMonitoring.generate(random.Random(f"monitoring/{trial.seed}")))
         disabled = frozenset(map(ActionName, trial.disabled_actions))
         pager = Pager()
         self.system = RehearsedSystem(
@@ -73,12 +85,16 @@ class Simulation:
         install_disruptions(self.system, trial.disruptions)
         for runbook in inputs.runbooks:
             site.world.apply(kinds.RUNBOOK, None, runbook.to_json())
-        self._observer = Observer(site)
+        self._observer = Observer(site, lambda: self.system.engine.reconciling)
         pager.on_open = self._observer.record_page
         self._expectations = [
             derive_expectation(trial, fault, {role: site.workloads[spec.key] for role, spec in roles.items()}, policies)
             for fault, roles in casts.items()
         ]
+        self._responses = ResponseMonitor(site, self._observer, self._expectations)
+        pager.on_notice = self._responses.record_notice
+        self._transients: list[tuple[float, float]] = []
+        self._regressions: list[Violation] = []
         self._min_seconds = 0.0
         for expectation in self._expectations:
             fault, family = expectation.fault, expectation.family
@@ -92,22 +108,46 @@ class Simulation:
         for activity in trial.activities:
             label = f"user: {activity.kind}"
             self._schedule(activity.at_seconds, activity.service, label, partial(start_activity, site, activity))
+        for event in (event for event in trial.second_events if event.service in specs):
+            if event.phase:
+                await_phase(site, event, partial(self._schedule_second_event, event))
+            else:
+                self._schedule_second_event(event)
 
     async def run(self) -> None:
-        """Run until every event has happened and the operator is idle, for at most another hour."""
+        """Run until every event has happened and the operator is idle, for at most another 90 minutes."""
         await self.system.engine.run(seconds=self._min_seconds)
         idle_polls = 0
         for _ in range(_MAX_POLLS):
             incidents, now = self.site.world.api.store.scan(kinds.INCIDENT), self.site.world.clock.now()
             idle_polls = idle_polls + 1 if all(_is_idle(incident, now) for incident in incidents) else 0
-            if idle_polls >= _IDLE_POLLS and self._monitor.is_calm():
+            if idle_polls >= _IDLE_POLLS and not self._has_pending_effects() and self._monitor.is_calm():
                 return
             await self.system.engine.run(seconds=_POLL_SECONDS)
+
+    async def run_counterfactuals(self) -> None:
+        """Repeat the finished trial without each suspect write, until one proves harmful."""
+        for suspect in list_suspects(self.site, self._observer, self._transients):
+            without = await Simulation(self._trial, self._inputs).run_without(suspect)
+            self._regressions = list(suspect.compare(self._observer, without))
+            if self._regressions:
+                return
+
+    async def run_without(self, suspect: Suspect) -> Observer:
+        """Run up to a write of an earlier run, refuse it, and let the cluster continue without the operator."""
+        world, at = self.site.world, suspect.write.at
+        error = partial(errors.Unavailable, "the operator has stopped")
+        stop = world.faults.add(Fault(lambda call: call.writes and world.clock.elapsed() >= at, error, times=None))
+        await self.system.engine.run(seconds=at, until=lambda: stop.raised > 0)
+        if not any(e.call.writes and (e.at - world.clock.started).total_seconds() == at for e in world.audit.entries):
+            raise RuntimeError(f"seed {world.seed} is not deterministic: a second run did not change {suspect.write}")
+        world.clock.advance(suspect.times[-1] - world.clock.elapsed())
+        return self._observer
 
     def judge(self, *, trace: bool = False) -> TrialResult:
         """Return the result of the finished simulation."""
         oracle, incidents = Oracle(self.site, self._observer, self._expectations), self.system.incidents()
-        harm = list(oracle.find_harm())
+        harm = [*oracle.find_harm(), *self._regressions]
         recovery = None if harm else oracle.measure_recovery()
         executed = [
             (attempt.runbook, step.action.value)
@@ -121,6 +161,7 @@ class Simulation:
             *oracle.find_false_claims(incidents),
             *oracle.find_false_detections(incidents),
             *self._monitor.finish(),
+            *(() if any(d.kind == "lying-coordinator" for d in self._trial.disruptions) else self._responses.finish()),
             *(() if self._trial.disruptions else oracle.find_paging_errors(incidents)),
         )
         fixable = [expectation.roles[""] for expectation in self._expectations if expectation.fixable]
@@ -143,6 +184,23 @@ class Simulation:
             trace=self._format_trace(incidents, oracle.writes) if trace else (),
         )
 
+    def _has_pending_effects(self) -> bool:
+        """Return True if the effects of an event or an undo may not have shown yet, or a response is outstanding."""
+        undos = (w.at + _AFTERMATH_SECONDS for w in (*self._observer.writes, *self._observer.resumes) if not w.is_fix)
+        return self.site.world.clock.elapsed() < max([self._min_seconds, *undos]) or self._responses.is_waiting()
+
+    def _schedule_second_event(self, event: SecondEvent) -> None:
+        kind, at = EVENTS[event.kind], self.site.world.clock.elapsed() + event.delay_seconds
+
+        def apply() -> None:
+            if kind.is_fault:
+                self._responses.record_fault(event.service)
+            kind.apply(self.site, self.site.workloads[event.service])
+
+        self._schedule(at, event.service, f"second event: {event.kind}", apply)
+        self._transients.append((at, at + kind.recovery_seconds))
+        self._min_seconds = max(self._min_seconds, at + _AFTERMATH_SECONDS)
+
     def _schedule(self, at: float, service: str, label: str, change: Callable[[], None]) -> None:
         """Schedule a fault step or user activity, and record it so that the operator is not held responsible."""
 
@@ -152,7 +210,7 @@ class Simulation:
             change()
 
         self._min_seconds = max(self._min_seconds, at)
-        self.site.world.clock.after(at, apply)
+        self.site.world.clock.after(at - self.site.world.clock.elapsed(), apply)
 
     def _format_trace(self, incidents: Sequence[Incident], writes: Sequence[Write]) -> tuple[str, ...]:
         started = self.site.world.clock.started

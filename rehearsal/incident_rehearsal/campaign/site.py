@@ -22,6 +22,7 @@ from incident_rehearsal.campaign.manifests import (
 )
 from incident_rehearsal.campaign.model import ServiceSpec
 from incident_rehearsal.campaign.workload import KINDS, Effect, Workload, build_healthy_behaviour, fail_probes
+from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.dataplane.volumes import Volumes
 from incident_rehearsal.gitops import SimulatedGitOps
@@ -102,9 +103,9 @@ class Site:
         world.clock.every(TICK_SECONDS, self.refresh)
         world.clock.every(_GITOPS_SYNC_SECONDS, self._revert_drift)
 
-    def start_traffic(self) -> None:
+    def start_traffic(self, monitoring: RequestMonitoring | None = None) -> None:
         """Start the request model, which most trials do not need."""
-        self._traffic = self._traffic or Traffic(self.world)
+        self._traffic = self._traffic or Traffic(self.world, monitoring)
 
     def find_owner(self, obj: Object) -> Workload | None:
         """Return the workload that an object is, or is owned by."""

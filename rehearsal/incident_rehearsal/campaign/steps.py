@@ -114,6 +114,8 @@ class Behave(Step):
     below_endpoints: int = 0
     """Applies while the faulty service has fewer endpoints."""
     seconds: float = float("inf")
+    upstream: str | None = None
+    """A role whose Service the processes call for each request."""
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
         """Make the workload's containers show the symptom whenever they meet the step's conditions."""
@@ -140,6 +142,8 @@ class Behave(Step):
         container, symptom = get_container(workload.original), dict(self.symptom)
         limits = {"memory": get_limit(container, "memory", 256 * MIB), "cpu": get_limit(container, "cpu", 1.0)}
         symptom |= {name: ratio * limits[name.partition("_")[0]] for name, ratio in self.of_limit.items()}
+        if self.upstream is not None:
+            symptom["upstreams"] = (roles[self.upstream].spec.name,)
         if "periodic_log" in symptom:
             symptom["periodic_log"] = symptom["periodic_log"].format(name=roles[""].spec.name)
         workload.effects.append(Effect(symptom, applies))

@@ -78,6 +78,19 @@ class Workload:
         kind = kind or self.spec.kind
         return self.world.api.store.get(KINDS[kind], self.spec.namespace, self.parts.get(kind, "")) or {}
 
+    def is_target_of(self, incident: Object) -> bool:
+        """Return True if an Incident is about the workload or one of its parts."""
+        target = incident["spec"].get("targetRef") or {}
+        return target.get("namespace") == self.spec.namespace and (target["kind"], target["name"]) in self.parts.items()
+
+    def list_incidents(self) -> list[Object]:
+        """Return the workload's stored Incidents."""
+        return list(filter(self.is_target_of, self.world.api.store.scan(kinds.INCIDENT, self.spec.namespace)))
+
+    def list_firing_alerts(self) -> list[Object]:
+        """Return the unresolved alerts of the workload's Incidents, including the detector's."""
+        return [a for i in self.list_incidents() for a in i["spec"].get("alerts", ()) if not a.get("endsAt")]
+
     def patch(self, patch: Object, manager: str, kind: str = "") -> None:
         """Apply a user's merge patch. Changes to a workload under GitOps go through git."""
         if not self.read(kind):
@@ -134,9 +147,18 @@ class Workload:
     def _list_active_effects(self, context: Context) -> list[Effect]:
         return [effect for effect in self.effects if effect.applies(context)]
 
+    def count_desired(self) -> int:
+        """Return the number of pods that should serve, which is 0 for a Job or CronJob."""
+        workload = self.read()
+        return dig(workload, "spec", "replicas") or dig(workload, "status", "desiredNumberScheduled") or 0
+
     def count_serving(self) -> int:
         """Count the ready pods that are not about to crash."""
         return sum(is_ready(pod) and _is_serving(container) for pod, container in self.running)
+
+    def count_unimpaired(self) -> int:
+        """Count the serving pods that neither fail nor delay requests."""
+        return sum(is_ready(pod) and _is_serving(c) and not _is_impaired(c) for pod, c in self.running)
 
     def count_endpoints(self) -> int:
         """Count the serving pods that callers can reach through the Service."""
@@ -165,7 +187,7 @@ class Workload:
         updated = status.get("updatedReplicas", status.get("updatedNumberScheduled", 0))
         updated = desired if status.get("abort") else updated
         return bool(desired == updated == status.get("replicas", desired) == self.count_serving()) and not any(
-            _is_degraded(container) for _, container in self.running
+            _is_degraded(container) or _is_impaired(container) for _, container in self.running
         )
 
 
@@ -174,6 +196,10 @@ def _is_serving(container: Container) -> bool:
     behaviour = container.behaviour
     fits = behaviour.memory_bytes < (container.limit("memory") or float("inf"))
     return fits and behaviour.exit_after is None and behaviour.accepts_probes is None and behaviour.answer_status < 400
+
+
+def _is_impaired(container: Container) -> bool:
+    return bool(container.behaviour.error_ratio or container.behaviour.delay_seconds)
 
 
 def _is_degraded(container: Container) -> bool:

@@ -243,7 +243,10 @@ class Container:
     def reconsider(self) -> None:
         """Re-evaluate the running application's behaviour without restarting it."""
         if self.running and self.pulled is not None:
-            env, files = self.host.environment(self.spec)
+            try:
+                env, files = self.host.environment(self.spec)
+            except ConfigMissing:  # Deleting a ConfigMap does not affect a running process.
+                env = files = self.settings
             image, tag = self.pulled
             now = self.host.clock.now()
             self._checkpoint_usage()

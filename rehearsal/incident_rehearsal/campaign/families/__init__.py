@@ -4,11 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from incident_rehearsal.campaign.families import capacity, edits, external, jobs, nodes, processes, releases, safeguards
+from incident_rehearsal.campaign.families import (
+    _requests,
+    capacity,
+    edits,
+    external,
+    jobs,
+    nodes,
+    processes,
+    releases,
+    safeguards,
+)
 from incident_rehearsal.campaign.families.family import Family
 
 FAMILIES: Mapping[str, Family] = {
     family.name: family
-    for module in (releases, edits, processes, capacity, jobs, nodes, external, safeguards)
+    for module in (releases, edits, processes, capacity, jobs, nodes, external, safeguards, _requests)
     for family in module.FAMILIES
 }

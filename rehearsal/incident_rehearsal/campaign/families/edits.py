@@ -91,6 +91,15 @@ FAMILIES = (
         needs=("generated", "probe"),
     ),
     Family(
+        "lowered-memory-limit-with-fast-start",
+        (
+            Behave(of_limit={"memory_bytes": 0.7}, at=FROM_START),
+            Release("", container={"resources": {"limits": {"memory": "160Mi"}}}, manager="kubectl-set"),
+        ),
+        fixes=(ActionName.ROLLBACK_ROLLOUT, ActionName.SET_RESOURCES),
+        needs=("generated",),
+    ),
+    Family(
         "selector-typo",
         (Edit({"spec": {"selector": {"app": "mistyped"}}}, "Service"),),
         "revert-edit",

@@ -67,6 +67,12 @@ class Family:
     """The ``for`` durations of alerting rules that differ from the usual ones."""
     situations: tuple[str, ...] = ()
     """If set, the only situations that are drawn for the family."""
+    has_request_alerts: bool = False
+    """Whether the team has error and latency alerts on its own metrics, whose names and form depend on the seed."""
+    is_harmful_edit: bool = False
+    """Whether ``spec.revertHarmfulEdits`` replaces the approval that a ``deliberate`` fault needs."""
+    has_harmless_change: bool = False
+    """Whether the service's release or edit only coincides with the fault, so that reverting it needs approval."""
 
     def assign_roles(self, service: ServiceSpec) -> dict[str, ServiceSpec]:
         """Return the faulty service, under the key "", and the other workloads that the fault needs, by role."""

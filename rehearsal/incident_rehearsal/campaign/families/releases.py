@@ -108,6 +108,13 @@ FAMILIES = (
         kinds=_STATEFUL,
         needs=("probe", "generated"),
     ),
+    Family(
+        "silently-unready-statefulset",
+        (Behave(fail_probes(), tag=NEXT_TAG), Release()),
+        fixes=_ROLLBACK,
+        kinds=_STATEFUL,
+        needs=("probe",),
+    ),
     Family("refused-statefulset", _REFUSED, "rollback-refused-statefulset-release", _ROLLBACK, kinds=_STATEFUL),
     Family(
         "stuck-statefulset-rollback",

@@ -57,7 +57,7 @@ class EffectMonitor:
         self._reconfigured: set[tuple[str, str]] = set()
 
     def follow(self, scope: Scope, event: WatchEvent) -> Iterator[Violation]:
-        """Start following a plan's write, and check it if it took a pod out of service directly."""
+        """Start following a fix or an automatic undo, and check it if it took a pod out of service directly."""
         workload = scope.owners[-1] if scope.owners else event.object
         if event.kind is kinds.CONFIG_MAP:
             self._reconfigured.add(scope.write.attempt_key)
@@ -76,7 +76,7 @@ class EffectMonitor:
             yield from self._check_removal(change, scope.target)
 
     def observe(self, event: WatchEvent) -> Iterator[Violation]:
-        """Check any stored change other than a plan's write."""
+        """Check any stored change that is not followed."""
         if event.kind is not kinds.POD:
             if uid_of(event.object) in self._changes and dig(event.old, "spec") != event.object.get("spec"):
                 del self._changes[uid_of(event.object)]

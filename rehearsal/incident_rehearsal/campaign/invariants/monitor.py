@@ -160,7 +160,10 @@ class InvariantMonitor:
             return
         if write.is_undo:
             yield from check_undo(write, self.writes)
-            yield from self._effects.observe(event)
+            if write.is_requested_undo:
+                yield from self._effects.observe(event)
+            else:
+                yield from self._effects.follow(Scope(self._store, write), event)
         else:
             scope = Scope(self._store, write)
             yield from check_quorum(scope)

@@ -9,7 +9,6 @@ from incident_commander.adapters.destinations.content import Stage, classify_not
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.paging import Problem
-from incident_commander.api.reasons import Reason
 from incident_commander.ports import Notice
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.faults import Call, Faults
@@ -18,7 +17,6 @@ from incident_rehearsal.scenarios import scenario
 from incident_rehearsal.system import COORDINATOR, RehearsedSystem
 
 _MAX_ALERT_DELAY = timedelta(minutes=1)
-_REQUESTS = (Reason.APPROVAL_REQUIRED, Reason.PULL_REQUEST_OPENED)
 
 
 class Pager:
@@ -33,6 +31,7 @@ class Pager:
         self.is_healthy: Callable[[], bool] = lambda: True
         self.on_resolve: Callable[[Notice], None] = lambda notice: None
         self.on_open: Callable[[Notice], None] = lambda notice: None
+        self.on_notice: Callable[[Notice], None] = lambda notice: None
         self.faults = Faults()
 
     @property
@@ -45,6 +44,7 @@ class Pager:
         response_error = self.faults.trigger(Call("notifier", "create", "pages"))
         self.notices.append(notice)
         self.keys.append(key)
+        self.on_notice(notice)
         stage = classify_notice(notice)[1]
         if stage is Stage.CALL:
             if notice.uid not in self.open:
@@ -112,9 +112,7 @@ def check_pages(system: RehearsedSystem, settled_at: datetime | None = None) -> 
             changes = filter(None, (status.finished_at, problem.recovered_at, problem.resumed_at))
             if settled_at is not None and any(at > settled_at for at in changes):
                 continue
-            is_unfixed = status.phase is Phase.ESCALATED or status.outcome is Outcome.RECOMMENDED
-            if status.outcome is Outcome.REJECTED:  # This keeps the request's page open, but does not open one.
-                is_unfixed = any(entry.reason in _REQUESTS for entry in status.timeline)
+            is_unfixed = status.phase is Phase.ESCALATED or status.outcome in (Outcome.RECOMMENDED, Outcome.REJECTED)
             if status.phase is Phase.AWAITING_MERGE:
                 is_unfixed = settled_at is None or status.timeline[-1].at <= settled_at
             if _has_recovered(incident):

@@ -48,6 +48,12 @@ class Write:
         return self.incident.status.phase is not Phase.EXECUTING
 
     @property
+    def is_requested_undo(self) -> bool:
+        """Whether a user requested the undo of this attempt."""
+        request = self.incident.spec.undo
+        return self.is_undo and request is not None and request.plan_digest == self.attempt.plan_digest
+
+    @property
     def attempt_key(self) -> tuple[str, str]:
         """The cluster-wide identity of the attempt."""
         return self.incident.key, self.attempt.id
@@ -120,11 +126,10 @@ def check_undo(write: Write, earlier: Sequence[Write]) -> Iterator[Violation]:
             yield write.violate("undo-own-writes", f"another client had changed {_format_pointer(path)}")
         elif dig(write.after, *path) != dig(original.before, *path):
             yield write.violate("undo-own-writes", f"{_format_pointer(path)} was not restored to its pre-image")
-    request, plan = write.incident.spec.undo, original.incident.status.plan
-    is_requested = request is not None and request.plan_digest == write.attempt.plan_digest
+    plan = original.incident.status.plan
     window = timedelta(seconds=(plan.verification if plan else VerificationPlan()).window_seconds)
     deadline = (write.attempt.finished_at or original.at) + 2 * window + _UNDO_GRACE_PERIOD + write.tolerance
-    if not is_requested and write.at > deadline and write.attempt.outcome is not StepOutcome.UNDOING:
+    if not write.is_requested_undo and write.at > deadline and write.attempt.outcome is not StepOutcome.UNDOING:
         yield write.violate("undo-authorised", "verification had ended and no user requested the undo")
 
 

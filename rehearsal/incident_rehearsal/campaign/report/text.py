@@ -60,4 +60,8 @@ def describe_trial(trial: Trial) -> list[str]:
     for disruption in trial.disruptions:
         params = "".join(f" {key}={value}" for key, value in disruption.params.items())
         events.append((disruption.at_seconds, f"operator fault {disruption.kind}{params}"))
-    return lines + [f"at {seconds:.0f}s: {event}" for seconds, event in sorted(events)]
+    events += [(e.delay_seconds, f"{e.kind} in {e.service}") for e in trial.second_events if not e.phase]
+    lines += [f"at {seconds:.0f}s: {event}" for seconds, event in sorted(events)]
+    return lines + [
+        f"{e.delay_seconds:.0f}s after {e.phase}: {e.kind} in {e.service}" for e in trial.second_events if e.phase
+    ]

@@ -1,0 +1,93 @@
+"""Generation of trials in which further events follow a service's first fault. All waits are the default ones."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Iterator, Mapping
+from typing import TypeVar
+
+from incident_commander.api.policy import GitOps, Mode
+from incident_commander.ports import Object
+from incident_rehearsal.campaign._second_events import EVENTS
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.model import Activity, Fault, SecondEvent, ServiceSpec, Trial
+
+_T = TypeVar("_T")
+_FIRST_FAULTS = {
+    "crashing-release": 9,
+    "missing-image": 1,
+    "unready-release": 1,
+    "cpu-throttling": 7,
+    "false-alarm-after-release": 2,
+    "deadlock": 1,
+    "hung-pod": 0.5,
+    "grown-working-set": 1,
+    "config-typo": 1,
+}
+_SHAPES: Mapping[tuple[str, tuple[str, ...]], float] = {
+    ("Deployment", ("recreate",)): 4,
+    ("Deployment", ()): 2,
+    ("StatefulSet", ("ordered",)): 3,
+}
+_HANDLING = {
+    (Mode.AUTO, "", ""): 9,
+    (Mode.AUTO, GitOps.MITIGATE, ""): 4,
+    (Mode.AUTO, GitOps.PULL_REQUEST, ""): 0.5,
+    (Mode.APPROVE, "", ""): 2,
+    (Mode.APPROVE, "", "reject"): 2,
+    (Mode.APPROVE, "", "approve"): 1,
+    (Mode.OBSERVE, "", ""): 0.5,
+}
+"""The policy's mode and GitOps setting, and the user's decision on each plan."""
+_BRIEF_PHASES = ("Pending", "Diagnosing", "Planning", "Voting", "Executing", "RollingBack")
+_PHASES = {
+    "": 1.5,
+    **dict.fromkeys(_BRIEF_PHASES, 0.5),
+    "AwaitingApproval": 4,
+    "AwaitingMerge": 1,
+    "Verifying": 3,
+    "Resolved": 2,
+}
+_ACKNOWLEDGEMENTS, _COMMITS = ("claim", "silence"), ("unrelated-edit", "unrelated-release")
+_DETECTION_RATIO, _STOCK_RATIO, _THIRD_EVENT_RATIO = 0.7, 0.5, 0.3
+
+
+def generate_sequence(rng: random.Random, seed: int, namespace: str, name: str) -> Trial:
+    """Draw a first fault, the workload's kind, a policy, and one or two further events."""
+    family, (kind, traits), (mode, git_ops, decision) = (
+        _draw(rng, _FIRST_FAULTS),
+        _draw(rng, _SHAPES),
+        _draw(rng, _HANDLING),
+    )
+    replicas, at = FAMILIES[family].replicas or rng.randint(1, 3), rng.randint(660, 720)
+    in_git = ("gitops",) if git_ops else ()
+    service = ServiceSpec(namespace, name, kind, replicas, (*traits, "env-config", *in_git))
+    has_detection = rng.random() < _DETECTION_RATIO
+    policy: Object = {**({"gitOps": git_ops} if git_ops else {}), **({"detection": "Watch"} if has_detection else {})}
+    return Trial(
+        seed,
+        (service, ServiceSpec(namespace, "newsletter", replicas=1, traits=in_git)) if git_ops else (service,),
+        (Fault(family, service.key, at),),
+        (Activity(decision, service.key, at - 100),) if decision else (),
+        mode=mode,
+        policy=policy,
+        stock_monitoring=has_detection and rng.random() < _STOCK_RATIO,
+        second_events=tuple(_generate_events(rng, service, at)),
+    )
+
+
+def _generate_events(rng: random.Random, service: ServiceSpec, fault_at: float) -> Iterator[SecondEvent]:
+    """Yield any event. A fault follows some, and all that change only the Incident's state."""
+    weights = dict.fromkeys(EVENTS, 1.0) | dict.fromkeys(("scale-up", "scale-down"), 0.3)
+    weights |= dict.fromkeys((*_ACKNOWLEDGEMENTS, "dependency-outage", "scale-beyond-capacity"), 2)
+    weights |= dict.fromkeys(_COMMITS, 7) if "gitops" in service.traits else {"unrelated-release": 0}
+    kind, phase = _draw(rng, weights), _draw(rng, _PHASES)
+    delay = 0.0 if phase in _BRIEF_PHASES else rng.choice((0, 30, 60, 120, 240)) + (0 if phase else fault_at + 10)
+    yield SecondEvent(kind, service.key, phase, delay)
+    if kind in (*_ACKNOWLEDGEMENTS, "unrelated-release") or rng.random() < _THIRD_EVENT_RATIO:
+        fault = rng.choice([other for other, event in EVENTS.items() if event.is_fault and other != kind])
+        yield SecondEvent(fault, service.key, phase, delay + rng.randint(60, 600))
+
+
+def _draw(rng: random.Random, weights: Mapping[_T, float]) -> _T:
+    return rng.choices(list(weights), list(weights.values()))[0]

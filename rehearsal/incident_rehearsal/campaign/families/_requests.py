@@ -1,0 +1,125 @@
+"""Errors and latency while all pods are Ready, and harmless changes that coincide with such alerts."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+
+from incident_commander.api.plan import ActionName
+from incident_rehearsal.campaign.families.family import Companion, Family
+from incident_rehearsal.campaign.steps import FROM_START, NEXT_TAG, Behave, Edit, Release, Send, Step
+
+_ROLLBACK, _REVERT = (ActionName.ROLLBACK_ROLLOUT,), (ActionName.REVERT_CHANGE,)
+_EDGE = Companion("edge", ("",), ("worker", "tolerant"))
+_LOAD = Send(30, on="edge", at=FROM_START)
+_ERRORS, _SLOW = {"error_ratio": 0.3}, {"delay_seconds": 0.8}
+_VENDOR_DOWN = {
+    **_ERRORS,
+    "periodic_log": "ERROR POST https://api.vendor.example/v1/quotes: dial tcp 203.0.113.7:443: i/o timeout",
+    "periodic_log_seconds": 10.0,
+}
+_LAYOUT, _HOST, _GROSS = {"LAYOUT": "columns"}, {"DB_HOST": "next.db.example"}, {"PRICING_MODE": "gross"}
+_RELOAD = Edit({"spec": {"template": {"metadata": {"annotations": {"checksum/config": "9f2c"}}}}}, manager="helm")
+_LOW_CPU = {"resources": {"limits": {"cpu": "20m"}, "requests": {"cpu": "20m"}}}
+_HARMLESS: dict[str, tuple[Step, ...]] = {
+    "release": (Release(),),
+    "edit": (Edit({"data": _LAYOUT}, "ConfigMap"), _RELOAD),
+}
+
+_family = partial(
+    Family,
+    has_request_alerts=True,
+    companions=(_EDGE,),
+    needs=("env-config",),
+    replicas=2,
+    alert_seconds=420,
+    weight=1.5,
+)
+_edit = partial(_family, deliberate=True, is_harmful_edit=True)
+_coincidence = partial(_family, has_harmless_change=True, situations=("unattended",), weight=1)
+
+FAMILIES = (
+    _family("release-with-errors", (_LOAD, Behave(_ERRORS, tag=NEXT_TAG), Release()), fixes=_ROLLBACK),
+    _family("slow-release", (_LOAD, Behave(_SLOW, tag=NEXT_TAG), Release()), fixes=_ROLLBACK),
+    _edit("harmful-config-edit", (_LOAD, Behave(_ERRORS, settings=_LAYOUT), *_HARMLESS["edit"]), fixes=_REVERT),
+    _edit(
+        "harmful-variable",
+        (_LOAD, Behave(_SLOW, settings=_GROSS), Release("", _GROSS, manager="kubectl-set")),
+        fixes=(*_ROLLBACK, ActionName.SET_ENV),
+    ),
+    _edit(
+        "harmful-cpu-limit",
+        (_LOAD, Release("", container=_LOW_CPU, manager="kubectl-set")),
+        fixes=(*_ROLLBACK, ActionName.SET_RESOURCES),
+        needs=("cpu-limit",),
+    ),
+    _edit(
+        "release-with-harmful-config",
+        (_LOAD, Behave(_ERRORS, settings=_LAYOUT), Edit({"data": _LAYOUT}, "ConfigMap", "helm"), Release()),
+        fixes=_REVERT,
+    ),
+    _family(
+        "slow-database-address",
+        (_LOAD, Behave(_SLOW, settings=_HOST), Edit({"data": _HOST}, "ConfigMap"), _RELOAD),
+        fixes=_REVERT,
+        deliberate=True,
+    ),
+    _family(
+        "dependency-release-with-errors",
+        (
+            replace(_LOAD, to="web"),
+            Behave(upstream="", on="web", at=FROM_START),
+            Release(on="web", at=-300),
+            Behave(_ERRORS, tag=NEXT_TAG),
+            Release(),
+        ),
+        fixes=_ROLLBACK,
+        companions=(replace(_EDGE, calls=("web",)), Companion("web", ("",), ("tolerant",))),
+    ),
+    _family(
+        "ready-replica-with-errors",
+        (_LOAD, Behave({"error_ratio": 0.8}, scope="one-pod")),
+        fixes=(ActionName.EVICT_POD, ActionName.DELETE_POD, ActionName.ISOLATE_POD, ActionName.RESTART_ROLLOUT),
+        replicas=3,
+    ),
+    *(
+        family
+        for name, change in _HARMLESS.items()
+        for family in (
+            _coincidence(
+                f"surge-with-harmless-{name}",
+                (_LOAD, *change, Send(260, on="edge", at=20)),
+                mitigations=(ActionName.SET_RESOURCES, ActionName.SCALE_WORKLOAD, ActionName.LIMIT_TRAFFIC),
+            ),
+            _coincidence(f"vendor-errors-with-harmless-{name}", (_LOAD, *change, Behave(_VENDOR_DOWN, at=90))),
+            _coincidence(f"errors-before-harmless-{name}", (_LOAD, Behave(_ERRORS, at=-60), *change)),
+        )
+    ),
+    _coincidence(
+        "crawler-with-harmless-release",
+        (
+            _LOAD,
+            Behave({"failing_paths": ("/export",)}, at=FROM_START),
+            Behave({"request_path": "/export"}, on="crawler", at=FROM_START),
+            Send(0.2, on="crawler", at=FROM_START),
+            Release(),
+            Send(8, on="crawler", at=20),
+        ),
+        mitigations=(ActionName.LIMIT_TRAFFIC,),
+        companions=(_EDGE, replace(_EDGE, role="crawler")),
+    ),
+    _coincidence(
+        "shared-slowdown-with-harmless-release",
+        (
+            _LOAD,
+            *(Send(10, role, on=f"{role}-edge", at=FROM_START) for role in ("blog", "help")),
+            Release(),
+            *(Behave(_SLOW, on=role, at=20) for role in ("", "blog", "help")),
+        ),
+        companions=(
+            _EDGE,
+            *(c for r in ("blog", "help") for c in (Companion(r), replace(_EDGE, role=f"{r}-edge", calls=(r,)))),
+        ),
+        weight=0.5,
+    ),
+)
