@@ -13,8 +13,8 @@ from incident_commander.api.policy import Mode
 from incident_commander.decisions.preflight import check_targets
 from incident_commander.ports import PatchType
 from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import compose_trial, generate_trial
-from incident_rehearsal.campaign.model import Disruption, Inputs, Verdict
+from incident_rehearsal.campaign.generate import compose_trial
+from incident_rehearsal.campaign.model import Activity, Disruption, Fault, Inputs, ServiceSpec, Trial, Verdict
 from incident_rehearsal.campaign.run import Simulation, run_trial
 from incident_rehearsal.campaign.situations import SITUATIONS
 from incident_rehearsal.campaign.steps import NEXT_TAG, Behave, Release
@@ -205,23 +205,34 @@ def test_a_missed_fix_names_what_withheld_it():
     assert run_trial(replace(trial, activities=(late_approval,)), GENERATED).miss.reason == "ApprovalExpired"
 
 
-@pytest.mark.parametrize(
-    ("seed", "event"),
-    [
-        (1601078, "EffectOfAnother"),
-        (1800651, "EffectOfAnother"),
-        (1602913, "closed without a merge"),
-    ],
-    ids=["caller-plan", "caller-cause", "rejected"],
-)
-def test_no_page_is_required_after_a_callers_page_or_an_early_rejection(seed, event):
-    result = run_trial(generate_trial(seed, GENERATED), GENERATED, trace=True)
-    assert event in "\n".join(result.trace)
+@pytest.mark.parametrize("situation", ["staged-config", "observed"])
+def test_a_callers_page_may_cover_the_outage_that_it_names(situation):
+    trial = compose("rotated-credentials", situation)
+    (service,) = trial.services
+    caller = ServiceSpec(service.namespace, "a-caller", replicas=1, calls=(service.name,))
+    result = run_trial(replace(trial, services=(service, caller)), GENERATED, trace=True)
+    assert "EffectOfAnother" in "\n".join(result.trace)
     assert not re.search(r" (\S+) fails with \1 ", "\n".join(result.trace))
     assert not result.violations
 
 
+async def test_a_pull_request_that_is_closed_before_its_review_is_requested_still_pages():
+    simulation = Simulation(compose("crashing-recreate-release", "pull-request-close"), GENERATED)
+    engine = simulation.system.engine
+    assert await engine.run(seconds=1200, until=lambda: bool(simulation.site.gitops.requests))
+    engine.stop("coordinator")
+    await engine.run(seconds=150)
+    engine.start("coordinator")
+    await engine.run(seconds=120)
+    assert simulation.system.incidents()[0].status.outcome is Outcome.REJECTED
+    assert simulation.system.destinations["pager"].open
+    assert not simulation.judge().violations
+
+
 def test_a_user_does_not_report_a_job_that_a_fix_has_deleted():
-    result = run_trial(generate_trial(1700183, GENERATED), GENERATED, trace=True)
+    job = ServiceSpec("billing", "cart", "Job", 1, ("suspended", "rerunnable"))
+    trial = Trial(1, (job,), (Fault("failed-job", job.key, 704),), (Activity("report", job.key, 900),))
+    result = run_trial(trial, GENERATED, trace=True)
+    assert "DeleteJob" in result.actions
     assert "user: report" in "\n".join(result.trace)
     assert not result.violations

@@ -120,7 +120,10 @@ class Simulation:
         idle_polls = 0
         for _ in range(_MAX_POLLS):
             incidents, now = self.site.world.api.store.scan(kinds.INCIDENT), self.site.world.clock.now()
-            idle_polls = idle_polls + 1 if all(_is_idle(incident, now) for incident in incidents) else 0
+            # Other trials cover the expiry of a request, with shorter waits.
+            skips_waits = 0 < len(self._trial.second_events) == len(self._transients)
+            is_idle = all(_is_idle(incident, now) or (skips_waits and _awaits_user(incident)) for incident in incidents)
+            idle_polls = idle_polls + 1 if is_idle else 0
             if idle_polls >= _IDLE_POLLS and not self._has_pending_effects() and self._monitor.is_calm():
                 return
             await self.system.engine.run(seconds=_POLL_SECONDS)
@@ -237,6 +240,11 @@ class Simulation:
         for subject, states in self.site.gitops.history.items() if self.site.gitops else ():
             lines += [(at, f"git: {subject} is {state}") for at, state in states]
         return tuple(f"{int(at):5d} s  {text}" for at, text in sorted(lines, key=lambda line: line[0]))
+
+
+def _awaits_user(incident: Object) -> bool:
+    phase = Phase(dig(incident, "status", "phase") or Phase.PENDING)
+    return phase.awaits_user or phase.terminal
 
 
 def _is_idle(incident: Object, now: datetime) -> bool:

@@ -39,7 +39,9 @@ _edit = partial(_family, deliberate=True, is_harmful_edit=True)
 _coincidence = partial(_family, has_harmless_change=True, situations=("unattended",), weight=1)
 
 FAMILIES = (
-    _family("release-with-errors", (_LOAD, Behave(_ERRORS, tag=NEXT_TAG), Release()), fixes=_ROLLBACK),
+    _family(
+        "release-with-errors", (_LOAD, Behave(_ERRORS, tag=NEXT_TAG), Release()), "revert-harmful-change", _ROLLBACK
+    ),
     _family("slow-release", (_LOAD, Behave(_SLOW, tag=NEXT_TAG), Release()), fixes=_ROLLBACK),
     _edit("harmful-config-edit", (_LOAD, Behave(_ERRORS, settings=_LAYOUT), *_HARMLESS["edit"]), fixes=_REVERT),
     _edit(

@@ -3,8 +3,10 @@
 import json
 from dataclasses import asdict, replace
 
+from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.planning.runbooks import builtin_runbooks
+from incident_rehearsal.campaign._second_events import EVENTS
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import MAX_SERVICES, generate_trial
 from incident_rehearsal.campaign.model import Inputs
@@ -24,17 +26,17 @@ def test_every_writing_action_helps_in_some_family():
 
 
 def test_seeds_reach_every_family_and_mostly_small_worlds():
-    trials = [generate_trial(seed, Inputs()) for seed in range(1500)]
+    trials = [generate_trial(seed, Inputs()) for seed in range(4000)]
     sizes = sorted(len(trial.services) for trial in trials)
     assert {fault.family for trial in trials for fault in trial.faults} == set(FAMILIES)
-    assert sizes[1200] <= 4
+    assert sizes[3200] <= 4
     assert 20 < sizes[-1] <= MAX_SERVICES
     assert any(len({fault.family for fault in trial.faults}) == 2 for trial in trials)
     assert json.dumps(asdict(trials[7])) == json.dumps(asdict(generate_trial(7, Inputs())))
 
 
 def test_a_fault_that_only_git_may_fix_never_gets_a_policy_that_allows_the_fix():
-    trials = [generate_trial(seed, Inputs()) for seed in (900258, *range(1500))]
+    trials = [generate_trial(seed, Inputs()) for seed in range(4000)]
     reverted = [t for t in trials if any(fault.family == "bad-release-reverted-in-git" for fault in t.faults)]
     assert reverted
     assert {trial.policy.get("gitOps", "Propose") for trial in reverted} == {"Propose"}
@@ -51,3 +53,11 @@ def test_leaving_out_operator_faults_changes_nothing_else():
     assert any(trial.stock_monitoring for trial in trials)
     for trial in trials:
         assert generate_trial(trial.seed, Inputs(operator_faults=False)) == replace(trial, disruptions=())
+
+
+def test_seeds_reach_every_second_event_and_every_open_phase_with_the_default_waits():
+    trials = [trial for seed in range(1000) if (trial := generate_trial(seed, Inputs())).second_events]
+    events = [event for trial in trials for event in trial.second_events]
+    assert {event.kind for event in events} == set(EVENTS)
+    assert {event.phase for event in events} > {phase for phase in Phase if not phase.terminal}
+    assert not any(trial.policy.keys() & {"approval", "verification", "limits"} for trial in trials)
