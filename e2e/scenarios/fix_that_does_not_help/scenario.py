@@ -19,6 +19,7 @@ async def play(stage: Stage) -> None:
     kept = await stage.ended(name, "Escalated", "Escalated")
     attempts = [(a["outcome"], a["reason"]) for a in kept["status"]["execution"]["attempts"]]
     stage.check(attempts == [("Applied", "NotTakenBack")], "the crashing release is not restored", str(attempts))
+    await stage.verified_offline(kept)
 
     await stage.cli("undo", name, "--yes", "--reason", "the licence expired", person=stage.people.approver)
     incident = await stage.outcome(name, "RolledBack")
@@ -36,6 +37,5 @@ async def play(stage: Stage) -> None:
     )
     resolved = next(c for c in status["conditions"] if c["type"] == "Resolved")
     stage.check(resolved["status"] == "False", "the condition Resolved is False", str(resolved))
-    await stage.verified_offline(incident)
     # A repeated alert would cause another failed fix, which could trip the circuit breaker for concurrent scenarios.
     await stage.delete("worker")

@@ -25,3 +25,5 @@ async def play(stage: Stage) -> None:
     after = json.loads((await stage.snapshot("web")).wanted)["spec"]["template"]
     stage.check(after == before, "the crashing release was not restored", json.dumps(after))
     await stage.delete("web")
+    # The quota is a second cause, which may have its own Incident.
+    stage.seen[:] = [i["metadata"]["name"] for i in await stage.incidents() if not i.get("status", {}).get("cascade")]

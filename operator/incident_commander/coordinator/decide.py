@@ -100,7 +100,7 @@ def _decide(view: View) -> Transition:
     if (followed := follow_forecast(view, draft)) is not None:
         return followed
     if phase.terminal:
-        return draft.build()
+        return gitops.verify_resume(view) or draft.build()
     if phase is not Phase.PENDING and (ended := _finish_if_obsolete(view, draft)) is not None:
         return ended
     return _PHASE_HANDLERS[phase](view)

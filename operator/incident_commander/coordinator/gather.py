@@ -25,6 +25,7 @@ from incident_commander.coordinator._failure.tracking import add_symptoms, is_fa
 from incident_commander.coordinator.cascades import Topologies, read_effect
 from incident_commander.coordinator.failures import Audience
 from incident_commander.coordinator.measurement import observe, observe_undo
+from incident_commander.coordinator.phases.gitops import RESUME_CHECKS, find_unverified_resume
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
 from incident_commander.coordinator.phases.vote import get_votes, is_undecidable
@@ -91,6 +92,9 @@ async def _gather_for_phase(
     phase, now = incident.status.phase, context.clock.now()
     view = View(now=now, incident=incident, settings=context.settings)
     target = incident.spec.target_ref
+    if (pause := find_unverified_resume(incident, now)) is not None:
+        health = await observe(context.cluster, None, context.clock, incident, RESUME_CHECKS, target, pause.ended_at)
+        return replace(view, observation=health)
     if phase is Phase.PENDING:
         effect = await context.find_root(incident) if incident.status.cascade is not None else None
         obj, state = await _read_target(context.cluster, target)

@@ -1,7 +1,8 @@
-"""One verification poll: workload health, alert state and the plan's PromQL checks."""
+"""One verification poll: workload health, the measured symptom, alert state and the plan's PromQL checks."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 
@@ -10,9 +11,10 @@ from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import is_done, is_undone, written_address
 from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery
-from incident_commander.api.incident import Attempt, Check, CheckResult, Incident, StepOutcome
+from incident_commander.api.incident import Alert, Attempt, Check, CheckResult, Incident, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Verb, VerificationPlan
+from incident_commander.coordinator._symptom_check import observe_symptoms
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
 from incident_commander.evidence import queries
@@ -37,6 +39,7 @@ from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification._gather import read_state
+from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
 from incident_commander.verification.delivery import is_fix_untested
 from incident_commander.verification.observation import (
@@ -88,9 +91,23 @@ async def observe(
     ):
         failed = observation.failed_permanently or bystanders.result is CheckResult.FAIL
         observation = replace(observation, checks=(*observation.checks, bystanders), failed_permanently=failed)
+    alerts = incident.spec.alerts
+    is_due = since is not None and (observation.failed_permanently or is_measurement_due(plan, clock.now() - since))
+    if attempt is not None and plan.alert_resolved and is_due:
+        is_overtaken = bool(observation.changed_since or observation.released_by)
+        if symptom := await observe_symptoms(
+            cluster, metrics, incident, attempt, clock.now(), is_overtaken=is_overtaken
+        ):
+            failed = observation.failed_permanently or symptom.is_decisive
+            observation = replace(observation, checks=(symptom.check, *observation.checks), failed_permanently=failed)
+            outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
+            alerts = [alert for alert in alerts if alert.name not in outdated]
     if since is None or clock.now() >= since + window:
-        checks = await _add_metric_checks(cluster, metrics, clock, incident, plan, target, since, attempt, observation)
-        observation = replace(observation, checks=checks, alert_lookback=measure_alert_lookback(incident.spec.alerts))
+        checks = [*observation.checks, *await _run_metric_checks(metrics, clock, plan, target, since, alerts)]
+        if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
+            runway = await read_runway(cluster, metrics, clock, incident)
+            checks.insert(0, check_runway(incident.status.forecast, runway, attempt.started_at))
+        observation = replace(observation, checks=tuple(checks), alert_lookback=measure_alert_lookback(alerts))
     elif not observation.failed_permanently:
         return observation
     if attempt is not None and attempt.before is not None and observation.failing:
@@ -107,24 +124,18 @@ async def observe_undo(cluster: Cluster, incident: Incident, now: datetime) -> O
     return None
 
 
-async def _add_metric_checks(
-    cluster: Cluster,
+async def _run_metric_checks(
     metrics: Metrics | None,
     clock: Clock,
-    incident: Incident,
     plan: VerificationPlan,
     target: TargetRef | None,
     since: datetime | None,
-    attempt: Attempt | None,
-    observation: Observation,
-) -> tuple[Check, ...]:
-    """Return the observation's checks together with those of the forecast, the alerts and the plan's queries."""
-    checks = list(observation.checks)
-    if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
-        runway = await read_runway(cluster, metrics, clock, incident)
-        checks.insert(0, check_runway(incident.status.forecast, runway, attempt.started_at))
-    if plan.alert_resolved and incident.spec.alerts:
-        checks.append(await check_alerts_resolved(metrics, incident.spec.alerts, target, clock.now()))
+    alerts: Sequence[Alert],
+) -> list[Check]:
+    """Check the alerts and the plan's queries."""
+    checks: list[Check] = []
+    if plan.alert_resolved and alerts:
+        checks.append(await check_alerts_resolved(metrics, alerts, target, clock.now()))
     for check in plan.promql:
         try:
             if metrics is None:
@@ -136,7 +147,7 @@ async def _add_metric_checks(
             checks.append(result)
         except MetricsUnavailable as error:
             checks.append(check_promql(check, None, str(error)))
-    return tuple(checks)
+    return checks
 
 
 async def _observe_bystanders(

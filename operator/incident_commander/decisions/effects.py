@@ -41,7 +41,7 @@ def describe_release_effect(incident: Incident) -> str:
         case Phase.RESOLVED | Phase.CLOSED:
             return f"It has ended: {incident.status.outcome}."
         case Phase.VERIFYING:
-            return "Verification continues, and the fix is undone if it fails."
+            return "Verification continues, and the fix is undone if it fails and an undo is safe."
         case Phase.AWAITING_MERGE:
             return "It still waits for a change in git."
         case Phase.ROLLING_BACK:

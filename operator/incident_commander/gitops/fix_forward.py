@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import reference
@@ -55,7 +55,26 @@ def identify_fixed_fields(obj: Object, faulty: Sequence[Layer], fixed: Sequence[
     # A version label, or the text of an inline patch, only accompanies the value that matters.
     essential = [field for field in changed if not _is_metadata(field) and not is_chart_version(field)]
     known = [field for field in essential if field[0] != OPAQUE]
-    return sorted({_identify(obj, field) for field in known or essential or changed})[:_MAX_FIELDS]
+    faults = known or essential or changed
+    lines = _identify_removed_lines(obj, faults, flatten(obj, faulty), flatten(obj, fixed))
+    return [*sorted({_identify(obj, field) for field in faults}), *sorted(lines)][:_MAX_FIELDS]
+
+
+def _identify_removed_lines(
+    obj: Object, changed: Sequence[Field], old: Mapping[Field, object], new: Mapping[Field, object]
+) -> set[str]:
+    """Return an ID for each line that a multi-line value has lost, so that editing its other lines is no fix."""
+    removed: set[str] = set()
+    for field in changed:
+        before, after = _list_lines(old.get(field)), set(_list_lines(new.get(field)))
+        numbers = (number for number, line in enumerate(before) if len(before) > 1 and line and line not in after)
+        removed |= {_identify(obj, (field[0], (*field[1], number))) for number in numbers}
+    return removed
+
+
+def _list_lines(value: object) -> list[str]:
+    text = value[-1] if isinstance(value, tuple) else value  # A generator's value follows its earlier inputs.
+    return [line.strip() for line in text.splitlines()] if isinstance(text, str) else []
 
 
 def changes_fault(obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed: Collection[str]) -> bool:
@@ -71,7 +90,7 @@ def list_changed_faults(
     faults = [field for field in changed if _identify(obj, field) in fixed]
     added = [new[field] for field in changed if field[0] == VALUES and field not in old and field not in faults]
     faults = [field for field in faults if field in new or old[field] not in added]
-    identified = {_identify(obj, field) for field in faults}
+    identified = {_identify(obj, field) for field in faults} | _identify_removed_lines(obj, faults, old, new)
     images = {_identify(obj, field) for field in old if "image" in field[1][-2:]}.intersection(fixed)
     return set(fixed) if images and images <= identified else identified
 

@@ -294,11 +294,11 @@ def _describe_progress(incident: Incident, entry: TimelineEntry, event: str, del
     if event == Event.ACTING and plan is not None:
         verification = f"verified for {format_age(timedelta(seconds=plan.verification.window_seconds))}"
         undone = (
-            ", and undone if it does not help"
+            ", and undone where safe if it does not help"
             if all(step.undo.possible or step.replaces_stuck_pod for step in plan.steps)
             else ""
         )
-        return delivery.strip() or f"No action needed: the fix is applied now, then {verification}{undone}."
+        return delivery.strip() or f"The fix is applied now, then {verification}{undone}."
     return "No action needed yet: diagnosis is in progress." if event == Event.OPENED else ""
 
 

@@ -9,6 +9,7 @@ from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api._effect import FixEffect, WorkloadState
 from incident_commander.api.incident import Attempt, Check
 from incident_commander.api.plan import ActionName
+from incident_commander.evidence._symptoms.recovery import Course
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields, pods
@@ -16,6 +17,7 @@ from incident_commander.evidence.kube.owners import Objects, list_pods
 from incident_commander.evidence.kube.pod_history import has_crashed_recently, is_flapping
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander.ports import Object
+from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY
 from incident_commander.verification.observation import Observation
 
@@ -59,13 +61,20 @@ def measure_state(workload: Object, objects: Objects, now: datetime, since: date
 
 
 def assess_effect(attempt: Attempt, after: WorkloadState | None, checks: Sequence[Check]) -> FixEffect:
-    """Return the effect of a fix. Without both states, nothing shows that the pods are better or worse."""
-    before = attempt.before
+    """Return the effect of a fix on its dependants, the measured symptom and the pods, in that order.
+
+    Without both states, nothing shows that the fix itself made the service worse.
+    """
+    before, course = attempt.before, next((check.reason for check in checks if check.name == SYMPTOM_RECOVERED), None)
     if BYSTANDERS_HEALTHY in Observation(tuple(checks)).failing:
         return FixEffect.WORSE
+    if course in (Course.RECOVERED, Course.BETTER):
+        return FixEffect.BETTER
     if before is None or after is None:
         return FixEffect.UNCHANGED
-    if _has_broken_pods(attempt, before, after):
+    # More capacity does not make a symptom worse, but the load that called for it may still be growing.
+    adds_capacity = after.desired > before.desired or _is_resize(attempt)
+    if _has_broken_pods(attempt, before, after) or (course == Course.WORSE and before.is_healthy and not adds_capacity):
         return FixEffect.WORSE
     has_stopped_failing = bool(before.failure) and not after.failure and after.serving > 0
     has_more_pods = after.serving > before.serving and not before.is_healthy
@@ -78,9 +87,13 @@ def _has_broken_pods(attempt: Attempt, before: WorkloadState, after: WorkloadSta
     A revision that was already failing is no baseline for another one, whose pods may only be waiting for a
     dependency. It is one for the same revision with other resources, which may not fit on any node.
     """
-    if any(step.action is ActionName.SET_RESOURCES for step in attempt.steps):
+    if _is_resize(attempt):
         worked = before.updated_serving + (before.flapping if after.failure == _NOT_STARTED else 0)
         if not after.updated_serving and after.serving + after.flapping < min(worked, after.desired):
             return True
     has_lost_pods = after.serving < min(before.serving, after.desired)
     return bool(after.failure) and not before.failure and (has_lost_pods or not after.updated_serving)
+
+
+def _is_resize(attempt: Attempt) -> bool:
+    return any(step.action is ActionName.SET_RESOURCES for step in attempt.steps)

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from datetime import timedelta
+from collections.abc import Sequence
+from datetime import datetime, timedelta
 
+from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import VerificationPlan
-from incident_commander.evidence.config_state import has_started_since
+from incident_commander.evidence.config_state import has_started_since, readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, find, list_pods
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
@@ -34,6 +36,21 @@ def is_fix_untested(attempt: Attempt, plan: VerificationPlan, target: TargetRef,
         history = list_revisions(workload, objects)
         candidates = [pod for pod in failing if is_in_newest_revision(pod, workload, history) is not False]
     return bool(failing) and not any(_has_failed_with_change(pod, attempt, plan) for pod in candidates)
+
+
+def estimate_delivery(attempt: Attempt, rollouts: Sequence[Situation], settled_at: datetime) -> datetime | None:
+    """Return since when most serving pods have run with the change, or None while an outdated pod still serves."""
+    times = [settled_at]
+    if any(step.target.kind == "ConfigMap" for step in attempt.steps):
+        times.append((attempt.finished_at or attempt.started_at) + _VOLUME_SYNC_DELAY)
+    for rollout in rollouts:
+        history = list_revisions(rollout.target, rollout.related)
+        ready = list(filter(pods.is_ready, list_pods(rollout.target, rollout.related)))
+        if any(is_in_newest_revision(pod, rollout.target, history) is False for pod in ready):
+            return None
+        ready_since = sorted(readiness_changed_at(pod) or settled_at for pod in ready)
+        times += ready_since[len(ready) // 2 :][:1]
+    return max(times)
 
 
 def _has_failed_with_change(pod: Object, attempt: Attempt, plan: VerificationPlan) -> bool:

@@ -12,6 +12,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import CheckResult
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence.health.course import RolloutProgress
+from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY, Observation
 
 INCONCLUSIVE_GRACE_PERIOD = timedelta(minutes=5)
@@ -59,6 +60,18 @@ def decide_verdict(
             return _poll_again(plan, ends_at + window - now, "waiting for the workload to become healthy")
         if reason := _UNDECIDED.get(observation.progress):
             return Verdict(CheckResult.INCONCLUSIVE, f"{reason}: {_format_checks(observation, CheckResult.FAIL)}")
+    # A short window may end before the series has a sample from after the fix.
+    is_unmeasured = observation.result(SYMPTOM_RECOVERED) is CheckResult.INCONCLUSIVE
+    if is_unmeasured and observation.failing <= {ALERT_RESOLVED}:
+        unknown, remaining = (
+            _format_checks(observation, CheckResult.INCONCLUSIVE),
+            ends_at + INCONCLUSIVE_GRACE_PERIOD - now,
+        )
+        return (
+            _poll_again(plan, remaining, unknown)
+            if remaining > timedelta()
+            else Verdict(CheckResult.INCONCLUSIVE, unknown)
+        )
     if observation.failing == {ALERT_RESOLVED} and (health := observation.result(WORKLOAD_HEALTHY)) is not None:
         state = "the workload is healthy" if health is CheckResult.PASS else "the workload has not failed since the fix"
         if now < (clears_by := ends_at + max(window, observation.alert_lookback)):

@@ -53,7 +53,7 @@ def test_a_fix_that_was_only_recommended_comes_with_its_command() -> None:
 
 def test_what_is_measured_says_until_when_by_what_and_how_to_take_it_back_now() -> None:
     assert said(Phase.VERIFYING, execution=applied(), **UNTIL) == (
-        f"no action needed during verification, until 12:10:00Z at the latest; {UNDO} now"
+        f"recovery is not confirmed yet: verifying, until 12:10:00Z at the latest; {UNDO} now"
     )
     query = PromQLCheck(name="errors", query="up", operator="<", threshold="0.01")
     of = plan(verification=VerificationPlan(promql=[query]))

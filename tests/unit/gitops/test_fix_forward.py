@@ -5,7 +5,10 @@ from types import SimpleNamespace
 import pytest
 
 from incident_commander.api.causes import Cause
-from incident_commander.gitops.culprit import has_fix
+from incident_commander.gitops.culprit import has_fix, retains_fault
+from incident_commander.gitops.documents import Node
+from incident_commander.gitops.fix_forward import identify_fixed_fields, list_changed_faults
+from incident_commander.gitops.layers import Layer, Role
 from incident_commander.gitops.source import resolve_source
 from tests.unit.gitops.test_change import BASE, CHART, KUSTOMIZE, OVERLAY, REMOTE_CHART, ROLLBACK, URL, WEB, Site
 
@@ -97,7 +100,7 @@ ANY, STARTED = {CRASH, MISSING, OOM}, {CRASH, OOM}
         (PINNED_SUBCHART, "metrics:", "image: {tag: 3}\nmetrics:", STARTED),
     ],
 )
-async def test_a_commit_ends_a_pause_only_for_the_causes_that_it_can_fix(files, old, new, causes):
+async def test_a_commit_is_a_possible_fix_only_for_the_causes_that_it_can_fix(files, old, new, causes):
     site = Site(files)
     fixed_fields = (await site.compute(ROLLBACK)).fixed_fields
     edited = {path: text.replace(old, new) for path, text in site.bad.items()}
@@ -110,7 +113,7 @@ async def test_a_commit_ends_a_pause_only_for_the_causes_that_it_can_fix(files, 
 
 
 @pytest.mark.parametrize(("section", "ends"), [("metrics", False), ("web", True)])
-async def test_after_a_faulty_version_pin_only_the_main_containers_image_ends_a_pause(section, ends):
+async def test_after_a_faulty_version_pin_only_the_main_containers_image_is_a_possible_fix(section, ends):
     application = "kind: Application\nmetadata: {name: shop}\nspec: {source: {targetRevision: «1.0.0|2.0.0», helm: {}}}"
     site = Site({"apps/shop.yaml": application}, **REMOTE_CHART)
     site.track(site.application, "root", {"source": {"repoURL": URL, "path": "apps"}})
@@ -119,3 +122,40 @@ async def test_after_a_faulty_version_pin_only_the_main_containers_image_ends_a_
     site.push({path: text.replace("{}", values) for path, text in site.bad.items()})
     hold = SimpleNamespace(revision=site.culprit, fixed_fields=fixed_fields, cause=CRASH)
     assert await has_fix(site.forge, await resolve_source(site, site.web), [site.web], hold) == ends
+
+
+@pytest.mark.parametrize(
+    ("files", "old", "new", "causes"),
+    [
+        (PLAIN, "web:2", "web:3", ANY),
+        (PLAIN, "128Mi", "1Gi", {OOM}),
+        (PLAIN, "--fast", "--verbose", ()),
+        (PLAIN, "used: a", "used: z", ()),
+        (PLAIN, "proxy:1", "proxy:2", ()),
+        (GENERATED, "used=a", "used=z", ()),
+        (OVERRIDE, "'2'", "'3'", ANY),
+        (HELM, "tag: 2", "tag: 3", ANY),
+        (HELM, "fast", "safe", ()),
+        (UMBRELLA, "tag: 2", "tag: 3", ANY),
+        (PINNED, "Version: 2", "Version: 3", ANY),
+    ],
+)
+async def test_only_a_change_of_the_failed_values_ends_a_pause(files, old, new, causes):
+    site = Site(files)
+    fixed_fields = (await site.compute(ROLLBACK)).fixed_fields
+    site.push({path: text.replace(old, new) for path, text in site.bad.items()})
+    source = await resolve_source(site, site.web)
+    for cause in ANY:
+        hold = SimpleNamespace(revision=site.culprit, fixed_fields=fixed_fields, cause=cause)
+        assert await retains_fault(site.forge, source, [site.web], hold) == (cause not in causes), cause
+
+
+@pytest.mark.parametrize(("text", "is_fixed"), [("log debug;\nworkres 2;", False), ("log info;\nworkers 8;", True)])
+def test_fault_in_a_file_remains_until_its_own_line_changes(text, is_fixed):
+    config = {"kind": "ConfigMap", "metadata": {"name": "web"}}
+    faulty, fixed, newer = (
+        [Layer(Role.FIELDS, Node("config.yaml", (0,), config | {"data": {"web.conf": content}}))]
+        for content in ("log info;\nworkres 2;", "log info;\nworkers 2;", text)
+    )
+    faults = identify_fixed_fields(config, faulty, fixed)
+    assert (list_changed_faults(config, faulty, newer, faults) == set(faults)) is is_fixed

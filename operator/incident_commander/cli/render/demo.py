@@ -237,7 +237,7 @@ def _render_timings(recording: Recording) -> Section:
         ("verification failed", _find_phase_start(recording, Phase.ROLLING_BACK)),
         ("end", _find_phase_start(recording, Phase.RESOLVED, Phase.ESCALATED, Phase.CLOSED)),
     ]
-    known = [(label, at) for label, at in points if at is not None]
+    known = sorted(((label, at) for label, at in points if at is not None), key=lambda point: point[1])
     steps = [f"{label} +{format_seconds(at - before)}" for (_, before), (label, at) in pairwise(known)]
     verdict = (
         f"{format_seconds(patched - first_alert)} from the alert to the accepted patch"

@@ -48,7 +48,9 @@ def get_advice(incident: Incident, program: str, now: datetime) -> str:
         return status.message
     undo = f"; `{program} undo {name}` reverts the change" if _can_be_undone(incident) else ""
     if status.phase is Phase.VERIFYING:
-        return f"no action needed during verification{_format_deadline(incident, now)}{undo}{' now' if undo else ''}"
+        return (
+            f"recovery is not confirmed yet: verifying{_format_deadline(incident, now)}{undo}{' now' if undo else ''}"
+        )
     if status.phase is Phase.PLANNING and any(c.reason == Reason.SHARED_CAUSE_GROUPED for c in status.conditions):
         return "check the shared dependency; this Incident closes when the workload recovers"
     if not status.phase.terminal:

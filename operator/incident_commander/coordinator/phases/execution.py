@@ -29,6 +29,7 @@ from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.guards.undone_by_person import describe_external_revert
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.tried import OUT_OF_DATE
+from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 
 STALE_REASONS = OUT_OF_DATE
 _UNDO_RECOVERY_TIME = timedelta(seconds=90)
@@ -260,9 +261,16 @@ def _verify_undo(view: View, draft: Draft, attempt: Attempt) -> Transition:
         message += " and was undone"
     message = describe_external_revert(attempt) or message
     is_harmful = reached_verification and verification.effect is FixEffect.WORSE and is_reversible(incident)
-    if is_harmful:  # The diagnosis, and its advice, have missed something.
-        message = f"the fix made the service worse ({verification.message[:500]}) and was undone"
-    if lost or is_harmful:
+    is_refuted = (
+        reached_verification
+        and not describe_external_revert(attempt)
+        and any(check.name == SYMPTOM_RECOVERED and check.result is CheckResult.FAIL for check in verification.checks)
+    )
+    if is_harmful:
+        message = "the fix made the service worse and was undone"
+    if is_harmful or is_refuted:  # The diagnosis has missed something, so its other plans and advice do not apply.
+        message += f" ({verification.message[:500]})"
+    if lost or is_harmful or is_refuted:
         state = f", but {lost}{caveat}. Check the pods" if lost else f"{caveat}. The original problem remains"
         return escalate(draft, Reason.VERIFICATION_FAILED, message + state)
     return continue_after_failed_fix(view, draft, message)

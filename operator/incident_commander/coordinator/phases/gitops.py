@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from datetime import datetime, timedelta
+
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.gitops import FORGE_UNAVAILABLE, ForgeOutage, PullRequestState
+from incident_commander.api.gitops import FORGE_UNAVAILABLE, ForgeOutage, Pause, PullRequestState
 from incident_commander.api.incident import AlertStatus, Attempt, Incident, Outcome, Phase, StepOutcome
-from incident_commander.api.plan import Plan
+from incident_commander.api.plan import Plan, VerificationPlan
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.outcome import escalate
@@ -15,6 +17,7 @@ from incident_commander.coordinator.view import View
 from incident_commander.gitops.plans import attach_change, convert_to_proposal
 
 PREPARATION_SECONDS = 120
+RESUME_CHECKS = VerificationPlan(window_seconds=600, alert_resolved=False)
 _POLL_SECONDS = 30.0
 _MAX_FORGE_RETRIES = 3
 _MAX_FORGE_WAIT_SECONDS = 60
@@ -146,6 +149,27 @@ def report_pause(view: View) -> Transition | None:
         draft.condition(ConditionType.RESOLVED, False, Reason.PAUSE_NEEDS_ATTENTION, message)
         draft.record(Reason.PAUSE_NEEDS_ATTENTION, message, warning=True)
     return draft.build()
+
+
+def find_unverified_resume(incident: Incident, now: datetime) -> Pause | None:
+    """Return a resolved Incident's pause if a revision from git has replaced the fix within the last few minutes."""
+    pause = next((attempt.pause for attempt in incident.status.execution.attempts[-1:]), None)
+    if incident.status.phase is not Phase.RESOLVED or pause is None or not pause.revision or pause.ended_at is None:
+        return None
+    return pause if now < pause.ended_at + timedelta(seconds=RESUME_CHECKS.window_seconds) else None
+
+
+def verify_resume(view: View) -> Transition | None:
+    """Escalate if the pods of the revision that ended a pause keep failing. Return None if there is none to verify."""
+    if (pause := find_unverified_resume(view.incident, view.now)) is None:
+        return None
+    draft = Draft(view.incident, view.now)
+    if view.observation is None or not view.observation.failed_permanently:
+        return draft.build(_POLL_SECONDS)
+    failure = "; ".join(check.message for check in view.observation.checks)
+    message = f"the workload fails since the pause ended at revision {pause.revision[:7]}; fix it in git: {failure}"
+    draft.condition(ConditionType.VERIFIED, False, Reason.VERIFICATION_FAILED, message)
+    return escalate(draft, Reason.VERIFICATION_FAILED, message)
 
 
 def _restore_outcome(view: View, draft: Draft) -> Transition:

@@ -73,6 +73,8 @@ def _conclude(view: View, verification: Verification, plan: Plan, verdict: Verdi
     if _is_idle(plan, observation) and not observation.failing and not _has_escalation(plan):
         return _close_idle(_record_verdict(draft, verification, checks, Verdict(CheckResult.INCONCLUSIVE, _IDLE)))
     relapse = verdict.result is CheckResult.FAIL and helped and observation.unhealthy_with_change
+    # Pods that were healthy before the fix did not recover through it.
+    relapse = relapse and (bool(observation.released_by) or _assess_effect(view) is not FixEffect.WORSE)
     if inconclusive_reason := _explain_inconclusive(plan, observation, verdict, relapse):
         verdict = Verdict(CheckResult.INCONCLUSIVE, inconclusive_reason)
     elif relapse or (verdict.result is CheckResult.PASS and not _has_escalation(plan)):
@@ -183,13 +185,16 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
     return _handle_failure(view, draft, verdict)
 
 
+def _assess_effect(view: View) -> FixEffect:
+    attempts, observation = view.incident.status.execution.attempts, view.observation
+    if not attempts or observation is None or CHANGE_IN_PLACE in observation.failing:
+        return FixEffect.UNCHANGED
+    return assess_effect(attempts[-1], observation.state, observation.checks)
+
+
 def _handle_failure(view: View, draft: Draft, verdict: Verdict) -> Transition:
     """Keep a fix that helped, and request the undo of any other. The executor refuses an undo that would do harm."""
-    incident, observation = view.incident, view.observation or Observation(())
-    attempts, state = incident.status.execution.attempts[-1:], observation.state
-    effect = assess_effect(attempts[0], state, observation.checks) if attempts else FixEffect.UNCHANGED
-    if CHANGE_IN_PLACE in observation.failing:
-        effect = FixEffect.UNCHANGED
+    incident, attempts, effect = view.incident, view.incident.status.execution.attempts[-1:], _assess_effect(view)
     draft.set(verification=draft.fields["verification"].model_copy(update={"effect": effect}))
     message = f"the fix {_EFFECTS[effect]}: {verdict.message}"
     if any(attempt.is_in_git for attempt in attempts):

@@ -50,7 +50,7 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
     irreversible = next((step for step in steps if not (step.undo.possible or step.replaces_stuck_pod)), None)
     seconds = plan.verification.window_seconds
     window = f"{seconds} s" if seconds % 60 else f"{seconds // 60} min"
-    undo = f"undone automatically if it does not help within {window}"
+    undo = f"undone, where safe, if it does not help within {window}"
     yield "Risk", f"{plan.risk}; {undo if irreversible is None else f'cannot be undone: {irreversible.undo.reason}'}"
 
 

@@ -1,0 +1,143 @@
+"""The effect of a fix, and which undos and replacements pass the gate."""
+
+from datetime import UTC, datetime
+
+import pytest
+
+from incident_commander.actions.action import Situation
+from incident_commander.api._effect import WorkloadState
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Attempt, Check
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import ActionName, Operation, Plan, Step, Undo, Verb
+from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
+from incident_commander.planning.replacement._references import list_missing_references
+from incident_commander.planning.replacement._undo import describe_failed_state, predict_undo
+from incident_commander.verification._effect import assess_effect
+
+NOW = datetime(2026, 1, 1, tzinfo=UTC)
+WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")
+CONFIG = TargetRef(api_version="v1", kind="ConfigMap", namespace="shop", name="app")
+CRASH, READY = "CrashLoopBackOff", {"status": {"conditions": [{"type": "Ready", "status": "True"}]}}
+
+
+def build_step(action, path="/spec/template/spec/hostname", value='"a"', target=WEB):
+    operations = [Operation(op="add" if value else "remove", path=path, value=value)]
+    undo = Undo(possible=True, operations=operations)
+    return Step.model_construct(
+        action=ActionName(action), target=target, verb=Verb.PATCH, operations=operations, undo=undo
+    )
+
+
+def state(serving, failure="", desired=3, updated=None, flapping=0):
+    updated = serving if updated is None else updated
+    return WorkloadState(
+        workload=WEB, desired=desired, serving=serving, updated_serving=updated, failure=failure, flapping=flapping
+    )
+
+
+def build_situation(container=(), volume=(), strategy="RollingUpdate", pods=(READY,) * 3, **known):
+    pod = {
+        "containers": [{"volumeMounts": [{"name": "v"}], **dict(container)}],
+        "volumes": [{"name": "v", **dict(volume)}],
+    }
+    spec = {"replicas": 3, "strategy": {"type": strategy}, "template": {"spec": pod}}
+    target = {"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec, "status": {"observedGeneration": 1}}
+    return Situation(target, {"pods": pods}, **known)
+
+
+ROLLBACK, RESIZE, RESTART = map(build_step, ("RollbackRollout", "SetResources", "RestartRollout"))
+SCALE, REVERT = build_step("ScaleWorkload", "/spec/replicas", "3"), build_step("RevertChange", "/data/k", target=CONFIG)
+
+
+@pytest.mark.parametrize(
+    ("step", "before", "after", "course", "effect"),
+    [
+        (ROLLBACK, state(0, CRASH), state(3, desired=4), None, "Better"),
+        (ROLLBACK, state(3, CRASH, updated=0), state(3, desired=4), None, "Better"),
+        (ROLLBACK, state(2, CRASH), state(0, CRASH), "Worse", "Unchanged"),
+        (ROLLBACK, state(3), state(3), "Unchanged", "Unchanged"),
+        (ROLLBACK, state(3), state(3), "Worse", "Worse"),
+        (ROLLBACK, state(3), state(2, CRASH), "Recovered", "Better"),
+        (ROLLBACK, None, state(0, CRASH), "Worse", "Unchanged"),
+        (RESIZE, state(3), state(3, CRASH, updated=0), None, "Worse"),
+        (RESIZE, state(3), state(2), None, "Unchanged"),
+        (RESIZE, state(0, CRASH, flapping=3), state(0, "NotStarted"), None, "Worse"),
+        (RESIZE, state(0, CRASH, flapping=3), state(0, CRASH), None, "Unchanged"),
+        (SCALE, state(3), state(5, desired=5), "Worse", "Unchanged"),
+        (SCALE, state(0, desired=0), state(2), None, "Better"),
+    ],
+)
+def test_effect_compares_with_the_state_before_the_fix(step, before, after, course, effect):
+    checks = [Check(name="SymptomRecovered", result="Fail", reason=course)] if course else []
+    assert assess_effect(Attempt.model_construct(steps=[step], before=before), after, checks) == effect
+
+
+@pytest.mark.parametrize(("step", "restores"), [(ROLLBACK, True), (RESIZE, True), (REVERT, True), (RESTART, False)])
+def test_undo_restores_a_failed_state_only_if_the_fix_changed_failing_pods(step, restores):
+    plan = Plan.model_construct(steps=[step], cause=Cause.CRASH_AFTER_ROLLOUT)
+    assert [bool(describe_failed_state(plan, s)) for s in (state(0, CRASH), None, state(3))] == [
+        restores,
+        restores,
+        False,
+    ]
+
+
+@pytest.mark.parametrize(
+    ("step", "strategy", "after", "refusal"),
+    [
+        (ROLLBACK, "RollingUpdate", state(3), ""),
+        (ROLLBACK, "Recreate", state(3), "minHealthyPercent"),
+        (RESIZE, "RollingUpdate", state(3, desired=4), "only 3 of 4"),
+        (RESIZE, "RollingUpdate", state(2, CRASH, updated=0), ""),
+        (SCALE, "RollingUpdate", state(5, desired=6), "remove 2 of 5"),
+        (SCALE, "RollingUpdate", state(3, desired=6), ""),
+        (build_step("PatchHPA", "/spec/maxReplicas", "3"), "RollingUpdate", state(4, desired=6), "remove 1 of 4"),
+    ],
+)
+def test_undo_does_not_cost_serving_pods(step, strategy, after, refusal):
+    change = predict_undo(Plan.model_construct(steps=[step]), build_situation(strategy=strategy), after, None, NOW)
+    assert refusal in explain_unsafe_change(change)
+    assert bool(refusal) == bool(explain_unsafe_change(change))
+
+
+def test_harm_justifies_a_disruption_but_not_pods_that_cannot_start():
+    assert not explain_unsafe_change(StateChange(disruption="it stops pods", repairs_harm=True))
+    assert explain_unsafe_change(StateChange(missing=["ConfigMap/app"], repairs_harm=True))
+
+
+def read_key(kind, key):
+    return {"env": [{"valueFrom": {f"{kind}KeyRef": {"name": "app", "key": key}}}]}
+
+
+@pytest.mark.parametrize(
+    ("container", "volume", "steps", "missing"),
+    [
+        ({"envFrom": [{"configMapRef": {"name": "gone"}}]}, {}, [], ["ConfigMap/gone"]),
+        ({"envFrom": [{"configMapRef": {"name": "gone", "optional": True}}]}, {}, [], []),
+        ({"envFrom": [{"configMapRef": {"name": "unreadable"}}]}, {}, [], []),
+        (read_key("configMap", "k"), {}, [], ["key k of ConfigMap/app"]),
+        (read_key("configMap", "k"), {}, [REVERT], []),
+        (
+            read_key("configMap", "a"),
+            {},
+            [build_step("RevertChange", "/data/a", None, CONFIG)],
+            ["key a of ConfigMap/app"],
+        ),
+        (read_key("secret", "token"), {}, [], ["key token of Secret/app"]),
+        ({}, {"projected": {"sources": [{"secret": {"name": "gone"}}]}}, [], ["Secret/gone"]),
+        ({}, {"persistentVolumeClaim": {"claimName": "gone"}}, [], ["PersistentVolumeClaim/gone"]),
+        ({}, {"name": "unmounted", "configMap": {"name": "gone"}}, [], []),
+        ({}, {"configMap": {"name": "gone"}}, [build_step("RollbackRollout", "/spec/template/spec/volumes", "[]")], []),
+    ],
+)
+def test_references_are_checked_as_they_will_be_after_the_plan(container, volume, steps, missing):
+    waiting = {"reason": "CreateContainerConfigError", "message": "couldn't find key token in Secret shop/app"}
+    blocked = {
+        "spec": {"containers": [{"name": "c"}]},
+        "status": {"containerStatuses": [{"name": "c", "state": {"waiting": waiting}}]},
+    }
+    gone = [f"{kind}/gone" for kind in ("ConfigMap", "Secret", "PersistentVolumeClaim")]
+    situation = build_situation(container, volume, pods=[blocked], config_keys={"app": {"a"}}, missing_objects=gone)
+    assert list_missing_references(steps, situation, [READY]) == missing
+    assert list_missing_references(steps, situation, []) == []

@@ -1,0 +1,69 @@
+"""How the series after a fix decides the SymptomRecovered check."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from incident_commander.api.plan import VerificationPlan
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.verification._symptom import FixTimes, is_measurement_due, judge_symptoms
+
+FIX = datetime(2026, 1, 1, tzinfo=UTC)
+PLAN = VerificationPlan(window_seconds=600)
+BAD = 0.4
+
+
+def build_symptom(minutes, traffic=10, quantity=Quantity.ERROR_RATIO):
+    """Return 20 normal and 5 bad minutes, then one value for each minute after the fix."""
+    values = [value for value in [0] * 20 + [BAD] * 5 + minutes for _ in range(4)]
+    points = tuple((FIX.timestamp() + 15 * (index - 99), value) for index, value in enumerate(values))
+    requests = tuple((at, traffic if at > FIX.timestamp() else 10) for at, _ in points)
+    return Symptom("alert", "errors", "", quantity, 1, 0.05, 15, 60, points, requests)
+
+
+def judge(*symptoms, delivered_at=FIX):
+    now = datetime.fromtimestamp(symptoms[0].points[-1][0], UTC)
+    return judge_symptoms(symptoms, PLAN, FixTimes(FIX, FIX, delivered_at), now)
+
+
+@pytest.mark.parametrize(
+    ("minutes", "course", "is_decisive", "excuses_alert"),
+    [
+        ([0] * 10, "Recovered", False, True),
+        ([BAD] * 8 + [0] * 2, "Recovered", False, False),
+        ([0.15] * 10, "Better", False, False),
+        ([0] * 5 + [1] * 5, "Better", False, False),
+        ([BAD] * 6, "Unchanged", False, False),
+        ([BAD] * 8, "Unchanged", True, False),
+        ([1] * 6, "Worse", True, False),
+    ],
+)
+def test_course_after_the_fix(minutes, course, is_decisive, excuses_alert):
+    verdict = judge(build_symptom(minutes))
+    assert (verdict.check.reason, verdict.is_decisive) == (course, is_decisive)
+    assert (verdict.check.result == "Pass", bool(verdict.outdated_alerts)) == (course == "Recovered", excuses_alert)
+
+
+def test_no_errors_without_traffic_is_inconclusive():
+    assert judge(build_symptom([0] * 10, traffic=0)).check.result == "Inconclusive"
+
+
+@pytest.mark.parametrize("delivered_at", [None, FIX + timedelta(seconds=590)])
+def test_slow_rollout_does_not_fail_the_fix(delivered_at):
+    assert judge(build_symptom([BAD] * 10), delivered_at=delivered_at).check.result == "Inconclusive"
+
+
+def test_fix_of_one_of_two_symptoms_is_an_improvement():
+    check = judge(build_symptom([BAD] * 10), build_symptom([0] * 10)).check
+    assert (check.result, check.reason) == ("Fail", "Better")
+
+
+def test_backlog_is_left_to_its_alert():
+    assert judge(build_symptom([BAD] * 10, quantity=Quantity.GAUGE)) is None
+
+
+@pytest.mark.parametrize("poll", [5, 15, 40, 90])
+def test_series_is_measured_in_the_last_quarter_of_the_window(poll):
+    plan = PLAN.model_copy(update={"poll_seconds": poll})
+    due = [at for at in range(1, 600, poll) if is_measurement_due(plan, timedelta(seconds=at))]
+    assert 300 <= due[0] <= 450 <= due[-1]
