@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
+from dataclasses import replace
 from datetime import datetime
 
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
@@ -19,6 +20,7 @@ from incident_commander.evidence.config_state import relies_on_edit
 from incident_commander.evidence.dependants import find_dependants
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.kube.mounts import list_readers
 from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.redactor import Redactor
@@ -57,7 +59,8 @@ class RevertChange(Action):
         )
         if fields.flag(target, "immutable"):
             raise Refusal("Immutable", f"{reference(target)} is immutable: create and reference a new ConfigMap")
-        values = find_values_before_edit(request.situation, lambda version: _read_keys(target, version))
+        situation = request.situation if workload is not None else _keep_redacted_keys(request.situation)
+        values = find_values_before_edit(situation, lambda version: _read_keys(target, version))
         changed = {path.removeprefix("/data/"): old if isinstance(old, str) else None for path, old in values.items()}
         if not changed:
             raise Refusal(Reason.NO_OP, f"{reference(target)} has no edited keys to revert")
@@ -71,6 +74,27 @@ class RevertChange(Action):
             risk=Risk.MEDIUM,
             summary=f"revert what {edit} changed in {reference(target)}: {', '.join(sorted(changed))}",
         )
+
+
+def _keep_redacted_keys(situation: Situation) -> Situation:
+    """Give the journal's redacted keys their live values, so that the other keys of an edit can be reverted.
+
+    The versions stay redacted if the edit visibly changed such a key.
+    """
+    live, versions = get_content(kinds.CONFIG_MAP, situation.target), situation.versions or ()
+    stored = redact_object(kinds.CONFIG_MAP, live, Redactor())
+    if len(versions) < 2 or versions[0].content != stored:
+        return situation
+    data, after, before = (fields.strings(content, "data") for content in (live, stored, versions[1].content))
+    hidden = {key: value for key, value in data.items() if after.get(key) != value}
+    changed = {key for key in before | after if before.get(key) != after.get(key)}
+    if not hidden or any(key in hidden or "[REDACTED:" in before.get(key, "") for key in changed):
+        return situation
+    completed = [
+        replace(version, content=live | {"data": fields.strings(version.content, "data") | hidden}, redacted=False)
+        for version in versions
+    ]
+    return replace(situation, versions=completed)
 
 
 def _read_keys(target: Object, version: Object) -> dict[str, object]:

@@ -17,6 +17,8 @@ from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube.content import get_content
+from incident_commander.evidence.redaction.objects import redact_object
+from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.ports import Object, Version
 from tests.unit.actions.workloads import NOW, container, plan, pod, refusal, template, workload
 
@@ -194,6 +196,24 @@ def test_what_the_journals_do_not_tell_whole_and_alike_does_not_come_back(
     with pytest.raises(Refusal) as refused:
         by_journal(versions)
     assert refused.value.reason == reason
+
+
+def test_harmful_edit_is_reverted_beside_a_redacted_key_but_never_within_one() -> None:
+    def revert(before: Object, after: Object) -> Step:
+        versions = [
+            replace(version, content=redact_object(kinds.CONFIG_MAP, version.content or {}, Redactor()), redacted=True)
+            for version in remembered(after, before)
+        ]
+        situation, given = Situation(after, around(), versions=versions), {"evenIfReady": "true"}
+        return CATALOGUE[REVERT].plan(situation, given, bounds=Bounds(), issued_at=NOW, step_name="it")
+
+    url = "postgres://shop:hunter2secret@db/shop"
+    after = by_helm(WORKERS="1", STORE=url)
+    step = revert(by_helm(WORKERS="8", STORE=url), after)
+    assert [(operation.path, operation.value) for operation in step.operations] == [("/data/WORKERS", '"8"')]
+    for before in (by_helm(WORKERS="8", STORE=f"{url}2"), by_helm(WORKERS="8", STORE=url, REPLICA=url)):
+        with pytest.raises(Refusal, match="contains secrets"):
+            revert(before, after)
 
 
 def other_owner(of: Object) -> list[dict[str, Any]]:
