@@ -44,7 +44,7 @@ def find_counteracted_edit(step: Step, situation: Situation, now: datetime) -> s
     if step.action is ActionName.SET_ENV and "value" in step.parameters:
         return _find_edited_variable(step.parameters["name"], situation)
     if step.action in (ActionName.ROLLBACK_ROLLOUT, ActionName.SET_ENV):
-        return format_names(list(dict.fromkeys(_list_tuned_settings(step, situation))), _MAX_SETTINGS) or None
+        return format_names(list(dict.fromkeys(_list_tuned_settings(step, situation, now))), _MAX_SETTINGS) or None
     for operation in step.operations:
         if _reverses_last_change(situation, operation.path, decode(operation.value), now):
             return f"an edit of {'.'.join(operation.path.split('/')[-2:])}"
@@ -108,7 +108,7 @@ def _find_edited_variable(name: str, situation: Situation) -> str | None:
     return f"an edit of variable {name}" if values and values[0] != values[-1] else None
 
 
-def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
+def _list_tuned_settings(step: Step, situation: Situation, now: datetime) -> Iterator[str]:
     """Describe each possibly deliberate setting that a rollback would discard, such as a lower limit or new endpoint.
 
     Yields nothing for a single revision that changed the image too: it is a release, not a user's edit. A limit or
@@ -133,7 +133,7 @@ def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     if step.action is ActionName.ROLLBACK_ROLLOUT:
         specs = pod_spec(restored.template), pod_spec(situation.target)
         changes += _diff_switched_config(*specs, situation)
-        is_unused = situation.revision_history.is_unused and not skipped
+        is_unused = situation.revision_history.is_unused_at(now) and not skipped
         if not has_new_command and not is_unused:
             yield from _list_restrictions([specs, *pairs])
     for change in changes:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from datetime import timedelta
 
 from incident_commander.actions.action import Situation
 from incident_commander.actions.rollback_rollout import select_revisions
@@ -60,7 +61,10 @@ def _require_recent_rollout(hypothesis: Hypothesis, situation: Situation) -> Non
 def _require_never_ready(hypothesis: Hypothesis, situation: Situation) -> None:
     """Require that the newest revision has never served."""
     target = situation.target
-    if not situation.revision_history.is_unused:
+    history, age = situation.revision_history, hypothesis.facts.get("rolloutAgeSeconds", "")
+    since = history.revisions[0].since if history.revisions else None
+    diagnosed_at = since + timedelta(seconds=int(age)) if since and age.isdecimal() and len(age) < 10 else None
+    if not history.is_unused_at(diagnosed_at):
         raise Refusal("RevisionMayHaveWritten", f"pods of the latest revision of {reference(target)} may have served")
 
 

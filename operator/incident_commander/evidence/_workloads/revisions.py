@@ -71,7 +71,11 @@ class RevisionHistory:
 
     @cached_property
     def is_unused(self) -> bool:
-        """Whether no pod has been ready since the template was last edited. A plain restart is not an edit.
+        """Whether no pod has been ready since the template was last edited. A plain restart is not an edit."""
+        return self.is_unused_at(None)
+
+    def is_unused_at(self, now: datetime | None) -> bool:
+        """Return ``is_unused``. Given the time, the answer does not alternate with the states of a crash loop.
 
         Without a probe, a pod is ready for the moment before each OOM kill at startup. That readiness is ignored.
         """
@@ -91,7 +95,9 @@ class RevisionHistory:
         has_first_pod = newest.since is not None and any(
             abs(created - newest.since) < MIN_HEALTHY_RUN for created in filter(None, map(fields.created, once_ready))
         )
-        return has_first_pod and all(any(has_only_crashed(pod, c) for c in pods.containers(pod)) for pod in once_ready)
+        return has_first_pod and all(
+            any(has_only_crashed(pod, c, now) for c in pods.containers(pod)) for pod in once_ready
+        )
 
     def has_started(self, container: str | None = None) -> bool | None:
         """Return whether the newest release ran this container, or any. None if it has no pod to show that."""

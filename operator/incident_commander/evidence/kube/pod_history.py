@@ -35,13 +35,18 @@ def has_lost_readiness(pod: Object, container: pods.Container) -> bool:
     return started is not None and until is not None and until - started > _MIN_STABLE_UPTIME
 
 
-def has_only_crashed(pod: Object, container: pods.Container) -> bool:
-    """Return True if an unprobed container is down, and OOM kills at startup and backoff fill its pod's lifetime."""
+def has_only_crashed(pod: Object, container: pods.Container, now: datetime | None = None) -> bool:
+    """Return True if OOM kills at startup and backoff fill the lifetime of an unprobed container's pod.
+
+    The container must be down or, if ``now`` is known, have just restarted.
+    """
     _, last = container.termination() or ("", {})
     started, finished = fields.moment(last, "startedAt"), fields.moment(last, "finishedAt")
     created = fields.created(pod)
     is_probed = container.spec.get("readinessProbe") or container.spec.get("startupProbe")
-    is_looping = container.restarts > 0 and not container.running and not container.init
+    running_since = fields.moment(container.status, "state", "running", "startedAt")
+    is_restarting = bool(now and running_since and now - running_since <= MIN_HEALTHY_RUN / 2)
+    is_looping = container.restarts > 0 and (is_restarting or not container.running) and not container.init
     if is_probed or last.get("reason") != "OOMKilled" or not (is_looping and created and started and finished):
         return False
     backoff = timedelta(seconds=sum_backoff_seconds(container.restarts - 1))  # The first restart is immediate.

@@ -1,0 +1,136 @@
+"""Each kind of change that harms a service with ready pods is taken back, by itself or after approval."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.policy import Mode
+from incident_rehearsal.behaviour import Behaviour, Context
+from incident_rehearsal.dataplane._monitoring import RequestMonitoring
+from incident_rehearsal.dataplane.traffic import Traffic
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem, build_policy
+from incident_rehearsal.world import World
+from tests.simulation.test_deliberate_edits import merge
+
+SETTINGS = {"LAYOUT": "rows", "MAINTENANCE": "off"}
+
+
+def application(context: Context) -> Behaviour:
+    is_faulty = context.tag == "2" or not {"columns", "on"}.isdisjoint(context.env.values())
+    return Behaviour(error_ratio=0.4 * is_faulty, cpu_seconds_per_request=0.06)
+
+
+class CallerMonitoring(RequestMonitoring):
+    """Only web has alerts."""
+
+    def build_rules(self):
+        for rule in super().build_rules():
+            yield replace(
+                rule,
+                expression=rule.expression.replace("{", '{service="web",').replace("_sum[", '_sum{service="web"}['),
+            )
+
+
+class Shop:
+    """edge calls web, which calls api. The changes are made to api."""
+
+    def __init__(self, kind=kinds.DEPLOYMENT, monitoring=CallerMonitoring, **spec):
+        world = self.world = World(1)
+        self.kind, self.system = kind, RehearsedSystem(world, policies=[build_policy(Mode.AUTO, **spec)])
+        world.add_namespace("shop", managed=True)
+        for number in range(3):
+            world.add_node(f"node-{number}")
+        Traffic(world, monitoring())
+        world.apply(kinds.CONFIG_MAP, "shop", {"metadata": {"name": "api"}, "data": SETTINGS})
+        self.api = Service(world, "shop", "api", application, ("1", "2"), 3, config="api")
+        self.api.deploy()
+        if kind != kinds.DEPLOYMENT:
+            world.api.delete(kinds.DEPLOYMENT, "shop", "api")
+            body = self.api.build_deployment()
+            del body["spec"]["strategy"], body["spec"]["replicas"]
+            body["spec"] |= {"serviceName": "api", "replicas": 3} if kind == kinds.STATEFUL_SET else {}
+            world.apply(kind, "shop", body)
+        address = {"API_URL": "http://api"}
+        self.web = Service(world, "shop", "web", lambda _: Behaviour(upstreams=("api",)), ("1", "2"), 2, env=address)
+        self.web.deploy()
+        Service(world, "shop", "edge", lambda _: Behaviour(requests_per_second={"web": 10}), ("1",), 1).deploy()
+        Service(world, "shop", "next", application, ("2",), 3, port=None).deploy()
+
+    def patch(self, kind, name="api", manager="kubectl-client-side-apply", **patch):
+        self.world.api.change(kind, "shop", name, lambda old: merge(old, patch), manager=manager)
+
+    def roll_out(self, **settings):
+        (container,) = self.world.api.get(self.kind, "shop", "api")["spec"]["template"]["spec"]["containers"]
+        self.patch(self.kind, spec={"template": {"spec": {"containers": [merge(container, settings)]}}})
+
+    def release(self):
+        self.roll_out(image=f"{self.api.repository}:2")
+
+    def configure(self, **data):
+        self.patch(kinds.CONFIG_MAP, data=data)
+        annotations = {"kubectl.kubernetes.io/restartedAt": self.world.clock.now().isoformat()}
+        self.patch(self.kind, manager="kubectl-rollout", spec={"template": {"metadata": {"annotations": annotations}}})
+
+    def upgrade(self):
+        metadata = {"annotations": {"meta.helm.sh/release-name": "store"}}
+        self.patch(kinds.CONFIG_MAP, manager="helm", metadata=metadata, data={"LAYOUT": "columns"})
+        for service in (self.api, self.web):
+            self.patch(kinds.DEPLOYMENT, service.name, "helm", metadata=metadata)
+            service.roll_out(tag="2")
+
+    async def run(self, change):
+        def is_decided():
+            phases = {incident.get("status", {}).get("phase") for incident in self.world.api.store.scan(kinds.INCIDENT)}
+            return bool(phases & {Phase.AWAITING_APPROVAL, Phase.ESCALATED, Phase.RESOLVED})
+
+        await self.system.engine.run(seconds=900)
+        change(self)
+        await self.system.engine.run(seconds=1500, until=is_decided)
+        return max((incident.status for incident in self.system.incidents()), key=lambda status: bool(status.plan))
+
+
+ROLLBACK, REVERT_CONFIG = "RollbackRollout Deployment/api", "RevertChange ConfigMap/api"
+CHANGES = {
+    "variable": (lambda shop: shop.roll_out(env=[{"name": "LAYOUT", "value": "columns"}]), [ROLLBACK]),
+    "limit": (lambda shop: shop.roll_out(resources={"limits": {"cpu": "150m"}}), [ROLLBACK]),
+    "config": (lambda shop: shop.configure(LAYOUT="columns"), [REVERT_CONFIG, "RestartRollout Deployment/api"]),
+    "scaling": (lambda shop: shop.patch(shop.kind, spec={"replicas": 1}), ["RevertChange Deployment/api"]),
+    "service": (
+        lambda shop: shop.patch(kinds.SERVICE, spec={"selector": {"app": "next"}}),
+        ["RevertChange Service/api"],
+    ),
+    "helm": (Shop.upgrade, [REVERT_CONFIG, ROLLBACK, "RollbackRollout Deployment/web"]),
+}
+
+
+def assert_fixed(status, writes):
+    assert (status.cause, status.outcome) == (Cause.HARMFUL_CHANGE, Outcome.REMEDIATED), status.message
+    (attempt,) = status.execution.attempts
+    assert [f"{step.action} {step.target.short_ref}" for step in attempt.steps] == writes
+
+
+@pytest.mark.parametrize("kind", [kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET], ids=lambda kind: kind.kind)
+async def test_release_of_a_dependency_is_rolled_back_without_the_opt_in(kind):
+    assert_fixed(await Shop(kind).run(Shop.release), [f"RollbackRollout {kind.kind}/api"])
+
+
+@pytest.mark.parametrize("name", CHANGES)
+async def test_opt_in_reverts_a_valid_edit_of_a_dependency(name):
+    change, writes = CHANGES[name]
+    assert_fixed(await Shop(revert_harmful_edits=True).run(change), writes)
+
+
+@pytest.mark.parametrize(
+    ("opt_in", "data", "reason"),
+    [(False, {"LAYOUT": "columns"}, "revertHarmfulEdits"), (True, {"MAINTENANCE": "on"}, "maintenance switch")],
+)
+async def test_edit_waits_for_approval(opt_in, data, reason):
+    status = await Shop(monitoring=RequestMonitoring, revert_harmful_edits=opt_in).run(lambda s: s.configure(**data))
+    assert (status.phase, status.execution.attempts) == (Phase.AWAITING_APPROVAL, []), status.message
+    assert reason in status.plan.approval_reason
