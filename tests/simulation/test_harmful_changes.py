@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -31,10 +32,8 @@ class CallerMonitoring(RequestMonitoring):
 
     def build_rules(self):
         for rule in super().build_rules():
-            yield replace(
-                rule,
-                expression=rule.expression.replace("{", '{service="web",').replace("_sum[", '_sum{service="web"}['),
-            )
+            scoped = re.sub(r"(?<=\w)\[", '{service="web"}[', rule.expression.replace("{", '{service="web",'))
+            yield replace(rule, expression=scoped)
 
 
 class Shop:

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from incident_commander.api.kinds import DAEMON_SET, NODE, POD
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
+from incident_rehearsal.controllers._revisions import ensure_revision
 from incident_rehearsal.controllers.replicas import PodMaker, list_active_pods, own_and_owner_keys, template_hash
 from incident_rehearsal.objects import copy_json, dig, is_ready, labels_of, name_of, namespace_of, owned_by
 from incident_rehearsal.store import Key, WatchEvent
@@ -33,6 +34,7 @@ class DaemonSetController:
         if daemon_set is None or daemon_set["metadata"].get("deletionTimestamp"):
             return None
         revision = template_hash(daemon_set["spec"]["template"])
+        ensure_revision(self._api, daemon_set, {_REVISION_LABEL: revision})
         pods = {
             str(dig(pod, "spec", "nodeName")): pod
             for pod in list_active_pods(owned_by(self._api.store.scan(POD, namespace), daemon_set))

@@ -8,7 +8,8 @@ from typing import Any
 from incident_commander.api.kinds import CONTROLLER_REVISION, POD, STATEFUL_SET
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
-from incident_rehearsal.controllers.replicas import PodMaker, own_and_owner_keys, template_hash
+from incident_rehearsal.controllers._revisions import ensure_revision
+from incident_rehearsal.controllers.replicas import PodMaker, own_and_owner_keys
 from incident_rehearsal.objects import (
     copy_json,
     dig,
@@ -16,7 +17,6 @@ from incident_rehearsal.objects import (
     labels_of,
     name_of,
     owned_by,
-    owner_reference,
 )
 from incident_rehearsal.store import Key, WatchEvent
 
@@ -39,34 +39,11 @@ class StatefulSetController:
         stateful_set = self._api.store.get(STATEFUL_SET, namespace, name)
         if stateful_set is None or stateful_set["metadata"].get("deletionTimestamp"):
             return None
-        revision = self._ensure_revision(stateful_set)
+        revision = ensure_revision(self._api, stateful_set)
         pods = {name_of(pod): pod for pod in owned_by(self._api.store.scan(POD, namespace), stateful_set)}
         self._sync_pods(stateful_set, revision, pods)
         self._update_status(namespace, name, revision)
         return None
-
-    def _ensure_revision(self, owner: Object) -> str:
-        """Return the name of the current template's ControllerRevision, creating it if needed."""
-        namespace = owner["metadata"]["namespace"]
-        revisions = owned_by(self._api.store.scan(CONTROLLER_REVISION, namespace), owner)
-        data = {"spec": {"template": {**copy_json(owner["spec"]["template"]), "$patch": "replace"}}}
-        next_number = 1 + max((int(entry["revision"]) for entry in revisions), default=0)
-        current = next((entry for entry in revisions if entry["data"] == data), None)
-        if current is not None:
-            if int(current["revision"]) < next_number - 1:
-                newest = {**current, "metadata": dict(current["metadata"]), "revision": next_number}
-                self._api.store.put(CONTROLLER_REVISION, newest)
-            return name_of(current)
-        body = {
-            "metadata": {
-                "name": f"{name_of(owner)}-{template_hash(owner['spec']['template'])}",
-                "labels": labels_of(owner["spec"]["template"]),
-                "ownerReferences": [owner_reference(owner)],
-            },
-            "data": data,
-            "revision": next_number,
-        }
-        return name_of(self._api.create(CONTROLLER_REVISION, namespace, body))
 
     def _sync_pods(self, owner: Object, revision: str, pods: dict[str, Object]) -> None:
         """Create missing pods, delete surplus pods and replace one outdated pod.
