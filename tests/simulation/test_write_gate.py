@@ -6,7 +6,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.executor.clearance import Clearance
-from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.behaviour import UNPUBLISHED_TAG, Behaviour
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.objects import is_ready
@@ -72,7 +72,7 @@ def test_fix_forward_that_fails_is_escalated():
     shop = gitops.Shop("Mitigate").reach(Phase.RESOLVED)
     name, manifest = shop.incident.metadata.name, shop.git.read(shop.web.read())
     shop.world.api.delete(kinds.REMEDIATION_POLICY, None, shop.incident.status.policy)  # No second fix.
-    manifest["spec"]["template"]["spec"]["containers"][0]["image"] = "registry.example/shop/unpublished:1"
+    manifest["spec"]["template"]["spec"]["containers"][0]["image"] = f"registry.example/shop/hotfix:{UNPUBLISHED_TAG}"
     shop.git.release(manifest)
     shop.run(180)
     status = shop.world.api.get(kinds.INCIDENT, "shop", name)["status"]

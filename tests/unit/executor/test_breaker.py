@@ -13,6 +13,7 @@ from incident_commander.executor.breaker import (
     should_trip,
     simulate_undo,
 )
+from incident_commander.guards.attempt_record import compact_attempt
 from incident_commander.guards.breaker import parse_breaker
 from tests.unit.guards.scene import NOW, past
 
@@ -62,3 +63,9 @@ def test_only_failures_across_namespaces_stop_the_cluster(
         for n, namespace in enumerate(failed_in)
     ]
     assert set(find_trips(history, parse_breaker(data), now=NOW, rule=RULE)) == expected
+
+
+def test_failed_fix_that_could_not_be_undone_is_a_failure() -> None:
+    applied = past(uid="a", minutes_ago=5)
+    kept = replace(applied, attempt=compact_attempt(applied.attempt.to_json() | {"reason": "NotTakenBack"}))
+    assert select_recent_attempts([applied, kept], now=NOW, reset_at=None, rule=RULE).failures == [kept]
