@@ -70,7 +70,7 @@ async def rehearse(
     world, pager = World(seed), Pager()
     system = RehearsedSystem(
         world,
-        policies=[build_policy(mode, **spec)],
+        policies=[build_policy(mode, **{"release_grace_seconds": 0} | spec)],
         disabled_actions=disabled_actions,
         destinations={"pager": pager} if paging else {},
     )

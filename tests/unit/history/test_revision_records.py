@@ -32,6 +32,7 @@ from incident_rehearsal.identities import service_account
 from incident_rehearsal.journals import start_journals
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.store import Store
 from incident_rehearsal.system import build_policy
 from incident_rehearsal.world import World
 
@@ -164,21 +165,23 @@ async def test_a_revision_that_recovers_is_no_longer_failed():
 @pytest.mark.parametrize(
     ("ready", "updated", "expected"), [(3, 3, Observed.SERVED), (3, 1, Observed.NOTHING), (2, 1, Observed.FAILED)]
 )
-async def test_a_daemon_set_is_assessed_from_its_own_status_fields(ready, updated, expected):
+def test_a_daemon_set_is_assessed_from_its_own_status_fields(ready, updated, expected):
     app = Releases(kinds.STATEFUL_SET)
-    template, store = app.release("bad"), app.world.api.store
-    # The simulator has no DaemonSet controller, so a StatefulSet lends its pods and ControllerRevisions.
+    template, store = app.release("bad"), Store()
+    start_journals(store, app.world.clock)
+    # Simulated DaemonSets have no revisions, so a StatefulSet lends its pods and ControllerRevisions.
     owner = kinds.DAEMON_SET.body(name="app", uid="daemon", controller=True)
     for kind in (kinds.POD, kinds.CONTROLLER_REVISION):
-        for obj in copy.deepcopy(list(store.scan(kind, "shop"))):
-            obj["metadata"] |= {"namespace": "nodes", "uid": f"x{obj['metadata']['uid']}", "ownerReferences": [owner]}
+        for obj in copy.deepcopy(list(app.world.api.store.scan(kind, "shop"))):
+            obj["metadata"] |= {"namespace": "nodes", "ownerReferences": [owner]}
             store.put(kind, obj)
     status = {"desiredNumberScheduled": 3, "currentNumberScheduled": 3, "observedGeneration": 2}
     status |= {"numberReady": ready, "updatedNumberScheduled": updated}
     metadata = {"name": "app", "namespace": "nodes", "uid": "daemon", "generation": 2}
     store.put(kinds.DAEMON_SET, kinds.DAEMON_SET.body(metadata=metadata, spec={"template": template}, status=status))
     app.wait(130)
-    assert list(parse_log(app.read_stored()["daemon"]).templates.values()) == [expected]
+    stored = store.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, store_names(WRITERS[0])[0])
+    assert list(parse_log(stored["data"]["daemon"]).templates.values()) == [expected]
 
 
 async def plan_rollback(app, cause, *, recorded=True, **facts):
