@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP
 from incident_rehearsal.store import WatchEvent
 
 
@@ -33,6 +34,11 @@ class Call:
     def writes(self) -> bool:
         """Whether the request modifies the cluster."""
         return self.verb in ("create", "patch", "delete") and not self.dry_run
+
+    @property
+    def saves_attempt_history(self) -> bool:
+        """Whether the request is the executor's periodic save, which belongs to no single Incident."""
+        return self.writes and self.name == ATTEMPTS_CONFIG_MAP
 
 
 @dataclass(slots=True)
@@ -94,6 +100,8 @@ class Faults:
         """Add a fault for the calls that match all given filters. None matches any value."""
 
         def matches(call: Call) -> bool:
+            if call.saves_attempt_history and times is not None and resource is None:
+                return False  # It would use up a fault that is meant for a step of a fix.
             filters = ((user, call.user), (verb, call.verb), (resource, call.resource), (subresource, call.subresource))
             return all(expected is None or expected == actual for expected, actual in filters) and writes in (
                 None,

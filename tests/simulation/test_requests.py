@@ -9,7 +9,7 @@ from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.role import Role
 from tests.simulation.run import COMPONENTS, rehearse
 
-ALL, OF_A_VOTER = 290, 42
+ALL, OF_A_VOTER = 300, 42
 """Until the patch."""
 BYTES = 49_000
 """Of the record as JSON when everything is over."""

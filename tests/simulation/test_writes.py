@@ -29,9 +29,9 @@ the undo; its outcome. The end, which people are handed over to, is written in a
 
 
 def writes(run: Run, until: datetime | None = None) -> tuple[int, int]:
-    """Of the gateway, and of all the others."""
-    users = [e.call.user for e in run.system.world.audit.writes() if until is None or e.at <= until]
-    users = [user for user in users if user.startswith(COMPONENTS)]
+    """Count the writes of the gateway and of the other components, except the batched saves of the attempt history."""
+    calls = [e.call for e in run.system.world.audit.writes() if until is None or e.at <= until]
+    users = [call.user for call in calls if call.user.startswith(COMPONENTS) and not call.saves_attempt_history]
     gateway = users.count(COMPONENTS + "gateway")
     return gateway, len(users) - gateway
 
