@@ -14,6 +14,7 @@ from typer.testing import CliRunner, Result
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.bundles import writer
+from incident_commander.bundles.bundle import open_bundle
 from incident_commander.cli.apps import full_app
 from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.work.session import Connection, Session
@@ -77,6 +78,24 @@ def test_of_an_incident_the_incident_and_its_target_are_in_it(tmp_path: Path) ->
     assert run("bundle", "web-1", "-o", str(place)).exit_code == 0
     assert json.loads((place / "bundle.json").read_text())["target"]["name"] == "web"
     assert (place / "objects/incidents.incidentcommander.io.json").is_file()
+
+
+def test_an_incidents_alerts_are_replayed_and_a_lost_log_is_a_gap(tmp_path: Path) -> None:
+    alert = {
+        "fingerprint": "f",
+        "status": "firing",
+        "labels": {"alertname": "Slow"},
+        "startsAt": "2026-01-05T09:00:00Z",
+    }
+    cited = [{"kind": "Log", "ref": f"Pod/{NS}/web-gone/web", "value": "timeout"}]
+    incident = INCIDENT | {
+        "metadata": {"name": "web-2", "namespace": NS},
+        "spec": INCIDENT["spec"] | {"alerts": [alert]},
+        "status": {"hypotheses": [{"cause": "Unknown", "confidence": 45, "summary": "slow", "evidence": cited}]},
+    }
+    assert run("bundle", "web-2", "-o", str(tmp_path / "b"), there=[incident]).exit_code == 0
+    assert "web-gone/web, which the Incident cites, was not captured" in (tmp_path / "b/bundle.json").read_text()
+    assert [(a.fingerprint, a.status) for a in open_bundle(tmp_path / "b").alerts()] == [("f", "firing")]
 
 
 def test_without_a_folder_it_is_named_by_incident_and_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

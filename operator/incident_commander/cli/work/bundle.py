@@ -12,8 +12,10 @@ from pathlib import Path
 
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.api import kinds
+from incident_commander.api.incident import AlertStatus, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.api.statement import CitationKind
 from incident_commander.bundles.recorder import RecordingCluster, RecordingMetrics
 from incident_commander.bundles.writer import Record, build_record, write_bundle
 from incident_commander.cli.render.text import styled
@@ -22,8 +24,10 @@ from incident_commander.cli.work.gather import Addresses, fetch_alerts, find_log
 from incident_commander.cli.work.progress import show_progress
 from incident_commander.cli.work.session import CommandContext, create_console
 from incident_commander.errors import BundleError
+from incident_commander.evidence.citing import cite_log
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import CAPTURE_LIMITS, RECORDED
+from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.history.changes.memory import Memory
 from incident_commander.ports import Object
@@ -86,29 +90,37 @@ async def _capture(
     addresses: Addresses,
 ) -> Record:
     """Collect the namespaces' objects, logs, metrics, alerts and change history for a bundle."""
-    cluster = RecordingCluster(ctx.cluster)
+    cluster, parsed = RecordingCluster(ctx.cluster), Incident.model_validate(incident) if incident else None
     active = await fetch_alerts(addresses, *namespaces)
     async with open_prometheus(addresses) as client, open_traces(addresses) as traces:
         metrics = RecordingMetrics(client) if client is not None else None
-        # Capture the whole namespace, so that any target in it can be diagnosed later.
+        # Capture whole namespaces, so that any target can be diagnosed later, and what the Incident's agents read.
+        subjects = [*([(target, namespaces[0])] if target else ()), *((None, name) for name in namespaces)]
         captures = [
             await gather(
-                None,
+                subject,
                 cluster=cluster,
                 metrics=metrics,
                 clock=SystemClock(),
                 namespace=namespace,
                 scope=RECORDED,
                 limits=CAPTURE_LIMITS,
-                traces=traces,
+                traces=None if subject else traces,
                 log_store=find_log_store(),
                 alerts=active.alerts,
-                history=Memory(ctx.cluster, ctx.now, OPERATOR_NAMESPACE),
+                measured_alerts=parsed.spec.alerts if parsed and subject else (),
+                history=None if subject else Memory(ctx.cluster, ctx.now, OPERATOR_NAMESPACE),
             )
-            for namespace in namespaces
+            for subject, namespace in subjects
         ]
     if metrics is not None:
-        metrics.record_symptoms([symptom for evidence in captures for symptom in evidence.symptoms])
+        symptoms = {(s.fingerprint, s.promql, str(s.labels)): s for evidence in captures for s in evidence.symptoms}
+        metrics.record_symptoms(list(symptoms.values()))
+    gaps = [*(gap for evidence in captures for gap in evidence.gaps), *active.gaps]
+    gaps += _list_missing_logs(parsed, cluster) if parsed else ()
+    # The Incident's alerts may lack a namespace label, and they record the target that the gateway resolved.
+    own = {a.fingerprint: a.to_json() for a in (parsed.spec.alerts if parsed else ()) if a.status is AlertStatus.FIRING}
+    alerts = [*own.values(), *(alert for alert in active.response or () if alert.get("fingerprint") not in own)]
     record = build_record(
         cluster,
         metrics,
@@ -116,13 +128,20 @@ async def _capture(
         namespaces=namespaces,
         source=f"incident-commander {version('incident-commander')}",
         target=target,
-        alerts=active.response,
+        alerts=alerts or active.response,
         spans=[span for evidence in captures for span in evidence.spans],
         versions=[version for evidence in captures for version in evidence.versions],
-        gaps=list(dict.fromkeys([*(gap for evidence in captures for gap in evidence.gaps), *active.gaps])),
+        gaps=list(dict.fromkeys(gaps)),
         partial=sorted({resource for evidence in captures for resource in evidence.partial}),
     )
     return record if incident is None else replace(record, objects={**record.objects, kinds.INCIDENT: [incident]})
+
+
+def _list_missing_logs(incident: Incident, cluster: RecordingCluster) -> list[str]:
+    """Describe the logs that the Incident cites and the bundle lacks, usually because their pods are gone."""
+    captured = {cite_log(Log(r.namespace, r.pod, r.container, r.previous, ()), "").ref for r in cluster.logs_read}
+    cited = {c.ref for h in incident.status.hypotheses for c in h.evidence if c.kind is CitationKind.LOG}
+    return [f"the log of {ref}, which the Incident cites, was not captured" for ref in sorted(cited - captured)]
 
 
 def _print_summary(ctx: CommandContext, path: Path, record: Record) -> None:
