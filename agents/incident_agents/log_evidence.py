@@ -34,7 +34,9 @@ _RESTRICTING_FACTS = ("unreachableHost", "outside", "migrated", "migrationUnknow
 
 def redact_diagnosis(case: Case, evidence: Evidence, diagnosis: Diagnosis) -> Diagnosis:
     """Redact what the agent may read and the readers of the Incident may not."""
-    return hide_echoes(confine_to_namespaces(diagnosis, {case.incident.metadata.namespace}), evidence)
+    return hide_echoes(
+        confine_to_namespaces(diagnosis, {case.incident.metadata.namespace}), evidence, case.incident.spec.alerts
+    )
 
 
 def add_reported_facts(hypothesis: Hypothesis, reported: Diagnosis | None, *, read_logs: bool = False) -> Hypothesis:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import TypeVar
 
 from incident_commander.api import kinds
+from incident_commander.api.incident import Alert
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.names import holds_secret
@@ -23,10 +24,10 @@ _CLASS_NAME = re.compile(
 )
 
 
-def hide_echoes(value: T, evidence: Evidence) -> T:
+def hide_echoes(value: T, evidence: Evidence, alerts: Iterable[Alert] = ()) -> T:
     """Hide the pods' secret env values, and tokens that look generated, wherever ``value`` quotes them."""
     secrets: set[str] = set()
-    public: set[str] = set()
+    public = {alert.name for alert in (*alerts, *evidence.alerts)} | {symptom.metric for symptom in evidence.symptoms}
     for pod in evidence.list_objects(kinds.POD):
         public |= {fields.name(pod), fields.namespace(pod), fields.text(pod, "spec", "nodeName")}
         for container in (*fields.items(pod, "spec", "containers"), *fields.items(pod, "spec", "initContainers")):
