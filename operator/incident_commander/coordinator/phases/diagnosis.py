@@ -27,8 +27,12 @@ from incident_commander.coordinator.phases.proposer import quarantine_forger, re
 from incident_commander.coordinator.phases.vote import open_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
+from incident_commander.evidence.structured import truncate_middle
+from incident_commander.history.words._next_step import suggest_next_step
 from incident_commander.history.words.text import format_count
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
+
+_MAX_MESSAGE_LENGTH = 1000
 
 
 def begin(view: View) -> Transition:
@@ -125,9 +129,10 @@ def diagnose(view: View) -> Transition:
 
 
 def _escalate_unknown(draft: Draft, summary: str) -> Transition:
-    return escalate(
-        draft, Reason.CAUSE_UNKNOWN, f"no cause was identified with enough confidence for an automatic fix: {summary}"
-    )
+    step = suggest_next_step(draft.fields.get("hypotheses", draft.incident.status.hypotheses))
+    message = f"no cause was identified with enough confidence for an automatic fix: {summary}"
+    message = truncate_middle(message, max(_MAX_MESSAGE_LENGTH // 2, _MAX_MESSAGE_LENGTH - len(step)))
+    return escalate(draft, Reason.CAUSE_UNKNOWN, f"{message.rstrip('.')}. {step}" if step else message)
 
 
 def _resume_planning(view: View) -> Transition:
