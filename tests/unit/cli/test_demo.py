@@ -59,6 +59,7 @@ def test_it_tells_of_one_incident_that_is_mended_and_one_whose_fix_is_undone(sto
     mended, undone = story.split("2 of 2:")
 
     assert "Resolved: Remediated" in mended
+    assert re.search(r"Error ratio +• \[.+\|.+\] 0.2% → \d\d% → 0.2%", mended)
     assert "The workload is healthy" in mended
     assert "Undone using the recorded previous values" in undone
     assert "Escalated: manual action required; no changes remain" in undone

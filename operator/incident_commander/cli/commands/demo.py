@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import random
 import secrets
 import shutil
 import sys
@@ -28,15 +27,14 @@ from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.surroundings import read_report_context
 from incident_rehearsal.recording import Recording, record
-from incident_rehearsal.scenarios.resources import HARMFUL_FIX, LIMIT_TOO_LOW
-from incident_rehearsal.scenarios.rollouts import BAD_IMAGE, CRASHING_RELEASE
+from incident_rehearsal.scenarios._requests import FAILING_RELEASE
+from incident_rehearsal.scenarios.resources import HARMFUL_FIX
 from incident_rehearsal.scenarios.scenario import Scenario
 from incident_rehearsal.world import ADMIN
 
 _DEFAULT_WIDTH = 80
 """The width without a terminal. It is fixed so that a seed gives identical output everywhere."""
 _MIN_WIDTH, _MAX_WIDTH = 60, 120
-_FIXABLE_SCENARIOS = (CRASHING_RELEASE, BAD_IMAGE, LIMIT_TOO_LOW)
 _SEED_COUNT = 10_000
 _FORMATS = {".md": Format.MARKDOWN, ".pdf": Format.PDF}
 
@@ -89,8 +87,7 @@ def show(console: Console, seed: int) -> Recording:
         "The cluster and its clock are simulated. The gateway, coordinator, executor and agents run the production "
         "code, each with its own identity.\n"
     )
-    first = random.Random(seed).choice(_FIXABLE_SCENARIOS)
-    for number, scenario in enumerate((first, HARMFUL_FIX), 1):
+    for number, scenario in enumerate((FAILING_RELEASE, HARMFUL_FIX), 1):
         console.print(Rule(Text(f" {number} of 2: {scenario.title} ", style="bold"), align="left", style="dim"))
         console.print()
         recording = asyncio.run(record(scenario, seed * 10 + number))

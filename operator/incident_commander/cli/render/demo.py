@@ -20,12 +20,15 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, Decision
 from incident_commander.cli.render.text import format_time_of_day, styled
 from incident_commander.consensus.certificate import explain_invalid_certificate
+from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
+from incident_commander.evidence.series import inline
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes, plan_rows, undo_rows
 from incident_rehearsal.cluster import AuditEntry
 from incident_rehearsal.recording import Recording
 
 _MAX_FACTS = 3
+_PLOT_MARGIN = timedelta(minutes=4)
 _RESULT = {CheckResult.PASS: ("✓", "green"), CheckResult.FAIL: ("✗", "red"), CheckResult.INCONCLUSIVE: ("?", "yellow")}
 _VOTE = {Decision.APPROVE: ("✓", "green"), Decision.REJECT: ("✗", "red"), Decision.ABSTAIN: ("-", "yellow")}
 
@@ -90,6 +93,7 @@ def iter_sections(recording: Recording) -> Iterator[Section]:
     if recording.applied is not None:
         yield _render_patch(recording, recording.applied)
         yield _render_verification(recording)
+        yield from _render_symptom(recording, recording.applied)
         yield from _render_undo(recording)
     yield _render_timings(recording)
     yield _render_outcome(recording)
@@ -102,7 +106,7 @@ def _render_alert(recording: Recording) -> Section:
     labels = alert["labels"]
     fault = recording.stage.fault_at
     since = f", {format_seconds(at - fault)} after the fault" if fault is not None else ""
-    body = styled(alert["annotations"].get("summary", ""))
+    body = styled(summary) if (summary := alert["annotations"].get("summary")) else None
     return Section("Alert", f"{labels['alertname']} ({labels['severity']}) at {format_time_of_day(at)}{since}", body)
 
 
@@ -126,6 +130,8 @@ def _truncate_line(text: Text) -> Text:
 
 def _format_source(fact: Citation) -> str:
     """Format a citation's source briefly, as in ``web-1 reason``."""
+    if fact.path == SYMPTOM_QUERY:
+        return "alert"
     return f"{fact.ref.rpartition('/')[2]} {fact.path.rpartition('.')[2]}".strip()
 
 
@@ -202,6 +208,19 @@ def _render_verification(recording: Recording) -> Section:
     window = f" after {format_seconds(_measure_verification_time(verification.started_at, recording))}"
     mood = Mood.GOOD if verification.result is CheckResult.PASS else Mood.BAD
     return Section("Verification", f"{verification.result}{window}", Group(*lines), mood)
+
+
+def _render_symptom(recording: Recording, attempt: Attempt) -> Iterator[Section]:
+    """Plot the error ratio that the diagnosis cites, from before the fault until after the fix."""
+    cited = (c for h in recording.last.status.hypotheses[:1] for c in h.evidence if c.path == SYMPTOM_QUERY)
+    if (citation := next(cited, None)) is None or recording.stage.fault_at is None:
+        return
+    start, end = recording.stage.fault_at - _PLOT_MARGIN, attempt.started_at + _PLOT_MARGIN
+    for series in recording.system.world.prometheus.evaluate_range(citation.ref, start, end, 15)[:1]:
+        values, plot = [value for _, value in series.points], inline(series.points, at=attempt.started_at.timestamp())
+        verdict = f"{plot} {values[0]:.1%} → {max(values):.0%} → {values[-1]:.1%}"
+        legend = f"from {format_time_of_day(start)} to {format_time_of_day(end)}; | marks the patch"
+        yield Section("Error ratio", verdict, styled(legend, "dim"))
 
 
 def _render_undo(recording: Recording) -> Iterator[Section]:
