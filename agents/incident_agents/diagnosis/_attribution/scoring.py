@@ -13,6 +13,7 @@ from incident_agents.diagnosis._attribution.traffic import find_traffic_change, 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
 from incident_commander.api.causes import Cause
 from incident_commander.evidence._symptoms.symptom import Quantity
@@ -54,7 +55,7 @@ def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> li
     # A setting takes effect at the next restart, which may be long after its edit.
     changes = list_changes(case.evidence, timedelta(hours=1, seconds=case.now.timestamp() - since))
     recent = (
-        c for c in changes if c.workloads & outage.path and c.effective and c.effective[-1].end.timestamp() >= since
+        c for c in changes if _is_on_path(case, outage, c) and c.effective and c.effective[-1].end.timestamp() >= since
     )
     suspects = [_score(case, outage, change, findings) for change in recent]
     suspects.sort(key=lambda suspect: (suspect.standing, suspect.change.at), reverse=True)
@@ -65,6 +66,13 @@ def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> li
             reason = f"{other.object.short_ref} was {other.verb} at about the same time"
             suspects[suspects.index(suspect)] = replace(suspect, standing=Standing.PLAUSIBLE, reason=reason)
     return suspects
+
+
+def _is_on_path(case: Case, outage: Outage, change: Change) -> bool:
+    """Return True if the change affects a workload on the path, or a Service that one of them calls."""
+    callers = (case.by_ref[ref] for ref in outage.path if change.kind is ChangeKind.SERVICE and ref in case.by_ref)
+    is_called = any(str(change.main_edit.object) in known_services(case, caller) for caller in callers)
+    return is_called or bool(change.workloads & outage.path)
 
 
 def _score(case: Case, outage: Outage, change: Change, findings: Sequence[Finding]) -> Suspect:

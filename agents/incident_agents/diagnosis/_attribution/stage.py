@@ -25,6 +25,7 @@ from incident_commander.evidence import citing
 from incident_commander.evidence._symptoms.signals import PLATFORM_METRIC
 from incident_commander.evidence._workloads.changes import ChangeKind, list_changes
 from incident_commander.evidence.alert_expression import list_selectors
+from incident_commander.evidence.logs.gist import extract_message
 
 _ANALYSER = "regressions"
 _TIMING_CAUSES = (Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED, Cause.REPLICAS_CHANGED)
@@ -128,12 +129,14 @@ def _is_revertible(case: Case, suspect: Suspect) -> bool:
     """Return False for a change that is refuted, already replaced or ours. Failing pods have their own analysers."""
     change = suspect.change
     is_users = change.is_current and not change.is_own and change.kind is not ChangeKind.RESTART
-    return is_users and suspect.standing > Standing.REFUTED and all(_is_healthy(case, ref) for ref in change.workloads)
+    is_routing = change.kind in (ChangeKind.SERVICE, ChangeKind.ROUTE)  # its new backend may have no pods
+    is_healthy = (any if is_routing else all)(_is_healthy(case, ref) for ref in change.workloads)
+    return is_users and is_healthy and suspect.standing > Standing.REFUTED
 
 
 def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequence[Finding]) -> Finding:
     change, is_measured = suspect.change, suspect.standing is Standing.MEASURED
-    changed = [case.by_ref[ref] for ref in sorted(change.workloads & outage.path)]
+    changed = [case.by_ref[ref] for ref in sorted(change.workloads & outage.path)] or [outage.workload]
     confident = [f for f in ranked if f.confidence >= CONFIDENCE_THRESHOLD and not f.coincides]
     is_weak = suspect.standing is Standing.EARLIER or not outage.symptom.quantity.is_service_level
     if is_measured:
@@ -151,7 +154,7 @@ def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequenc
         evidence += mechanism.evidence[:4]
     summary = "; ".join(filter(None, (summary, *notes)))
     if mechanism is None and (failure := deepest_failure(case, changed)):
-        summary += failure.after(changed[0], _MAX_QUOTE_LENGTH)
+        summary += f"; it logs: {extract_message(failure.citation.value, _MAX_QUOTE_LENGTH)}"
         evidence.append(failure.citation)
     finding = build_change_finding(
         case, change, confidence=confidence, summary=summary, evidence=evidence, measured=is_measured

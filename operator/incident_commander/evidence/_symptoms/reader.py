@@ -101,7 +101,12 @@ class SymptomReader:
         if not (inputs := await self._count_samples(condition)):
             return []
         value = shorten_ranges(derive_signal(condition).condition.value, _estimate_intervals(inputs)[1])
-        services = {tuple(sorted(identify(s.labels).items())): s.labels for s in await self.query(value)}
+        # A rule may name its service only in the numerator. The ratio of any other service is then meaningless.
+        matchers = tree.list_selectors(value)[0].matchers
+        results = [
+            s for s in await self.query(value) if all(m.matches(s.labels) for m in matchers if m.label in s.labels)
+        ]
+        services = {tuple(sorted(identify(series.labels).items())): series.labels for series in results}
         symptoms = [await self.read(condition, services[key], 1) for key in sorted(services)[:_MAX_SERVICES]]
         return list(filter(None, symptoms))
 
