@@ -169,6 +169,11 @@ def test_the_campaign_reports_a_detector_that_fires_on_churn(monkeypatch):
     assert "false-detection" in {violation.invariant for violation in run_trial(trial, Inputs()).violations}
 
 
+async def test_replacement_pods_that_never_serve_are_reported_without_a_release():
+    (incident,) = await Shop(mode=Mode.OBSERVE).inject([Behave(crash(), scope="starting"), ReplacePods()], 90)
+    assert incident.status.alert == "DetectedNoEndpoints"
+
+
 STOP = Edit({"spec": {"replicas": 0}})
 OOM = Behave(of_limit={"memory_bytes": 1.2})
 

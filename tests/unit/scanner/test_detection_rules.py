@@ -1,5 +1,6 @@
 """Detection rules for states that the simulator does not produce."""
 
+import itertools
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -170,3 +171,39 @@ def test_an_idle_workload_is_a_possible_dependency_only_behind_a_service(selecte
     put(store, kinds.STATEFUL_SET, "db", spec={"replicas": 0, "template": {"metadata": {"labels": {"app": "db"}}}})
     put(store, kinds.SERVICE, "db", spec={"selector": {"app": selected}})
     assert bool(evaluate(list_symptoms, store)) is is_reported
+
+
+def wait_in(reason):
+    return {"containerStatuses": [{"name": "app", "state": {"waiting": {"reason": reason}}}]}
+
+
+RESTARTED = EXITS | {"state": {"running": {"startedAt": AT}}}
+BACKING_OFF = EXITS | {"state": {"waiting": {"reason": "CrashLoopBackOff"}}}
+UNSCHEDULABLE = {"conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}]}
+ERRORS = [
+    wait_in("ImagePullBackOff"),
+    wait_in("CreateContainerConfigError"),
+    *({key: [state]} for key in ("containerStatuses", "initContainerStatuses") for state in (RESTARTED, BACKING_OFF)),
+]
+STARTING = [wait_in("ContainerCreating"), {"containerStatuses": [RESTARTED | {"restartCount": 1}]}, UNSCHEDULABLE]
+
+
+def find_loss(statuses, revision="1"):
+    store, labels = release(revision=revision), {"app": "web"}
+    for number, status in enumerate(statuses):
+        never_ready = {"conditions": [{"type": "Ready", "status": "False", "lastTransitionTime": AT}]}
+        owner = (kinds.REPLICA_SET, "web-2")
+        put(store, kinds.POD, f"web-2-{number}", owner, {"labels": labels}, status=never_ready | status)
+    objects, service = store.read("shop"), {"metadata": {"name": "web"}, "spec": {"selector": labels}}
+    return find_endpoint_loss(service, Serving(labels, "web"), objects, list_workloads(objects, START))
+
+
+def test_lost_endpoints_are_reported_within_a_minute_exactly_if_all_replacements_report_errors():
+    for statuses in itertools.product(ERRORS + STARTING, repeat=2):
+        symptom = find_loss(statuses)
+        assert (symptom and symptom.hold.seconds) == (60 if all(s in ERRORS for s in statuses) else None), statuses
+
+
+def test_a_release_loses_endpoints_only_if_no_other_alert_reports_it():
+    assert find_loss([UNSCHEDULABLE], revision="2")
+    assert not find_loss([wait_in("ImagePullBackOff")], revision="2")

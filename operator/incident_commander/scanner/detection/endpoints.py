@@ -14,10 +14,17 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, selects
 from incident_commander.evidence.kube.pod_history import may_have_served
 from incident_commander.ports import Object
-from incident_commander.scanner.detection.symptoms import RETRY_HOLD, TRANSIENT_HOLD, Symptom, may_await_dependency
+from incident_commander.scanner.detection.symptoms import (
+    RETRY_HOLD,
+    TRANSIENT_HOLD,
+    Symptom,
+    list_symptoms,
+    may_await_dependency,
+)
 from incident_commander.scanner.detection.workloads import Workload
 
 _MAX_EXIT_LAG = timedelta(seconds=5)
+_MIN_RESTARTS = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,26 +62,49 @@ def expects_endpoints(service: Object, before: Serving | None, workloads: Sequen
 def find_endpoint_loss(
     service: Object, before: Serving, objects: Objects, workloads: Sequence[Workload]
 ) -> Symptom | None:
-    """Return the symptom of a Service without a ready pod, unless its pods were removed or are being replaced."""
+    """Return the symptom of a Service without a ready pod, unless its pods were removed or are starting."""
     selector = _get_selector(service)
     backend = next((workload for workload in workloads if fields.name(workload.object) == before.workload), None)
     if not selector or backend is None:
         return None
     selected = [pod for pod in objects.get(kinds.POD.resource, ()) if selects(selector, _get_labels(pod))]
-    if not (selected := [pod for pod in selected if not pods.is_finished(pod)]):
+    selected = [pod for pod in selected if not pods.is_finished(pod)]
+    if not selected and not (backend.is_refused and backend.is_behind(service)):
         if not backend.serving or not backend.is_healthy or any(workload.is_behind(service) for workload in workloads):
             return None
         # A database failover moves a role label from one pod to another.
         hold = TRANSIENT_HOLD if selector == before.selector else RETRY_HOLD
         return Symptom(DetectedFailure.NO_ENDPOINTS, service, "its selector no longer matches any pod", hold)
-    if fields.flag(service, "spec", "publishNotReadyAddresses") or not all(map(_has_stopped_serving, selected)):
+    if fields.flag(service, "spec", "publishNotReadyAddresses"):
         return None
-    lost_at = max(readiness_changed_at(pod) or backend.now for pod in selected)
+    replacements = [pod for pod in selected if not (_has_stopped_serving(pod) or pods.is_terminating(pod))]
+    if not all(_reports_error(pod, backend) for pod in replacements) or (
+        not replacements and any(map(pods.is_terminating, selected))
+    ):
+        return None
+    if (replacements or not selected) and list_symptoms(backend, workloads):
+        return None  # A more specific alert reports it.
+    lost_at = max((readiness_changed_at(pod) or backend.now for pod in selected), default=backend.now)
     if backend.serving or may_await_dependency(backend, workloads, lost_at, backend.now):
         return None
     message = f"no pod is ready, so Service {fields.name(service)} has no endpoints"
     revision = backend.find_revision(selected)
     return Symptom(DetectedFailure.NO_ENDPOINTS, backend.object, message, TRANSIENT_HOLD, backend.pods, revision)
+
+
+def _reports_error(pod: Object, backend: Workload) -> bool:
+    """Return True if a pod that never served keeps exiting or cannot be started.
+
+    An unschedulable pod qualifies only if a release created it, because a drain may be waiting for a new node.
+    """
+    if fields.condition(pod, "PodScheduled").get("reason") == "Unschedulable":
+        created, released_at = fields.created(pod), backend.released_at
+        return created is not None and released_at is not None and abs(created - released_at) <= TRANSIENT_HOLD
+    problems = pods.find_container_problems(pod)
+    return any(
+        (p.restarts >= _MIN_RESTARTS and not may_have_served(pod)) or (p.reason != "NotReady" and p.exit_code is None)
+        for p in problems
+    ) or any(c.init and c.running and not c.ready and c.restarts >= _MIN_RESTARTS for c in pods.containers(pod))
 
 
 def _has_stopped_serving(pod: Object) -> bool:

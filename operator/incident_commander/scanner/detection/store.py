@@ -82,12 +82,16 @@ def _trim_pod_spec(spec: Object) -> Object:
 def _trim_status(status: Object) -> Object:
     return {
         **_pick(status, "phase", "startTime"),
-        "conditions": [entry for entry in fields.items(status, "conditions") if entry.get("type") == "Ready"],
+        "conditions": [entry for entry in fields.items(status, "conditions") if _is_relevant_condition(entry)],
         **{
             key: [_pick(container, *_CONTAINER_STATUS) for container in fields.items(status, key)]
             for key in ("initContainerStatuses", "containerStatuses")
         },
     }
+
+
+def _is_relevant_condition(condition: Object) -> bool:
+    return condition.get("type") == "Ready" or condition.get("reason") == "Unschedulable"
 
 
 def _trim_manager(entry: Object) -> Object:

@@ -69,10 +69,14 @@ class Workload:
         return any(not pods.is_stuck_terminating(pod, self.now) for pod in terminating)
 
     @property
+    def is_refused(self) -> bool:
+        """Whether the API server refuses to create its pods."""
+        return fields.condition(self.object, "ReplicaFailure").get("status") == "True"
+
+    @property
     def is_healthy(self) -> bool:
         """Whether every desired pod exists and serves."""
-        is_refused = fields.condition(self.object, "ReplicaFailure").get("status") == "True"
-        return not is_refused and desired_pods(self.object) <= len(self.serving) == len(self.pods)
+        return not self.is_refused and desired_pods(self.object) <= len(self.serving) == len(self.pods)
 
     def is_behind(self, service: Object) -> bool:
         """Return True if the Service selects the pod template."""
