@@ -21,6 +21,7 @@ from incident_commander.notifier.digest_pages import DigestPages
 from incident_commander.notifier.last_change import last_changes
 from incident_commander.notifier.ledger import Ledger, Mark
 from incident_commander.notifier.messages import build_digest, build_notice, digest_recovery
+from incident_commander.notifier.pages import is_page_outdated
 from incident_commander.notifier.schedule import (
     Rules,
     ScheduledNotification,
@@ -173,6 +174,10 @@ class Delivery:
         history = self._history if call.event in ACTIONABLE_EVENTS else None
         changed = await last_changes(history, incident) if history is not None else ()
         notice = build_notice(incident, call.serial, call.event, self._clock.now(), self._links, changed)
+        if call.effect is PageState.TRIGGERED and is_page_outdated(
+            incident, self._ledger.mark(incident).status, call.serial
+        ):
+            notice = replace(notice, new_failure=True)
         return _Message(notice, key, ((incident, call),))
 
     async def _send_digest(self, rules: Rules, now: datetime) -> float:

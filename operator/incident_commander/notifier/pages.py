@@ -62,6 +62,16 @@ def delivered_page(status: DestinationStatus, desired: DesiredPage) -> PageState
     return desired.state if status.at >= desired.since else PageState.TRIGGERED
 
 
+def is_page_outdated(incident: Incident, status: DestinationStatus, serial: int) -> bool:
+    """Return True if the timeline entry is about a later failure than the destination's open page."""
+    changed = _last_entry(incident, Reason.FAILURE_CHANGED)
+    if changed is None or status.at is None or status.page is None or not status.page.is_open:
+        return False
+    later = (entry for entry in incident.status.timeline if (changed.serial or 0) < (entry.serial or 0) <= serial)
+    first = next(filter(paging_event, later), None)
+    return first is not None and status.at < first.at
+
+
 def page_effect(event: str, entry: TimelineEntry) -> PageState | None:
     """Return the state that a message puts a page in, or None if the message is informational."""
     if event == Event.ENDED:
@@ -101,6 +111,16 @@ def resumed_at(incident: Incident) -> datetime | None:
     released = _last_entry(incident, Reason.RELEASED) if not predates_page_tracking(incident) else None
     times = ((incident.status.problem or Problem()).resumed_at, released.at if released else None)
     return max(filter(None, times), default=None)
+
+
+def was_rejected_unannounced(incident: Incident) -> bool:
+    """Return True if a pull request was closed before it was paged, which leaves the outage without a page.
+
+    An Incident without ``status.failure`` was stored by an earlier release, and an upgrade must not page for it.
+    """
+    status = incident.status
+    was_announced = any(entry.phase is not None and entry.phase.awaits_user for entry in status.timeline)
+    return status.outcome is Outcome.REJECTED and status.failure is not None and not was_announced
 
 
 def predates_page_tracking(incident: Incident) -> bool:

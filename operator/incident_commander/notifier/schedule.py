@@ -326,7 +326,7 @@ def _update_page(
 def _reroute(
     policy: NotificationPolicy, incident: Incident, destination: str, state: DestinationStatus
 ) -> Iterator[tuple[datetime, TimelineEntry, str]]:
-    """Trigger a page that is missing or outdated because the severity rose or paging resumed."""
+    """Trigger a page that is missing or outdated after a higher severity, a resume or an early rejection."""
     entry, desired = pages.last_phase_entry(incident), pages.desired_page(incident)
     event = pages.paging_event(entry) if entry is not None else None
     if entry is None or desired is None or event is None or _is_recovering(incident):
@@ -347,6 +347,8 @@ def _reroute(
         yield raised + _DIAGNOSIS_WAIT if is_undiagnosed else raised, entry, event
     elif resumed is not None and desired.state is PageState.TRIGGERED and not triggered:
         yield max(resumed, entry.at), entry, event
+    elif pages.delivered_page(state, desired) is PageState.NOT_PAGED and pages.was_rejected_unannounced(incident):
+        yield entry.at, entry, event
 
 
 def _routed_at(policy: NotificationPolicy, incident: Incident, entry: TimelineEntry) -> datetime:

@@ -54,6 +54,8 @@ class Notice:
     """True for a digest in which no Incident needs a human. It must not page."""
     cluster: str = ""
     """The installation's ``clusterLabels``, such as ``cluster=east``."""
+    new_failure: bool = False
+    """True if the Incident's open page is about an earlier failure, so that its acknowledgement must not apply."""
 
 
 class Destination(Protocol):

@@ -79,6 +79,8 @@ def _make_request_builder(
             # Creating an open alert again does not update its text, so add a note.
             step = _STEPS.get(notification.stage, "notes")
             yield call((alert / step).with_query(identifierType="alias"), note=text)
+        if notice.new_failure:
+            yield call((alert / "unacknowledge").with_query(identifierType="alias"), note="The failure has changed.")
 
     return requests
 

@@ -56,6 +56,9 @@ def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[R
         "links": links,
         "client": "Incident Commander",
     }
+    if notice.new_failure:
+        # A trigger for an open alert is only logged: https://support.pagerduty.com/main/docs/event-management
+        yield api_call(url / "v2/enqueue", event | {"event_action": "resolve"})
     yield api_call(url / "v2/enqueue", event)
 
 

@@ -44,6 +44,16 @@ async def test_opsgenie_and_jira_note_what_happens_after_the_first_call(
     assert product.alerts == {NOTICE.uid: ["create", "create", "notes", "acknowledge", "notes", "close"]}
 
 
+async def test_a_new_failure_notifies_although_the_page_was_acknowledged(tmp_path: Path) -> None:
+    duty, genie = PagerDuty(), Opsgenie()
+    for product, driver in ((duty, pagerduty.DRIVER), (genie, opsgenie.DRIVER)):
+        async with product.serving():
+            to = driver.make(product.options(tmp_path, product.key))
+            await tell(to, ["Escalated", "Claimed"])
+            await to.send(replace(NOTICE, event="Escalated", new_failure=True), KEY, NOTICE.uid)
+    assert (duty.opened, duty.alerts[NOTICE.uid], genie.alerts[NOTICE.uid][-1]) == (2, "trigger", "unacknowledge")
+
+
 def test_without_an_address_it_is_the_makers_own(tmp_path: Path) -> None:
     """Nothing is sent: only what would be is looked at."""
     key = file(tmp_path, "x" * 32)

@@ -60,6 +60,7 @@ class PagerDuty(HttpProduct):
         self.alerts: dict[str, str] = {}
         """What became of each alert, by its key."""
         self.changes: list[str] = []
+        self.opened = 0
 
     def options(self, folder: Path, key: str) -> dict[str, str]:
         return {"url": self.url, "routingKeyFile": file(folder, key)}
@@ -72,6 +73,7 @@ class PagerDuty(HttpProduct):
         if not isinstance(event, AlertEvent):
             self.changes.append(event.payload.summary)
         elif event.event_action == "trigger" or event.dedup_key in self.alerts:
+            self.opened += event.event_action == "trigger" and self.alerts.get(event.dedup_key) in (None, "resolve")
             self.alerts[event.dedup_key] = event.event_action
         details = "\n".join(f"{name}: {text}" for name, text in event.payload.custom_details.items())
         self.read.append(f"{event.payload.summary}\n{details}")
@@ -119,7 +121,7 @@ class Opsgenie(HttpProduct):
             text = f"{alert.message}\n{alert.description}" if story[-1:] in ([], ["close"]) else ""
             story.append("create")
         else:
-            found = re.fullmatch(r"/base/v2/alerts/([^/]+)/(acknowledge|close|notes)", request.path)
+            found = re.fullmatch(r"/base/v2/alerts/([^/]+)/(acknowledge|unacknowledge|close|notes)", request.path)
             assert found is not None
             assert request.query == {"identifierType": "alias"}
             text = Step.model_validate_json(body).note
