@@ -74,7 +74,7 @@ class Reason(enum.StrEnum):
     RISK_PASSED = "RiskPassed"
     FAILURE_CHANGED = "FailureChanged"
     CLAIM_BLOCKS_FIX = "ClaimBlocksFix"
-    """A claim that was made for an earlier failure keeps the current one from being fixed."""
+    """A claim that was made for another failure keeps the current one from being fixed."""
     SUPERSEDED = "Superseded"
     ESCALATED = "Escalated"
     CLAIMED = "TakenOver"

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.incident import Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import parse_claimant
 from incident_commander.coordinator.phases.execution import current_attempt
+from incident_commander.coordinator.phases.hold import report_blocking_claim
 from incident_commander.coordinator.phases.outcome import replan_or_escalate
 from incident_commander.coordinator.phases.vote import discard_round
 from incident_commander.coordinator.transition import Draft, Transition
@@ -61,17 +62,10 @@ def record_claim(view: View) -> Transition | None:
 def wait_for_release(view: View, draft: Draft, plan: Plan) -> Transition:
     """Show the plan without executing it, and wait without a deadline for the claim to be released."""
     claim, shown = view.incident.spec.claim, view.incident.status.plan
-    if shown is None or shown.digest != plan.digest:
-        if claim is not None and view.incident.current_claim is None and not _has_reported_block(view.incident):
-            blocked = (
-                f"the failure has changed since {claim.by} claimed this Incident; release the claim to allow a fix"
-            )
-            draft.record(Reason.CLAIM_BLOCKS_FIX, blocked, warning=True)
-        elif view.incident.current_claim is not None:
-            draft.record(Reason.PLANNED, plan.summary or plan.steps[0].summary)
+    if claim is not None and view.incident.current_claim is None:
+        change = f"the failure has changed since {claim.by} claimed this Incident"
+        report_blocking_claim(draft, f"{change}; release the claim to allow a fix")
+    elif shown is None or shown.digest != plan.digest:
+        draft.record(Reason.PLANNED, plan.summary or plan.steps[0].summary)
     message = describe_claim(claim) if claim is not None else ""
     return draft.set(phase=Phase.PLANNING, deadline=None, message=message[:1024]).build(60.0)
-
-
-def _has_reported_block(incident: Incident) -> bool:
-    return [entry.reason for entry in incident.status.timeline if entry.phase][-1:] == [Reason.CLAIM_BLOCKS_FIX]

@@ -11,6 +11,7 @@ from incident_commander.api.incident import (
     AlertStatus,
     Attempt,
     CheckResult,
+    GuardResult,
     Incident,
     IncidentStatus,
     Outcome,
@@ -21,7 +22,7 @@ from incident_commander.api.incident import (
 from incident_commander.api.plan import ActionName, VerificationPlan
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator.phases.gitops import follow_request
-from incident_commander.coordinator.phases.hold import find_overdue_hold, finish_blocked
+from incident_commander.coordinator.phases.hold import find_overdue_hold, finish_blocked, report_blocking_claim
 from incident_commander.coordinator.phases.outcome import continue_after_failed_fix, escalate, replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -72,9 +73,9 @@ def follow(view: View) -> Transition:
         if blocker is not None and plan is not None:
             draft.condition(ConditionType.EXECUTED, False, Reason.GUARD_REFUSED, blocker[1])
             return finish_blocked(draft, plan, *blocker)
-        if not view.overdue:
-            return draft.build(view.until_deadline())
         waiting = next((g for g in incident.status.execution.guards if not g.allowed), None)
+        if not view.overdue:
+            return _await_executor(view, draft, waiting if attempt is None else None)
         if attempt is not None and attempt.delivery and attempt.reason:
             message = f"the fix was not deployed in time: {attempt.message}"
         elif attempt is not None:
@@ -101,6 +102,14 @@ def follow(view: View) -> Transition:
     if attempt.reason == Reason.PARTLY_APPLIED:
         return roll_back(view, draft, message)
     return replan_or_escalate(view, draft, Reason.EXECUTION_FAILED, message)
+
+
+def _await_executor(view: View, draft: Draft, guard: GuardResult | None) -> Transition:
+    """Wait, and page if another Incident's claim is the reason. ``guard`` may be left over from an earlier plan."""
+    until = view.incident.status.execution.waiting_until
+    if guard is not None and guard.reason == Reason.CLAIMED and until is not None and until > view.now:
+        report_blocking_claim(draft, guard.message)
+    return draft.build(view.until_deadline())
 
 
 def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:

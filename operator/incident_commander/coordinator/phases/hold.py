@@ -63,5 +63,13 @@ def find_overdue_hold(view: View) -> tuple[str, str] | None:
     return (guard.reason, guard.message) if guard is not None and until > deadline else None
 
 
+def report_blocking_claim(draft: Draft, message: str) -> Draft:
+    """Page once while a claim that was made for another failure stops the fix."""
+    status = draft.incident.status
+    if [entry.reason for entry in status.timeline if entry.phase][-1:] == [Reason.CLAIM_BLOCKS_FIX]:
+        return draft
+    return draft.set(phase=status.phase, message=message[:1024]).record(Reason.CLAIM_BLOCKS_FIX, message, warning=True)
+
+
 def _get_hold_reason(guard: str) -> Reason:
     return Reason.FREEZE_WINDOW if guard == Reason.FREEZE_WINDOW else Reason.HELD_UP
