@@ -1,0 +1,86 @@
+"""State that an earlier release stored in the middle of an Incident.
+
+The JSON files were written by commit 0f2a8725. To record others, run this file with that release installed.
+"""
+
+import asyncio
+import copy
+import json
+from pathlib import Path
+
+from incident_commander.api import kinds
+from incident_commander.api.policy import Mode
+from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.campaign.invariants.paging import Pager
+from incident_rehearsal.gitops import SimulatedGitOps
+from incident_rehearsal.objects import kube_time
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem, build_policy
+from incident_rehearsal.world import World
+
+PHASES = {"approval": "AwaitingApproval", "verifying": "Verifying", "paused": "Verifying"}
+
+
+class BadRelease:
+    """A Deployment whose new image does not exist. No alert rule is evaluated."""
+
+    def __init__(self, name):
+        self.path = Path(__file__).with_name(f"{name}.json")
+        self.world, self.pager = World(1, rules=()), Pager()
+        self.git = SimulatedGitOps(self.world) if name == "paused" else None
+        mode = Mode.APPROVE if name == "approval" else Mode.AUTO
+        policy = build_policy(mode, gitOps="Mitigate", verification={"windowSeconds": 180})
+        self.system = RehearsedSystem(
+            self.world, policies=[policy], destinations={"pager": self.pager}, gitops=self.git
+        )
+        self.run = self.system.engine.run
+        self.kinds = [kinds.DEPLOYMENT, *([self.git.kind] if self.git else []), kinds.INCIDENT]
+
+    async def start(self):
+        api = self.world.api
+        self.world.add_namespace("shop", managed=True)
+        self.world.add_node("node")
+        web = Service(self.world, "shop", "web", lambda _: Behaviour(), ("1.0",), 2)
+        web.deploy()
+        # The signed plan names this UID, so it must not depend on the simulator's version.
+        stored = copy.deepcopy(api.get(kinds.DEPLOYMENT, "shop", "web"))
+        stored["metadata"]["uid"] = "00000000-0000-4000-8000-000000000001"
+        api.store.put(kinds.DEPLOYMENT, stored)
+        if self.git:
+            self.git.adopt([api.change(kinds.DEPLOYMENT, "shop", "web", self.git.mark, manager=self.git.manager)])
+        await self.run(seconds=120)
+        if self.git:
+            manifest = self.git.read(stored)
+            manifest["spec"]["template"]["spec"]["containers"][0]["image"] = f"{web.repository}:missing"
+            self.git.release(manifest)
+        else:
+            web.roll_out(tag="missing")
+        await self.run(seconds=240)
+        self.alerted_at = kube_time(self.world.clock.now())
+
+    async def send_alert(self, status):
+        labels = {"alertname": "RolloutStuck", "namespace": "shop", "deployment": "web", "severity": "warning"}
+        alert = {"status": status, "labels": labels, "fingerprint": "00000000000000a1", "startsAt": self.alerted_at}
+        if status == "resolved":
+            alert["endsAt"] = kube_time(self.world.clock.now())
+        await self.system.receive({"version": "4", "groupKey": "web", "alerts": [alert]})
+
+    async def record(self, phase):
+        await self.start()
+        await self.send_alert("firing")
+        assert await self.run(seconds=120, until=lambda: self.system.incidents()[0].status.phase == phase)
+        await self.run(seconds=2)
+        objects = [next(self.world.api.store.scan(kind)) for kind in self.kinds]
+        self.path.write_text(json.dumps({"elapsed": self.world.clock.elapsed(), "objects": objects}) + "\n")
+
+    async def restore(self):
+        await self.start()
+        snapshot = json.loads(self.path.read_text())
+        await self.run(seconds=snapshot["elapsed"] - self.world.clock.elapsed())
+        for kind, obj in zip(self.kinds, snapshot["objects"], strict=True):
+            self.world.api.store.put(kind, obj)
+
+
+if __name__ == "__main__":
+    for case, stop_at in PHASES.items():
+        asyncio.run(BadRelease(case).record(stop_at))
