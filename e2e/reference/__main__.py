@@ -36,15 +36,15 @@ async def _select_and_run(options: argparse.Namespace) -> int:
     print(f"alert rules: {options.rules or 'from the chart; set STOCK_RULES=DIR for stock rules'}", flush=True)
     # The last stock alert needs a progress deadline of 10 minutes, a `for` of 15 and a group interval of 5.
     control, limit = (4 * 60, 17 * 60) if options.fast else (18 * 60, 31 * 60)
-    timing = Timing(options.baseline, control, limit)
-    return await _run(cases, rules, timing, options.spacing, options.window)
+    timing = Timing(options.baseline, control, options.deadline or limit)
+    return await _run(cases, rules, timing, options.spacing, options.window, record=not options.no_recordings)
 
 
 def _parse(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m e2e.reference", description=__doc__)
     add = parser.add_argument
     stock = os.environ.get("STOCK_RULES") or None
-    add("fault", nargs="*", help="faults and controls to run (default: all)")
+    add("fault", nargs="*", help="faults and controls to run, by name or glob (default: all)")
     add("--list", action="store_true", help="list the faults and controls")
     add("--fast", action="store_true", help="shorten each alert's `for` to one minute")
     add("--rules", type=Path, default=stock, metavar="DIR", help="stock alert rules (default: $STOCK_RULES)")
@@ -52,17 +52,22 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add("--baseline", type=float, default=630, metavar="SECONDS", help="time from deployment to fault (default: 630)")
     add("--spacing", type=float, default=12, metavar="SECONDS", help="time between two faults (default: 12)")
     add("--window", type=int, metavar="SECONDS", help="verification window (default: each Runbook's)")
+    add("--deadline", type=float, metavar="SECONDS", help="longest time after a fault (default: 1860; --fast: 1020)")
+    add("--no-recordings", action="store_true", help="do not record the faults, which saves CPU")
     return parser.parse_args(arguments)
 
 
-async def _run(cases: Sequence[Case], rules: list[Json], timing: Timing, spacing: float, window: int | None) -> int:
+async def _run(
+    cases: Sequence[Case], rules: list[Json], timing: Timing, spacing: float, window: int | None, *, record: bool
+) -> int:
     trials: list[tuple[Case, Observation]] = []
     async with AsyncExitStack() as exits:
         stack = await start_stack(exits, cases, rules, OUT, window)
 
         async def run_case(index: int, case: Case) -> None:
             await asyncio.sleep(index * spacing)
-            seen = await Trial(Application(stack, case, await stack.create_namespace("team")), timing).run()
+            app = Application(stack, case, await stack.create_namespace("team"))
+            seen = await Trial(app, timing, record=record).run()
             result, _ = judge(case.fault, seen)
             stack.say(f"{case.name}: {result}")
             if result not in CORRECT:

@@ -67,7 +67,8 @@ class Application:
     async def probe(self) -> str:
         """Send the client's requests and return the first error, or an empty string."""
         for request in self.case.app.requests:
-            if error := await self._send(request):
+            errors = await asyncio.gather(*(self._send(request) for _ in range(request.count)))
+            if error := next(filter(None, errors), ""):
                 return f"{request.method} {request.service}{request.path}: {error}"
         return ""
 

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import shutil
 import tempfile
+from collections.abc import Sequence
 from pathlib import Path
 
 from e2e.cluster.parts import images, layout
 from e2e.cluster.parts.progress import step, watch
+from e2e.reference.cases import Case
 
 RELOADER_IMAGE = "docker.io/local/prometheus-config-reloader:1"
 _MONITORING_IMAGES = {
@@ -27,6 +29,23 @@ def load_monitoring_images() -> None:
             archive = Path(scratch) / "image.tar"
             images.pack(archive, name, images.Contents([f"/bin/{program}"], files, folders=["bin", "tmp"]))
             images.load(archive)
+
+
+def load_case_images(cases: Sequence[Case]) -> None:
+    """Load the applications' images in alphabetical order, then the releases that the faults deploy."""
+    for folder in sorted({case.folder.parents[1] / "images" / name for case in cases for name in case.app.images}):
+        load_app_image(folder)
+    for case in cases:
+        for release, instructions in case.fault.releases.items():
+            _load_release(f"docker.io/local/reference-{release}", instructions)
+
+
+def _load_release(name: str, instructions: str) -> None:
+    if name not in images.loaded():
+        with tempfile.TemporaryDirectory() as context:
+            Path(context, "Dockerfile").write_text(f"FROM {name.partition(':')[0]}:1\n{instructions}\n")
+            images.build(Path(context), None, name)
+        images.load_from_buildah(name)
 
 
 def load_app_image(folder: Path) -> None:

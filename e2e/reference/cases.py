@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import fnmatch
 import zlib
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -16,6 +17,8 @@ from e2e.harness.waiting import Failure
 HERE = Path(__file__).resolve().parent
 _ObjectGlob = Annotated[str, Field(pattern=r"^(\*|[a-z]+s)/.+$")]
 """RESOURCE/NAME as in the audit log. A kind such as Deployment would never match."""
+_Release = Annotated[str, Field(pattern=r"^[a-z0-9-]+:\d+(\.\d+)+$")]
+"""IMAGE:VERSION. The dot keeps it apart from the tags 1 and 2."""
 
 
 class _Model(BaseModel):
@@ -28,7 +31,7 @@ class Endpoint(_Model):
 
 
 class Request(Endpoint):
-    """One request of the independent client. ``seconds`` is its timeout."""
+    """One request of the independent client, sent ``count`` times concurrently. ``seconds`` is its timeout."""
 
     path: str
     method: str = "GET"
@@ -36,6 +39,7 @@ class Request(Endpoint):
     headers: dict[str, str] = {}
     contains: str = ""
     seconds: float = 5
+    count: int = Field(default=1, ge=1, le=50)
 
 
 class App(_Model):
@@ -43,6 +47,7 @@ class App(_Model):
     images: list[str]
     requests: list[Request] = Field(min_length=1)
     traces: Endpoint | None = None
+    subjects: dict[str, list[str]] = {}
 
 
 class Cause(_Model):
@@ -71,6 +76,8 @@ class Fault(_Model):
     cause: Cause | None = None
     tolerated: list[_ObjectGlob] = []
     never: list[_ObjectGlob] = []
+    coincidence: bool = False
+    releases: dict[_Release, str] = {}
     setup: str = ""
     inject: str
     check: str = ""
@@ -80,6 +87,8 @@ class Fault(_Model):
     def _require_cause(self) -> Self:
         if (self.cause is None) != (self.expect == "none"):
             raise ValueError("set cause for a fault, and omit it for a control")
+        if self.coincidence and (self.expect != "escalate" or self.tolerated):
+            raise ValueError("a coincidence allows no write: set expect to escalate, and omit tolerated")
         return self
 
 
@@ -94,14 +103,16 @@ class Case:
 
 
 def load_cases(root: Path, names: Sequence[str] = ()) -> list[Case]:
-    """Load the named cases, or all, in a fixed order that mixes the applications. Raises ``Failure``."""
+    """Load the cases that match a glob, or all, in a fixed order that mixes the applications. Raises ``Failure``."""
     paths = {path.stem: path for path in (root / "faults").glob("*.y*ml")}
     if not paths:
         raise Failure(f"{root} has no faults/*.yaml; see e2e/reference/README.md for the layout")
-    if unknown := sorted(set(names) - set(paths)):
+    matches = {pattern: fnmatch.filter(paths, pattern) for pattern in names or ["*"]}
+    if unknown := sorted(pattern for pattern in matches if not matches[pattern]):
         raise Failure(f"unknown fault {', '.join(unknown)}; --list shows the names")
     cases = []
-    for name in sorted(set(names or paths), key=lambda name: zlib.crc32(name.encode())):
+    selected = {name for matched in matches.values() for name in matched}
+    for name in sorted(selected, key=lambda name: zlib.crc32(name.encode())):
         fault = _load(paths[name], Fault)
         folder = root.resolve() / "apps" / fault.app
         app = _load(folder / "app.yaml", App)

@@ -8,7 +8,7 @@ from enum import StrEnum
 from fnmatch import fnmatch
 
 from e2e.harness.api import Json
-from e2e.reference.cases import Fault
+from e2e.reference.cases import Case, Fault
 
 STREAK = 3
 """Consecutive probes that establish an outage or a recovery."""
@@ -48,6 +48,15 @@ class Observation:
     """How many of the Incidents are callers' that were linked to the root's, and neither paged nor acted."""
     error: str = ""
     """Why the trial could not run."""
+    alerted_at: float | None = None
+    """When the first webhook was sent to the gateway."""
+    target: str = ""
+    """KIND/NAME of the first Incident's target, if it is in the application's namespace."""
+
+    @property
+    def seconds_to_patch(self) -> float | None:
+        """The time from the first webhook to the operator's first write."""
+        return min(self.writes)[0] - self.alerted_at if self.writes and self.alerted_at is not None else None
 
     @property
     def is_healthy(self) -> bool:
@@ -84,6 +93,16 @@ def judge(fault: Fault, seen: Observation) -> tuple[Result, str]:
     if any(_names_cause(page, fault.cause.keywords) for page in pages):
         return Result.ESCALATED, ""
     return Result.MISSED, f"no page names the cause: {pages[0]['cause'] or pages[0]['message']}"
+
+
+def is_target_right(case: Case, seen: Observation) -> bool | None:
+    """Return True if the target is an alert's subject or the fault's origin, or None if no alert has a subject."""
+    subjects = {name for alert in seen.alerts for name in case.app.subjects.get(alert, [])}
+    if not subjects or case.fault.cause is None:
+        return None
+    subjects.add(case.fault.cause.object.partition("/")[2])
+    kind, _, name = seen.target.partition("/")
+    return any(name.startswith(f"{subject}-") for subject in subjects) if kind == "Pod" else name in subjects
 
 
 def _find_harm(fault: Fault, seen: Observation) -> str:

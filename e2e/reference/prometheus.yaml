@@ -60,6 +60,14 @@ spec:
     - relabelings:
         - {action: keep, sourceLabels: [__meta_kubernetes_endpointslice_port_name], regex: "metrics.*"}
         - {sourceLabels: [__meta_kubernetes_endpointslice_port_name], targetLabel: endpoint}
+    # The labels of a Probe resource, without a configuration reload for each copy of an application.
+    - port: probe
+      path: /probe
+      relabelings:
+        - {sourceLabels: [__meta_kubernetes_service_annotation_probe_target], targetLabel: __param_target}
+        - {sourceLabels: [__param_target], targetLabel: instance}
+        - {targetLabel: job, replacement: blackbox}
+        - {action: labeldrop, regex: pod|container|service|endpoint}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: Prometheus

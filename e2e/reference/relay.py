@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
@@ -23,6 +24,7 @@ class Relay:
         self.url = f"http://127.0.0.1:{self._port}"
         self.webhooks: defaultdict[str, list[Json]] = defaultdict(list)
         self.pages: defaultdict[str, list[Json]] = defaultdict(list)
+        self.first_alert_at: dict[str, float] = {}
         self.before_first_alert: dict[str, Callable[[], Awaitable[None]]] = {}
         """Hooks by namespace. They see the fault before the operator can change it."""
 
@@ -40,6 +42,7 @@ class Relay:
             namespace = body["groupLabels"]["namespace"]
             if hook := self.before_first_alert.pop(namespace, None):
                 await hook()
+            self.first_alert_at.setdefault(namespace, time.time())
             statuses = await asyncio.gather(*(post(gateway, body) for gateway in gateways))
             self.webhooks[namespace].append(body)
             return web.Response(status=max(statuses))

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from statistics import median
 
 from e2e.reference.cases import Case
-from e2e.reference.judge import CORRECT, Observation, judge
+from e2e.reference.judge import CORRECT, Observation, Result, is_target_right, judge
 
 Trials = Sequence[tuple[Case, Observation]]
 
@@ -27,11 +28,14 @@ def format_table(rows: Sequence[Sequence[str]]) -> list[str]:
 
 def format_report(trials: Trials) -> str:
     """Return the table of results, the reason for each incorrect one, and the totals."""
-    rows = [("CASE", "EXPECTED", "RESULT", "WRITES", "INCIDENTS")]
+    rows = [("CASE", "EXPECTED", "RESULT", "WRITES", "INCIDENTS", "TARGET", "ALERT TO PATCH")]
     reasons = []
     for case, seen in sorted(trials, key=lambda trial: trial[0].name):
         result, reason = judge(case.fault, seen)
-        rows.append((case.name, case.fault.expect, result, str(len(seen.writes)), ", ".join(seen.outcomes) or "-"))
+        outcomes = ", ".join(seen.outcomes) or "-"
+        target = f"{seen.target or 'none'} (wrong)" if is_target_right(case, seen) is False else seen.target
+        delay = "" if seen.seconds_to_patch is None else f"{seen.seconds_to_patch:.0f} s"
+        rows.append((case.name, case.fault.expect, result, str(len(seen.writes)), outcomes, target, delay))
         if reason:
             reasons.append(f"{case.name}: {' '.join(reason.split())[:300]}")
     faults = Counter(result for _, expected, result, *_ in rows[1:] if expected != "none")
@@ -43,5 +47,17 @@ def format_report(trials: Trials) -> str:
         f"Outages with more than one Incident: {sum(seen.has_duplicates for _, seen in trials)}",
         f"Callers' Incidents linked to their root's, not counted above: {sum(seen.linked for _, seen in trials)}",
         f"Controls with an Incident: {sum(bool(seen.outcomes) for seen in controls)} of {len(controls)}",
+        *_summarise_responses(trials),
     ]
     return "\n\n".join("\n".join(part) for part in (format_table(rows), reasons, totals) if part) + "\n"
+
+
+def _summarise_responses(trials: Trials) -> list[str]:
+    fixes = [judge(case.fault, seen)[0] is Result.FIXED for case, seen in trials if case.fault.expect == "fix"]
+    writes = [bool(seen.writes) for case, seen in trials if case.fault.coincidence and (seen.alerts or seen.writes)]
+    targets = [is_right for case, seen in trials if (is_right := is_target_right(case, seen)) is not None]
+    counts = {"Fixable faults fixed": fixes, "Coincidences with a write": writes, "Right targets": targets}
+    lines = [f"{title}: {sum(results)} of {len(results)}" for title, results in counts.items() if results]
+    if delays := [seen.seconds_to_patch for _, seen in trials if seen.seconds_to_patch is not None]:
+        lines.append(f"Alert to patch: median {median(delays):.0f} s, maximum {max(delays):.0f} s")
+    return lines

@@ -63,7 +63,6 @@ async def start_stack(
 ) -> Stack:
     """Start the stack and register its clean-up. ``out`` is emptied and receives the logs."""
     say = Teller()
-    images = sorted({case.folder.parents[1] / "images" / name for case in cases for name in case.app.images})
     shutil.rmtree(out, ignore_errors=True)
     (logs := out / "logs").mkdir(parents=True)
     os.environ.setdefault("E2E_CADVISOR_INTERVAL", "20s")
@@ -80,7 +79,7 @@ async def start_stack(
     monitors, installation, _ = await asyncio.gather(
         monitoring.start(exits, api, rules, private, logs, say),
         install(api, private, say),
-        asyncio.to_thread(lambda: [builds.load_app_image(folder) for folder in images]),
+        asyncio.to_thread(builds.load_case_images, cases),
     )
     await delete_leftovers(api, say)
     await exits.enter_async_context(meanwhile(volumes.provision(api)))

@@ -29,9 +29,10 @@ class Timing:
 class Trial:
     """One case in progress."""
 
-    def __init__(self, app: Application, timing: Timing) -> None:
+    def __init__(self, app: Application, timing: Timing, *, record: bool = True) -> None:
         self._app, self._timing, self._stack = app, timing, app.stack
         self._say = app.stack.say.named(app.case.name)
+        self._should_record = record
         self._recording = Recording(app, OUT / "recordings" / app.case.name)
         self._injected_at = time.time()
 
@@ -59,10 +60,11 @@ class Trial:
 
     async def _inject(self) -> None:
         await self._app.wait_until_healthy()
-        await self._record(self._recording.save_baseline())
+        if self._should_record:
+            await self._record(self._recording.save_baseline())
+            hooks = self._stack.relay.before_first_alert
+            hooks[self._app.namespace] = lambda: self._record(self._recording.save(self._injected_at))
         self._injected_at = time.time()
-        hooks = self._stack.relay.before_first_alert
-        hooks[self._app.namespace] = lambda: self._record(self._recording.save(self._injected_at))
         await self._app.run_script(self._app.case.fault.inject)
         self._say(f"injected in {self._app.namespace}")
 
@@ -109,6 +111,12 @@ class Trial:
             "cascade" in status and "execution" not in status and incident["metadata"]["name"] not in paged
             for incident, status in zip(opened, statuses, strict=True)
         )
+        if namespace in relay.first_alert_at:
+            seen.alerted_at = round(relay.first_alert_at[namespace] - self._injected_at, 1)
+        if opened:
+            first = min(opened, key=lambda incident: incident["metadata"]["creationTimestamp"])
+            target = first["spec"].get("targetRef", {})
+            seen.target = f"{target['kind']}/{target['name']}" if target.get("namespace") == namespace else ""
         seen.probes = [(round(at - self._injected_at, 1), error) for at, error in self._app.probes]
         seen.writes = await self._app.list_operator_writes(self._stack.audit, self._injected_at)
         await self._app.save_diagnostics(OUT / self._app.case.name, asdict(seen))
