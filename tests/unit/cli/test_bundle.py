@@ -14,7 +14,7 @@ from typer.testing import CliRunner, Result
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.bundles import writer
-from incident_commander.bundles.bundle import open_bundle
+from incident_commander.bundles.dump.loader import open_bundle
 from incident_commander.cli.apps import full_app
 from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.work.session import Connection, Session
