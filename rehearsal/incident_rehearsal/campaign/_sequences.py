@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import TypeVar
 
 from incident_commander.api.policy import GitOps, Mode
@@ -48,8 +49,12 @@ _PHASES = {
     "Verifying": 3,
     "Resolved": 2,
 }
+_FAULTS = tuple(name for name, event in EVENTS.items() if event.is_fault)
+_OBSTACLES = ("dependency-outage", "scale-beyond-capacity", "deleted-config")
+"""Events that keep new pods from starting, and so matter most around the operator's write."""
+_RELEASES = ("good-release", "good-release-with-failing-start", "rollback", "rollback-with-failing-start")
 _ACKNOWLEDGEMENTS, _COMMITS = ("claim", "silence"), ("unrelated-edit", "unrelated-release")
-_DETECTION_RATIO, _STOCK_RATIO, _THIRD_EVENT_RATIO = 0.7, 0.5, 0.3
+_DETECTION_RATIO, _STOCK_RATIO, _THIRD_EVENT_RATIO = 0.7, 0.6, 0.2
 
 
 def generate_sequence(rng: random.Random, seed: int, namespace: str, name: str) -> Trial:
@@ -64,7 +69,7 @@ def generate_sequence(rng: random.Random, seed: int, namespace: str, name: str) 
     service = ServiceSpec(namespace, name, kind, replicas, (*traits, "env-config", *in_git))
     has_detection = rng.random() < _DETECTION_RATIO
     policy: Object = {**({"gitOps": git_ops} if git_ops else {}), **({"detection": "Watch"} if has_detection else {})}
-    return Trial(
+    trial = Trial(
         seed,
         (service, ServiceSpec(namespace, "newsletter", replicas=1, traits=in_git)) if git_ops else (service,),
         (Fault(family, service.key, at),),
@@ -72,21 +77,36 @@ def generate_sequence(rng: random.Random, seed: int, namespace: str, name: str) 
         mode=mode,
         policy=policy,
         stock_monitoring=has_detection and rng.random() < _STOCK_RATIO,
-        second_events=tuple(_generate_events(rng, service, at)),
     )
+    return replace(trial, second_events=tuple(_generate_events(rng, trial)))
 
 
-def _generate_events(rng: random.Random, service: ServiceSpec, fault_at: float) -> Iterator[SecondEvent]:
+def _weigh_events(trial: Trial) -> dict[tuple[str, ...], float]:
+    """Weigh the groups of events by whether they can interact with the handling of the first fault."""
+    decisions, has_fault = {a.kind for a in trial.activities}, bool(FAMILIES[trial.faults[0].family].fixes)
+    is_written = has_fault and (trial.mode is Mode.AUTO or "approve" in decisions)
+    return {
+        _FAULTS: 4,
+        _OBSTACLES: 5 if is_written else 0.5,
+        _RELEASES: 12 if "reject" in decisions or not has_fault else 1.5,
+        _ACKNOWLEDGEMENTS: 3 if has_fault else 0,
+        _COMMITS: 12 if has_fault and "gitOps" in trial.policy else 0.3,
+        ("scale-up", "scale-down"): 0.7,
+    }
+
+
+def _generate_events(rng: random.Random, trial: Trial) -> Iterator[SecondEvent]:
     """Yield any event. A fault follows some, and all that change only the Incident's state."""
-    weights = dict.fromkeys(EVENTS, 1.0) | dict.fromkeys(("scale-up", "scale-down"), 0.3)
-    weights |= dict.fromkeys((*_ACKNOWLEDGEMENTS, "dependency-outage", "scale-beyond-capacity"), 2)
-    weights |= dict.fromkeys(_COMMITS, 7) if "gitops" in service.traits else {"unrelated-release": 0}
-    kind, phase = _draw(rng, weights), _draw(rng, _PHASES)
-    delay = 0.0 if phase in _BRIEF_PHASES else rng.choice((0, 30, 60, 120, 240)) + (0 if phase else fault_at + 10)
-    yield SecondEvent(kind, service.key, phase, delay)
+    (fault,), kind = trial.faults, rng.choice(_draw(rng, _weigh_events(trial)))
+    phases, delays = _PHASES, [0, 30, 60, 120, 240]
+    if kind in _OBSTACLES:
+        phases, delays = {"": 3, **dict.fromkeys(_BRIEF_PHASES, 0.5), "Verifying": 4}, [0, 30, 60]
+    phase = _draw(rng, phases | {"": 0} if kind in _ACKNOWLEDGEMENTS else phases)
+    delay = 0.0 if phase in _BRIEF_PHASES else rng.choice(delays) + (0 if phase else fault.at_seconds + 10)
+    yield SecondEvent(kind, fault.service, phase, delay)
     if kind in (*_ACKNOWLEDGEMENTS, "unrelated-release") or rng.random() < _THIRD_EVENT_RATIO:
-        fault = rng.choice([other for other, event in EVENTS.items() if event.is_fault and other != kind])
-        yield SecondEvent(fault, service.key, phase, delay + rng.randint(60, 600))
+        third = rng.choice([other for other in _FAULTS if other != kind])
+        yield SecondEvent(third, fault.service, phase, delay + rng.randint(60, 600))
 
 
 def _draw(rng: random.Random, weights: Mapping[_T, float]) -> _T:
