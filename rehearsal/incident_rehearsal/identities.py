@@ -44,6 +44,8 @@ _PATCHABLE = frozenset(
         "persistentvolumeclaims",
         "configmaps",
         "services",
+        "ingresses.networking.k8s.io",
+        "httproutes.gateway.networking.k8s.io",
     }
 )
 _RECONCILERS = (

@@ -12,12 +12,13 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_rehearsal.behaviour import Behaviour, Context
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
+from incident_rehearsal.dataplane._monitoring import RequestCounters, RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.simulation.test_deliberate_edits import merge
+from tests.unit.planning.test_harmful_changes import reroute
 
 SETTINGS = {"LAYOUT": "rows", "MAINTENANCE": "off"}
 
@@ -133,3 +134,23 @@ async def test_edit_waits_for_approval(opt_in, data, reason):
     status = await Shop(monitoring=RequestMonitoring, revert_harmful_edits=opt_in).run(lambda s: s.configure(**data))
     assert (status.phase, status.execution.attempts) == (Phase.AWAITING_APPROVAL, []), status.message
     assert reason in status.plan.approval_reason
+
+
+@pytest.mark.parametrize("kind", [kinds.INGRESS, kinds.HTTP_ROUTE], ids=lambda kind: kind.kind)
+async def test_opt_in_reverts_a_route(kind):
+    shop = Shop(revert_harmful_edits=True)
+    working, broken = (reroute(kind.kind, "", backend)[0]["spec"] for backend in ("web", "retired"))
+    shop.world.apply(kind, "shop", {"metadata": {"name": "web"}, "spec": working})
+
+    counters = RequestCounters()
+
+    def scrape_controller():
+        """Stand in for an ingress controller, which the simulator lacks."""
+        is_broken = shop.world.api.get(kind, "shop", "web")["spec"] != working
+        counters.add("/", 50, 0.0 if is_broken else 1.0, 0.01)
+        return RequestMonitoring().export({"namespace": "shop", "service": "web"}, counters)
+
+    shop.world.prometheus.exporters["http"] = scrape_controller
+    status = await shop.run(lambda _: shop.patch(kind, "web", spec=broken))
+    assert_fixed(status, [f"RevertChange {kind.kind}/web"])
+    assert "retired" in status.hypotheses[0].summary.partition(";")[0]

@@ -73,6 +73,9 @@ def diff_values(old: Any, new: Any, path: str = "", key: str = "", depth: int = 
         before, after = {_item_name(o): o for o in old}, {_item_name(o): o for o in new}
         for name in sorted(before.keys() | after.keys()):
             yield from diff_values(before.get(name), after.get(name), f"{path}[{name}]", name, depth + 1)
+    elif _is_route_list(old) and _is_route_list(new) and len(old) == len(new) and depth < _MAX_DEPTH:
+        for index, (was, now) in enumerate(zip(old, new, strict=True)):
+            yield from diff_values(was, now, f"{path}[{index}]", key, depth + 1)
     elif isinstance(old, str) and isinstance(new, str) and "\n" in old.strip() and "\n" in new.strip():
         yield from _diff_lines(old.split("\n"), new.split("\n"), path, key)
     else:
@@ -85,6 +88,11 @@ def _diff_lines(old: list[str], new: list[str], path: str, key: str) -> Iterator
             removed, added = "\n".join(old[start:end]).strip(), "\n".join(new[begin:stop]).strip()
             if removed != added:
                 yield Difference(f"{path} line {begin + 1}", key, removed or None, added or None)
+
+
+def _is_route_list(value: Any) -> bool:
+    """Return True for the rules or paths of an Ingress or HTTPRoute, which have no names and are too long to print."""
+    return isinstance(value, list) and bool(fields.mapping(value, 0).keys() & {"http", "backend", "backendRefs"})
 
 
 def _has_unique_names(items: list[Any]) -> bool:

@@ -6,6 +6,8 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_agents.diagnosis._attribution.findings import build_change_finding
+from incident_agents.diagnosis.engine import build_case, build_hypothesis
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
@@ -143,3 +145,35 @@ def test_labels_and_autoscaling_are_not_changes():
     shop.edit(kinds.CONFIG_MAP, {"metadata": {}}, {"metadata": {"labels": {"team": "a"}}})
     shop.edit(kinds.DEPLOYMENT, {"spec": {"replicas": 2}}, {"spec": {"replicas": 4}}, "kube-controller-manager")
     assert not list_changes(shop.evidence)
+
+
+def derive_facts(shop):
+    case, change = build_case(shop.evidence, None, at(900)), list_changes(shop.evidence)[0]
+    finding = build_change_finding(case, change, confidence=90, summary="", evidence=(), measured=True)
+    return build_hypothesis(finding).facts
+
+
+def test_finding_lists_the_writes_and_commands_for_every_object():
+    shop = Namespace()
+    shop.edit_config()
+    shop.roll_out("web", 1, "2")
+    facts = derive_facts(shop)
+    assert (facts["editedObjects"], facts["releasedWorkloads"]) == ("ConfigMap/web", "Deployment/web/1")
+    assert "inexactRevert" not in facts
+    assert facts["remedy"].endswith(
+        """kubectl patch ConfigMap/web -n shop --type=merge -p '{"data":{"WORKERS":"8"}}' && """
+        "kubectl rollout undo Deployment/web -n shop --to-revision=1"
+    )
+
+
+def test_command_omits_a_value_that_is_not_clearly_harmless():
+    shop = Namespace(mounted=True)
+    shop.edit(kinds.CONFIG_MAP, {"data": {"SEED": "q7Zp2LmX9vRt4KwB"}}, {"data": {"SEED": "1"}})
+    assert derive_facts(shop)["remedy"].endswith("kubectl incident changes -n shop")
+
+
+def test_finding_reports_the_part_of_a_change_that_cannot_be_reverted():
+    shop = Namespace()
+    shop.edit(kinds.NETWORK_POLICY, {"spec": {"podSelector": {}}}, None)
+    shop.roll_out("web", 1, "2")
+    assert derive_facts(shop)["inexactRevert"] == "NetworkPolicy/web remains deleted"
