@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
 from incident_commander.gateway.alerts.receiver import Receiver
@@ -67,3 +68,19 @@ async def test_every_name_of_the_workload_leads_to_the_same_fix(labels):
 async def test_a_doubtful_alert_is_escalated_without_a_write(labels):
     incident, writes = await release_failing_version({"service": "web"} | labels)
     assert (incident.status.phase, writes) == (Phase.ESCALATED, []), incident.status.message
+
+
+async def test_a_fault_of_the_alerted_service_loses_no_confidence_in_its_workloads_incident():
+    world = World(1, rules=())
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
+    world.add_node("node-1")
+    world.add_namespace("shop", managed=True)
+    Service(world, "shop", "web", lambda _: Behaviour(), ("1",), 2).deploy()
+    await system.engine.run(seconds=1000)
+    spec = world.api.get(kinds.SERVICE, "shop", "web")["spec"]
+    world.edit(kinds.SERVICE, "shop", "web", spec=spec | {"ports": [spec["ports"][0] | {"targetPort": "typo"}]})
+    await system.engine.run(seconds=90)
+    await system.receive({"alerts": [{"labels": {"alertname": "TargetDown", "namespace": "shop", "service": "web"}}]})
+    await system.engine.run(seconds=30)
+    status = system.incidents()[0].status
+    assert (status.target, status.cause, status.confidence) == ("Deployment/web", "ServiceWrongPort", 90)
