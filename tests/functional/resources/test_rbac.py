@@ -28,9 +28,10 @@ POLICIES = ("notificationpolicies", "remediationpolicies")
 BREAKER = "incident-commander-circuit-breaker"
 
 PATCHED = (*WORKLOADS, *SCALING, "configmaps", "nodes", "persistentvolumeclaims", "pods", "pods/resize", "services")
+ROUTES = (kinds.INGRESS.resource, kinds.HTTP_ROUTE.resource)
 MADE = ("jobs.batch", "networkpolicies.networking.k8s.io")
 EXECUTOR_WRITES = (
-    {("patch", kind) for kind in (*PATCHED, "jobs.batch", "replicasets.apps")}
+    {("patch", kind) for kind in (*PATCHED, *ROUTES, "jobs.batch", "replicasets.apps")}
     | {(verb, kind) for kind in MADE for verb in ("create", "delete")}
     | {("delete", "pods"), ("create", "pods/eviction")}
 )
@@ -105,7 +106,6 @@ FOR_DIAGNOSIS = (
     kinds.API_SERVICE,
     kinds.CONFIG_MAP,
     kinds.ENDPOINTS,
-    kinds.HTTP_ROUTE,
     kinds.INGRESS_CLASS,
     kinds.LEASE,
     kinds.MUTATING_WEBHOOK,
