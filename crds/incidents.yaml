@@ -619,15 +619,15 @@ spec:
                           UnschedulableResources, UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, VolumeClaimPending,
                           NodeCordoned, ImageNotFound, ImagePullUnauthorized, ImageRegistryUnreachable, ConfigMissing, VolumeMountFailed,
                           PodSandboxFailed, BadCommand, CrashAfterRollout, CrashLoop, ConfigurationChanged, HarmfulChange,
-                          RolloutStuck, WorkInProgress, MemoryLimitTooLow, MemoryLeak, ProbeMisconfigured, AppNotAnswering,
-                          ApplicationError, PortConflict, VolumePermissionDenied, VolumeFull, ResourceLimitReached, RBACForbidden,
-                          ScaledToZero, ReplicasChanged, RemovedByController, TargetGone, ServiceSelectsNothing, ServiceWrongPort,
-                          ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure, TLSCertificateInvalid,
-                          NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted, DatabaseCredentialsInvalid,
-                          DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog,
-                          CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow,
-                          HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure,
-                          NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
+                          RolloutStuck, WorkInProgress, MemoryLimitTooLow, MemoryLeak, ProbeMisconfigured, ReplicaDegraded,
+                          AppNotAnswering, ApplicationError, PortConflict, VolumePermissionDenied, VolumeFull, ResourceLimitReached,
+                          RBACForbidden, ScaledToZero, ReplicasChanged, RemovedByController, TargetGone, ServiceSelectsNothing,
+                          ServiceWrongPort, ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure,
+                          TLSCertificateInvalid, NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted,
+                          DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted,
+                          MessageQueueBacklog, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge,
+                          DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady,
+                          NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
                           SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted,
                           Unknown]
                       object:
@@ -930,16 +930,17 @@ spec:
                         UnschedulableResources, UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, VolumeClaimPending,
                         NodeCordoned, ImageNotFound, ImagePullUnauthorized, ImageRegistryUnreachable, ConfigMissing, VolumeMountFailed,
                         PodSandboxFailed, BadCommand, CrashAfterRollout, CrashLoop, ConfigurationChanged, HarmfulChange, RolloutStuck,
-                        WorkInProgress, MemoryLimitTooLow, MemoryLeak, ProbeMisconfigured, AppNotAnswering, ApplicationError,
-                        PortConflict, VolumePermissionDenied, VolumeFull, ResourceLimitReached, RBACForbidden, ScaledToZero,
-                        ReplicasChanged, RemovedByController, TargetGone, ServiceSelectsNothing, ServiceWrongPort, ServiceProtocolMismatch,
-                        DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure, TLSCertificateInvalid, NetworkPolicyBlocks,
-                        DependencyDown, FaultInjected, DatabaseConnectionsExhausted, DatabaseCredentialsInvalid, DatabaseReadOnly,
-                        DatabaseLockContention, ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog, CPUThrottled, CPUSaturated,
-                        DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum, HPACannotScale,
-                        JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty, KubeletDown,
-                        ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown, ControlPlaneDown,
-                        CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted, Unknown]
+                        WorkInProgress, MemoryLimitTooLow, MemoryLeak, ProbeMisconfigured, ReplicaDegraded, AppNotAnswering,
+                        ApplicationError, PortConflict, VolumePermissionDenied, VolumeFull, ResourceLimitReached, RBACForbidden,
+                        ScaledToZero, ReplicasChanged, RemovedByController, TargetGone, ServiceSelectsNothing, ServiceWrongPort,
+                        ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure, TLSCertificateInvalid,
+                        NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted, DatabaseCredentialsInvalid,
+                        DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog,
+                        CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow,
+                        HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure,
+                        NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
+                        SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted,
+                        Unknown]
                     object:
                       description: The object that the runbook was applied to.
                       type: object
@@ -1557,17 +1558,17 @@ spec:
                             UnschedulableResources, UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, VolumeClaimPending,
                             NodeCordoned, ImageNotFound, ImagePullUnauthorized, ImageRegistryUnreachable, ConfigMissing, VolumeMountFailed,
                             PodSandboxFailed, BadCommand, CrashAfterRollout, CrashLoop, ConfigurationChanged, HarmfulChange,
-                            RolloutStuck, WorkInProgress, MemoryLimitTooLow, MemoryLeak, ProbeMisconfigured, AppNotAnswering,
-                            ApplicationError, PortConflict, VolumePermissionDenied, VolumeFull, ResourceLimitReached, RBACForbidden,
-                            ScaledToZero, ReplicasChanged, RemovedByController, TargetGone, ServiceSelectsNothing, ServiceWrongPort,
-                            ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure, TLSCertificateInvalid,
-                            NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted, DatabaseCredentialsInvalid,
-                            DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog,
-                            CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow,
-                            HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure,
-                            NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
-                            SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted,
-                            Unknown]
+                            RolloutStuck, WorkInProgress, MemoryLimitTooLow, MemoryLeak, ProbeMisconfigured, ReplicaDegraded,
+                            AppNotAnswering, ApplicationError, PortConflict, VolumePermissionDenied, VolumeFull, ResourceLimitReached,
+                            RBACForbidden, ScaledToZero, ReplicasChanged, RemovedByController, TargetGone, ServiceSelectsNothing,
+                            ServiceWrongPort, ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure,
+                            TLSCertificateInvalid, NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted,
+                            DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted,
+                            MessageQueueBacklog, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge,
+                            DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady,
+                            NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown,
+                            NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused,
+                            ExhaustionPredicted, Unknown]
                         object:
                           description: The object that the runbook was applied to.
                           type: object
@@ -2981,16 +2982,16 @@ spec:
                               NodeCordoned, ImageNotFound, ImagePullUnauthorized, ImageRegistryUnreachable, ConfigMissing,
                               VolumeMountFailed, PodSandboxFailed, BadCommand, CrashAfterRollout, CrashLoop, ConfigurationChanged,
                               HarmfulChange, RolloutStuck, WorkInProgress, MemoryLimitTooLow, MemoryLeak, ProbeMisconfigured,
-                              AppNotAnswering, ApplicationError, PortConflict, VolumePermissionDenied, VolumeFull, ResourceLimitReached,
-                              RBACForbidden, ScaledToZero, ReplicasChanged, RemovedByController, TargetGone, ServiceSelectsNothing,
-                              ServiceWrongPort, ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure,
-                              TLSCertificateInvalid, NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted,
-                              DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted,
-                              MessageQueueBacklog, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss,
-                              TrafficSurge, DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked,
-                              NodeNotReady, NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown,
-                              NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused,
-                              ExhaustionPredicted, Unknown]
+                              ReplicaDegraded, AppNotAnswering, ApplicationError, PortConflict, VolumePermissionDenied, VolumeFull,
+                              ResourceLimitReached, RBACForbidden, ScaledToZero, ReplicasChanged, RemovedByController, TargetGone,
+                              ServiceSelectsNothing, ServiceWrongPort, ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted,
+                              DNSResolutionFailure, TLSCertificateInvalid, NetworkPolicyBlocks, DependencyDown, FaultInjected,
+                              DatabaseConnectionsExhausted, DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention,
+                              ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog, CPUThrottled, CPUSaturated, DiskSaturated,
+                              NetworkLatency, PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed,
+                              CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown,
+                              KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed,
+                              ReconciliationPaused, ExhaustionPredicted, Unknown]
                           confidence:
                             description: Confidence in percent, capped at 40, which is too low to trigger any action.
                             type: integer
