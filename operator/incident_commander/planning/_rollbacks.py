@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from contextlib import suppress
 from datetime import datetime
 
-from incident_commander.actions.abort_rollout import ROLLOUT_HASH
 from incident_commander.actions.action import Situation
 from incident_commander.actions.rollback_rollout import select_revisions
 from incident_commander.actions.rollouts import desired_pods
@@ -14,6 +13,7 @@ from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.owners import ROLLOUT_HASH
 from incident_commander.evidence.kube.revisions import Revision, list_skipped_revisions
 from incident_commander.planning._change_steps import MEASURED_HARM
 from incident_commander.planning.replacement.order import find_restored_revision

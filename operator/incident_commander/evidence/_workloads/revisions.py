@@ -28,6 +28,7 @@ from incident_commander.evidence.kube.pod_history import (
     has_run,
     may_have_served,
 )
+from incident_commander.evidence.kube.pods import Container
 from incident_commander.evidence.kube.revisions import (
     Revision,
     ends_with_restart,
@@ -107,7 +108,7 @@ class RevisionHistory:
         selected = (c for pod in released for c in pods.containers(pod) if container in (None, c.name))
         return any(map(has_run, selected)) if released else None
 
-    def is_stuck_starting(self, failing: Sequence[tuple[Object, pods.Container]]) -> bool:
+    def is_stuck_starting(self, failing: Sequence[tuple[Object, Container]]) -> bool:
         """Return True if these containers have not been ready since they started, and neither is any new pod.
 
         They must all belong to the newest revision.
