@@ -123,7 +123,7 @@ async def test_of_a_fix_that_is_undone_are_three_more(seed: int) -> None:
     assert status.finished_at is not None
     # The fault is still there: what its alerts tell later is news to the people who have the Incident now.
     gateway, others = writes(run, until=status.finished_at + timedelta(seconds=30))
-    assert others <= UNDONE
+    assert others <= UNDONE + 1, "the prediction agent also publishes a forecast of the CPU usage"
     assert others == writes(run)[1], "nothing but alerts comes after the end"
     assert gateway + others <= BOUND
 

@@ -102,8 +102,8 @@ THROTTLED = Scenario(
 
 
 def _prepare_harmful_fix(world: World) -> Stage:
-    """Set up a throttled service that sizes its worker pool by its CPU limit, and has no memory for more workers."""
-    demand = [0.29]
+    """Set up a new, throttled service that sizes its worker pool by its CPU limit and has no memory to spare."""
+    demand = [0.1]
 
     def program(context: Context) -> Behaviour:
         workers = 2 if context.pod["spec"]["containers"][0]["resources"]["limits"]["cpu"] == "300m" else 4
@@ -116,7 +116,7 @@ def _prepare_harmful_fix(world: World) -> Stage:
 
     service = Service.generate(world, program, cpu="300m")
     service.deploy()
-    after = world.rng.uniform(600, 900)
+    after = world.rng.uniform(20, 30)
 
     def rise() -> None:
         demand[0] = 0.8

@@ -76,7 +76,7 @@ async def list_fixed_causes(files, path, old, new):
         ("value: fast", "value: [", ()),
     ],
 )
-async def test_a_template_edit_ends_a_pause_only_for_the_causes_that_it_can_fix(old, new, causes, newline):
+async def test_a_template_edit_is_a_possible_fix_only_for_the_causes_that_it_can_fix(old, new, causes, newline):
     files = FILES | {PATH: TEMPLATE.replace("\n", newline)}
     assert await list_fixed_causes(files, PATH, old, new) == set(causes)
 
