@@ -137,8 +137,10 @@ def _iter_doubts(case: Case, outage: Outage, change: Change) -> Iterator[str]:
     elif not list_traffic(outage) and not (symptom.quantity is Quantity.AVAILABILITY and symptom.points[-1][1] == 0):
         yield "no request rate shows whether the traffic changed"
     dependants = change.workloads.union(*(transitive_callers(graph, ref) for ref in change.workloads))
-    for reading in outage.stepped[1:]:
-        if reading.subject in case.by_ref and reading.subject not in (*dependants, outage.workload.ref):
+    for reading in outage.stepped:
+        # A changed proxy can fail the requests that it counts for a backend, but not those that the backend counts.
+        is_seen_by_proxy = reading.exporter in change.workloads
+        if reading.subject in case.by_ref and reading.subject not in dependants and not is_seen_by_proxy:
             yield f"{reading.subject}, which does not depend on it, got worse too"
     for ref in sorted(outage.path.intersection(case.by_ref) - dependants):
         if case.list_unhealthy_pods(case.by_ref[ref]):

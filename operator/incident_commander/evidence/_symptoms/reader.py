@@ -68,7 +68,7 @@ class SymptomReader:
             return None
         is_check = signal.quantity is Quantity.GAUGE and condition.sign < 0 and max(v for _, v in points) == 1
         promql, selector = tree.format_node(value), tree.list_selectors(value)[0]
-        traffic = signal.traffic and own(await self.query(shorten_ranges(signal.traffic, window)))
+        traffic = own(await self.query(shorten_ranges(signal.traffic, window))) if signal.traffic else None
         first, *others = (identify(series.labels).items() for series in own(inputs) or results)
         symptom = Symptom(
             fingerprint="",

@@ -27,17 +27,17 @@ NAME = re.compile(r"[a-zA-Z_][a-zA-Z0-9_:]*")
 def walk(node: Node) -> Iterator[Node]:
     """Yield a node and its descendants, in the order of the text."""
     yield node
-    children: Iterable[Node | None] = ()
+    children: Iterable[Node] = ()
     match node:
         case Binary():
             children = (node.left, node.right)
         case Call():
             children = node.arguments
         case Aggregate():
-            children = (node.parameter, node.expression)
+            children = _list_arguments(node)
         case Subquery():
             children = (node.expression,)
-    for child in filter(None, children):
+    for child in children:
         yield from walk(child)
 
 
@@ -110,7 +110,7 @@ def format_node(node: Node) -> str:
             return f"{_format_names(node.function)}({', '.join(map(format_node, node.arguments))})"
         case Aggregate():
             grouping = f" {'without' if node.without else 'by'} ({_format_names(*node.labels)}) "
-            arguments = ", ".join(map(format_node, filter(None, (node.parameter, node.expression))))
+            arguments = ", ".join(map(format_node, _list_arguments(node)))
             return f"{node.operator}{grouping if node.labels or node.without else ''}({arguments})"
     matching, operator = node.matching, node.operator + (" bool" if node.bool_ else "")
     if matching.on or matching.labels or matching.group:
@@ -118,6 +118,10 @@ def format_node(node: Node) -> str:
         operator += matching.group and f" {matching.group} ({_format_names(*matching.include)})"
     left, right = (f"({format_node(n)})" if isinstance(n, Binary) else format_node(n) for n in (node.left, node.right))
     return f"{left} {operator} {right}"
+
+
+def _list_arguments(node: Aggregate) -> tuple[Node, ...]:
+    return (node.expression,) if node.parameter is None else (node.parameter, node.expression)
 
 
 def _format_selector(node: Selector) -> str:
