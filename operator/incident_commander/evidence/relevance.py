@@ -11,14 +11,13 @@ from datetime import timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
+from incident_commander.evidence._workloads.changes import list_changes
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.graph import Edge, Relation, build_graph
 from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import selects
-from incident_commander.evidence.kube.revisions import list_revisions
 from incident_commander.evidence.kube.topology import Topology
-from incident_commander.evidence.rescalings import find_recent_scaling
 from incident_commander.evidence.sessions import find_session_holders
 from incident_commander.ports import Object
 
@@ -141,11 +140,11 @@ def _describe_contention(evidence: Evidence, topology: Topology, ref: TargetRef)
 def _has_recent_change(evidence: Evidence, topology: Topology, ref: TargetRef) -> bool:
     """Return True if the workload is a recent Job, or was recently scaled or updated."""
     workload = _find(topology, ref)
-    if workload is None or find_recent_scaling(evidence, workload) is not None:
-        return workload is not None
-    history = list_revisions(workload, evidence.objects)
-    since = fields.created(workload) if ref.kind == "Job" else history[0].since if len(history) > 1 else None
-    return since is not None and evidence.captured_at - since <= _RECENT_CHANGE_WINDOW
+    if ref.kind == "Job":
+        created = fields.created(workload)
+        return created is not None and evidence.captured_at - created <= _RECENT_CHANGE_WINDOW
+    changes = list_changes(evidence, _RECENT_CHANGE_WINDOW)
+    return any(str(written) == str(ref) for change in changes for written in change.objects)
 
 
 def _reaches(edges: Iterable[Edge], start: str, end: str) -> bool:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.symptoms._timeline import list_pod_edits
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
-from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
 from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.workload import Workload
@@ -31,7 +31,9 @@ def find_alert_after_change(case: Case, workload: Workload, at: datetime) -> Ale
         return None
     others = (other for other in case.workloads if other is not workload and other.namespace == workload.namespace)
     has_later_change = any(
-        at + SAME_CHANGE_WINDOW < when <= first.starts_at for other in others for when in _list_change_times(other)
+        at + SAME_CHANGE_WINDOW < when <= first.starts_at
+        for other in others
+        for when in _list_change_times(case, other)
     )
     return None if has_later_change else first
 
@@ -40,7 +42,7 @@ def _get_namespace(alert: Alert) -> str:
     return alert.labels.get("namespace", "")
 
 
-def _list_change_times(workload: Workload) -> list[datetime]:
-    edit = find_config_edit(workload)
-    rolled_out_at = workload.revisions[0].since if workload.revisions else fields.created(workload.object)
-    return [at for at in (rolled_out_at, edit.at if edit is not None else None) if at is not None]
+def _list_change_times(case: Case, workload: Workload) -> list[datetime]:
+    loaded = (edit.at for edit in list_pod_edits(case, workload) if edit.effective)
+    deployed_at = workload.revisions[-1].since if workload.revisions else fields.created(workload.object)
+    return list(filter(None, (deployed_at, *loaded)))

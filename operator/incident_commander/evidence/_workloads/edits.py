@@ -36,7 +36,7 @@ _MAX_ROLLOUT_PAUSE = timedelta(minutes=1)
 _MAX_REVISION_LAG = timedelta(minutes=2)
 """With the Recreate strategy, a ReplicaSet appears only after the old pods have stopped."""
 _CONTROLLER_MANAGER = "kube-controller-manager"
-_WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
+_WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT)
 
 
 class ChangeKind(enum.Enum):
