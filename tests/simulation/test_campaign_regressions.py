@@ -6,7 +6,7 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign.model import Activity, Disruption, Fault, Inputs, ServiceSpec, Trial
+from incident_rehearsal.campaign.model import Activity, Disruption, Fault, Inputs, SecondEvent, ServiceSpec, Trial
 from incident_rehearsal.campaign.run import Simulation, run_trial
 from tests.simulation.test_fault_families import compose
 
@@ -102,3 +102,13 @@ def test_a_line_that_ready_replicas_also_log_is_not_quoted_as_the_cause():
     trace = run_without_violations(compose("erroring-pod"))
     assert "gets HTTP 500" in trace
     assert "reports: starting" not in trace
+
+
+@pytest.mark.parametrize(
+    ("family", "kind"), [("missing-image", "scale-beyond-capacity"), ("grown-working-set", "deadlock")]
+)
+def test_a_long_verification_window_does_not_delay_the_page_for_a_new_outage(family, kind):
+    service = ServiceSpec("shop", "cart", "StatefulSet", 3, ("ordered",))
+    event = SecondEvent(kind, service.key, "Verifying", 60)
+    trial = Trial(1, (service,), (Fault(family, service.key, 700),), second_events=(event,))
+    assert "(Verifying)" in run_without_violations(trial)

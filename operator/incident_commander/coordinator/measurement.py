@@ -38,7 +38,9 @@ from incident_commander.evidence.runway import read_runway
 from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
+from incident_commander.verification._effect import MEASURED_KINDS
 from incident_commander.verification._gather import read_state
+from incident_commander.verification._new_outage import has_lasting_outage
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
 from incident_commander.verification.delivery import is_fix_untested
@@ -84,6 +86,12 @@ async def observe(
         is_stalled = observation.progress in (RolloutProgress.FAILING, RolloutProgress.WAITING)
         if attempt is not None and is_stalled and is_fix_untested(attempt, plan, target, evidence.objects):
             observation = replace(observation, progress=RolloutProgress.UNTESTED, failed_permanently=False)
+        elif since is not None and is_stalled and observation.result(WORKLOAD_HEALTHY) is CheckResult.FAIL:
+            kind = kinds.find_kind_by_name(target.kind) if target.kind in MEASURED_KINDS else None
+            workload = find(evidence.objects, kind, target.namespace, target.name) if kind else None
+            members = list_pods(workload, evidence.objects) if workload else []
+            if has_lasting_outage(incident.spec.alerts, members, since, clock.now()):
+                observation = replace(observation, failed_permanently=True)
     if (
         attempt is not None
         and since is not None

@@ -1,0 +1,21 @@
+"""End a verification early when its window would hide an outage from on-call. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+
+from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.pod_history import may_have_served
+from incident_commander.ports import Object
+
+_MAX_WAIT = timedelta(minutes=5)
+
+
+def has_lasting_outage(alerts: Sequence[Alert], members: Sequence[Object], since: datetime, now: datetime) -> bool:
+    """Return True if an alert since the fix has fired for five minutes, pods are unready and none is starting."""
+    is_overdue = any(a.status is AlertStatus.FIRING and since < a.starts_at <= now - _MAX_WAIT for a in alerts)
+    unready = [pod for pod in members if not (pods.is_ready(pod) or pods.is_terminating(pod) or pods.is_finished(pod))]
+    is_starting = any(fields.text(pod, "spec", "nodeName") and not may_have_served(pod) for pod in unready)
+    return is_overdue and bool(unready) and not is_starting
