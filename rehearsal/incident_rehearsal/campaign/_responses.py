@@ -87,14 +87,25 @@ class ResponseMonitor:
         if event.kind is not kinds.INCIDENT:
             return
         old, new = event.old, event.object
-        if dig(old, "status", "phase") == "Diagnosing" or dig(old, "status", "hypotheses") != dig(
-            new, "status", "hypotheses"
-        ):
+        has_new_cause = dig(old, "status", "hypotheses") != dig(new, "status", "hypotheses")
+        if dig(old, "status", "phase") == "Diagnosing" or has_new_cause or self._has_judged_own_change(event):
             self._diagnosed_at[uid_of(new)] = self._clock.elapsed()
         if dig(new, "spec", "claim") not in (None, dig(old, "spec", "claim")):
             for key in self._families:
                 if self._site.workloads[key].is_target_of(new) or key in self._site.faulty_nodes:
                     self._claimed_at[key] = self._clock.elapsed()
+
+    def _has_judged_own_change(self, event: WatchEvent) -> bool:
+        """Return True for a verification's verdict on pods that no user has released since the fix.
+
+        Its page reports the present failure, for which the fix is the suspect.
+        """
+        old, new = (dig(incident, "status", "verification", "result") for incident in (event.old, event.object))
+        return new not in (None, old) and any(
+            self._site.workloads[key].is_target_of(event.object) and write.at > self._observer.releases[key][-1][0]
+            for write in self._observer.writes
+            for key in write.services
+        )
 
     def _sample(self) -> None:
         now, silences = self._clock.elapsed(), len(self._site.world.alertmanager.silences)

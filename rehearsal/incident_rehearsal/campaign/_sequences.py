@@ -97,7 +97,8 @@ def _weigh_events(trial: Trial) -> dict[tuple[str, ...], float]:
 
 def _generate_events(rng: random.Random, trial: Trial) -> Iterator[SecondEvent]:
     """Yield any event. A fault follows some, and all that change only the Incident's state."""
-    (fault,), kind = trial.faults, rng.choice(_draw(rng, _weigh_events(trial)))
+    (fault,), group = trial.faults, _draw(rng, _weigh_events(trial))
+    kind = rng.choice(group)
     phases, delays = _PHASES, [0, 30, 60, 120, 240]
     if kind in _OBSTACLES:
         phases, delays = {"": 3, **dict.fromkeys(_BRIEF_PHASES, 0.5), "Verifying": 4}, [0, 30, 60]

@@ -174,9 +174,10 @@ def _is_independent(family: Family) -> bool:
 
     That excludes faults that involve nodes, shared ConfigMaps, several namespaces, or special policies or alerts.
     """
+    if family.has_request_alerts:
+        return False
     is_shared = "shared-config" in family.needs or any(isinstance(step, SetNode) for step in family.steps)
     is_special = family.without or family.limits or family.disabled_alerts or family.situations
-    is_special = is_special or family.has_request_alerts
     return family.spread == 1 and not (is_shared or is_special or any(c.name or c.namespace for c in family.companions))
 
 

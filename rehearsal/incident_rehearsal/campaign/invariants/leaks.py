@@ -12,7 +12,6 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import EVENT_COMPONENT, OPERATOR_NAMESPACE
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence._promql_syntax import PromQLError
 from incident_rehearsal.campaign.invariants.paging import list_pagers
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.system import RehearsedSystem
@@ -54,7 +53,7 @@ def check_forecast(system: RehearsedSystem, incident: Incident) -> Iterator[Viol
         return
     try:
         value, samples = float(forecast.current), system.world.prometheus.evaluate(prediction.usage, forecast.at)
-    except (ValueError, PromQLError):
+    except ValueError:  # This includes invalid PromQL.
         return
     sources = {s.labels.get("namespace", namespace) for s in samples if math.isclose(s.value, value, rel_tol=0.05)}
     if sources and namespace not in sources:

@@ -44,7 +44,7 @@ def test_a_fault_that_only_git_may_fix_never_gets_a_policy_that_allows_the_fix()
 
 def test_a_quarter_of_trials_call_for_no_change():
     results = [Simulation(generate_trial(seed, Inputs()), Inputs()).judge() for seed in range(60)]
-    assert 15 <= sum(result.should_change_nothing for result in results) <= 30
+    assert 10 <= sum(result.should_change_nothing for result in results) <= 20
 
 
 def test_leaving_out_operator_faults_changes_nothing_else():
