@@ -43,6 +43,7 @@ WORKLOADS = {
     "obs/blackbox": {},
     "edge/traefik": {},
     "edge/issuer": {},
+    "obs/watcher": {},
 }
 IPS = {key: f"10.1.0.{number}" for number, key in enumerate(WORKLOADS, 1)}
 POD_SUFFIX = "-5d4f8c7b9-2xk4v"
@@ -157,6 +158,15 @@ CASES = {
     "instance=10.96.0.9:80": "bank/cards",
     "job=ledger instance=10.0.0.1:9100": f"{OPERATOR_NAMESPACE}/n1",
     f"pod=audit{POD_SUFFIX}": "bank/audit",
+    "node=10.1.0.2": "bank/ledger",
+    "edge/traefik node=10.1.0.2:80": "bank/ledger",
+    "bank/audit node=10.0.0.1": "bank/audit",
+    "node=10.0.0.1": f"{OPERATOR_NAMESPACE}/n1",
+    "namespace=bank node=10.9.9.9": "bank/",
+    "obs/watcher instance=https://partner.example.net": "obs/",
+    "obs/watcher url=https://partner.example.net ? probe_success == 0": "obs/",
+    "obs/watcher instance=https://partner.example.net ? up == 0": "obs/watcher",
+    "bank/audit url=https://partner.example.net ? rate(client_errors[5m]) > 1": "bank/audit",
     # Names
     "job=portal grpc_service=ledger": "bank/portal",
     "bank/portal exported_instance=ledger": "bank/portal",

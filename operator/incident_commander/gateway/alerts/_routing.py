@@ -14,7 +14,7 @@ from incident_commander.api.names import DNS_LABEL
 from incident_commander.gateway.alerts._directory import Directory
 from incident_commander.gateway.alerts.targets import TargetFinder
 from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.intake._subjects.hosts import parse_location
+from incident_commander.intake._subjects.hosts import is_ip_address, parse_location
 from incident_commander.intake._subjects.origin import is_certainly_foreign, list_differences
 from incident_commander.intake._subjects.readings import Form, Rank, Readings, is_from_platform, list_readings
 from incident_commander.intake._subjects.record import record_target
@@ -72,6 +72,9 @@ class Router:
             if (route := await self._find_recorded(alert, permits) or await self._infer(alert, permits)) is not None:
                 return route
             lane = lane or await self._find_labelled_lane(alert, candidates, permits)
+            if lane.target is not None and not _is_conclusive(alert, lane) and is_ip_address(lane.target.name):
+                alert = record_target(alert, None, "no node or pod has the address in its labels")
+                lane = await self._find_labelled_lane(alert, Candidates(candidates.namespace, ()), permits)
         if lane.target is not None and lane.target.kind == kinds.NAMESPACE.kind:
             return IgnoreReason.NAMESPACE_DELETED
         # Kubernetes' own metrics mean a real namespace, so the diagnosis reports it as deleted.
@@ -184,13 +187,18 @@ def _is_named_directly(alert: Alert, candidates: Candidates) -> bool:
         return True
     if first.kind in _SCRAPE_KINDS and re.search("exporter|metrics", first.name) and "job" in alert.labels:
         return False
-    for best in list_readings(alert, use_expression=False).entries[:1]:
+    readings = list_readings(alert, use_expression=False)
+    has_address = any(r.form is Form.ADDRESS and not is_ip_address(r.value) for r in readings.entries)
+    for best in readings.entries[:1]:
         if first.kind == kinds.NODE.kind:
-            is_request = best.form in (Form.UPSTREAM, Form.ROUTE, Form.ADDRESS) and best.label != "instance"
+            is_request = best.form in (Form.UPSTREAM, Form.ROUTE, Form.ADDRESS) and best.label not in (
+                "instance",
+                "node",
+            )
             return not is_request and best.rank is not Rank.DESTINATION
         if first.kind not in _SCRAPE_KINDS:
             return best.value == first.name or not best.label.startswith(("dst", "dest"))
-        return best.value == first.name
+        return best.value == first.name and not (has_address and list_readings(alert).is_check)
     return True
 
 

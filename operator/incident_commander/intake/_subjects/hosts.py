@@ -39,3 +39,8 @@ def parse_location(text: str) -> Location | None:
     if host in ("localhost", "::1", "::") or host.startswith(("127.", "0.")) or host.isdigit():
         return None
     return Location(host, match["port"] or "", match["path"] or ("/" if match["scheme"] else ""))
+
+
+def is_ip_address(text: str) -> bool:
+    """Return True for an IP address, with or without a port."""
+    return (location := parse_location(text)) is not None and location.is_ip

@@ -16,6 +16,7 @@ from incident_commander.api.incident import Alert
 from incident_commander.evidence.alert_expression import list_selectors
 from incident_commander.evidence.exporter_labels import find_exporter_labels
 from incident_commander.evidence.promql import Selector
+from incident_commander.intake._subjects.hosts import is_ip_address
 from incident_commander.intake.spelling import Layer, parse_label_name
 
 
@@ -77,6 +78,8 @@ class Readings:
     """Whether the expression measures a process or pod itself, even if that is an exporter."""
     has_namespace_filter: bool
     """Whether the expression restricts namespaces without naming a single one."""
+    is_check: bool
+    """Whether the scrape target checks the addresses in its labels, rather than calling them to serve requests."""
 
 
 _FORMS = {
@@ -107,6 +110,7 @@ _PLACEHOLDERS = frozenset({"", "unknown", "none", "-", "_", "*"})
 _PLATFORM = re.compile(r"state-metrics|kubelet|cadvisor|(node|windows|smartctl)[-_]exporter|node-problem-detector")
 _COLLECTOR = re.compile(r"\b(collector|otelcol|alloy|beyla|tempo|grafana-agent|pushgateway|statsd|telegraf|blackbox)\b")
 _RELAY = re.compile(r"exporter|probe|ingress|proxy|nginx|traefik|envoy|kong|apisix|caddy|skipper|burrow|minion|gateway")
+_CHECK = re.compile(r"probe|blackbox|uptime|synthetic|gatus|pinger|(?:http|health|url)[-_]?check|checker")
 _OWN_METRIC = re.compile(r"up$|(scrape|process|go|kube|container)_")
 _LITERAL_PATTERN = re.compile(r"\^?((?:[-\w/:@]|\\?\.(?![*+]))+)(\.[*+])?\$?")
 _MAX_VALUE_LENGTH, _MAX_READINGS = 512, 24
@@ -140,6 +144,8 @@ def list_readings(alert: Alert, *, use_expression: bool = True) -> Readings:
         path=labels.get("path", ""),
         is_collected=_COLLECTOR.search(reporter) is not None,
         is_about_reporter=bool(selectors) and all(_OWN_METRIC.match(selector.metric or "") for selector in selectors),
+        is_check="://" in labels.get("instance", "")
+        or any(map(_CHECK.search, (reporter, *(selector.metric or "" for selector in selectors)))),
         has_namespace_filter=any(
             _rank_namespace(matcher.label) is not None and matcher.label not in labels
             for selector in selectors
@@ -183,7 +189,7 @@ def _classify_value(label: str, value: str) -> tuple[Rank, Form | None]:
     rank, form = _classify_label(label)
     if value.startswith("/"):
         return rank, None
-    if form is None and (".svc" in value or (label == "node" and "@" in value)):
+    if form is None and (".svc" in value or (label == "node" and ("@" in value or is_ip_address(value)))):
         return Rank.HINT, None if _UNRELATED_WORDS.search(" ".join(_split_words(label))) else Form.ADDRESS
     if form is Form.ADDRESS and label != "instance" and "." not in value and ":" not in value:
         return Rank.HINT, Form.MENTION if label.endswith(

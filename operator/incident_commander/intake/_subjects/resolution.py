@@ -62,9 +62,9 @@ class _Search:
 
     def run(self) -> Subject | None:
         """Try the readings in order. Later ones can only narrow the first match."""
-        entries = self._readings.entries
+        entries, probers = self._readings.entries, self._find_probers()
         for position, reading in enumerate(entries):
-            matches, meaning = self._look_up(reading), _MEANINGS.get(reading.form, "its name or its Service")
+            matches, meaning = self._look_up(reading) - probers, _MEANINGS.get(reading.form, "its name or its Service")
             for other in entries[position + 1 :] if matches else ():
                 options = {backend for key in matches for backend in self._index.list_backends(key) or [key]}
                 if len(options) > 1:
@@ -80,7 +80,16 @@ class _Search:
                     return Subject(target, target.namespace, f"label {reading.label} has {meaning}")
                 if not self._scope and not self._readings.is_collected:
                     self._scope = self._home = key.namespace
+        if probers:
+            return Subject(None, self._home, "the probed address belongs to no workload of this cluster")
         return self._explain_no_match()
+
+    def _find_probers(self) -> set[Key]:
+        """Return the scrape target's workload if it only reports on an external address."""
+        readings = self._readings
+        if not (self._is_external and readings.is_check) or readings.is_about_reporter or readings.is_collected:
+            return set()
+        return {key for r in readings.entries if r.label in ("pod", "job") for key in self._look_up(r)}
 
     def _explain_no_match(self) -> Subject | None:
         readings = self._readings
