@@ -24,11 +24,13 @@ _CATEGORIES = {
     "access control": re.compile(
         r"\b(?:o?auth\w*|oidc|saml|sso|ldap|jwt|login|acls?|rbac|roles?|permissions?|anon\w*|allow\w*|den(?:y|ied)\w*"
         r"|(?:white|black|block) ?list\w*|blocked|ban(?:ned)?|trusted|cors|csrf|m?tls|ssl\w*|hba|\w*secur(?:e|ity)"
+        r"|(?:un)?signed|signatures?|verify|hmac|jwks|mfa|2 fa|t?otp|captcha|ca|revoked?|restrict\w*|admin only|cidrs?"
+        r"|(?:ip|geo) (?:filter|block)\w*|block (?:ips?|countries|bots)|(?:public|guest|remote) access"
         r"|service account|source ranges?|protected|firewall|waf|(?:return|respond|status) 40[13])\b"
     ),
     "a maintenance switch": re.compile(
         r"\b(?:maint(?:enance)?|read ?only|drain\w*|paused?|suspend\w*|offline|freeze|frozen|lockdown|kill ?switch"
-        r"|downtime|(?:return|respond|status) 503)\b"
+        r"|shed(?:ding)?|(?:dis|en)able writes?|writes? (?:dis|en)abled|downtime|(?:return|respond|status) 503)\b"
     ),
 }
 _TUNING = re.compile(r"\b(?:timeout|size|mem|memory|workers?|threads?|pool|cache|buffers?|packet|connections?|delay)\b")
@@ -63,7 +65,9 @@ def is_database_service(service: Object) -> bool:
 
 def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Object]) -> str | None:
     name = _split_words(*context, change.key)
-    if change.is_amount and _TUNING.search(_split_words(change.key)):
+    # The last words say what a number is: AUTH_TIMEOUT is a duration, but WORKER_PAUSED is a switch.
+    *tuned, rest = _TUNING.split(_split_words(change.key))
+    if change.is_amount and tuned and not any(pattern.search(rest) for pattern in (_LOCATION, *_CATEGORIES.values())):
         return None
     if any(
         "@" in value if change.is_endpoint else holds_secret(change.key, value) for value in (change.old, change.new)
