@@ -25,6 +25,7 @@ RULES = {
     "Success": ('sum(rate(calls_total{code="200"}[10m])) / sum(rate(calls_total[10m])) < 0.95', FAILING),
     "Complement": ('1 - sum(rate(calls_total{code="200"}[1h])) / sum(rate(calls_total[1h])) > 0.05', FAILING),
     "Count": ('sum(increase(calls_total{code="500"}[10m])) > 20', FAILING),
+    "PerCode": ('sum by (code) (rate(calls_total{code="500"}[5m])) > 0.1', FAILING),
     "PerPod": ('rate(calls_total{code="500"}[5m]) > 0.1', FAILING),
     "BurnRate": (
         'max(slo:ratio1h{slo="web"} > 14.4 * 0.001) without (window) '

@@ -38,7 +38,7 @@ def test_a_slow_climb_is_not_dated_by_its_end():
     assert find_step(sample([0.1] * 20 + [0.1 + n / 50 for n in range(60)]), 1, 1.0).last_normal_at < 15 * 35
 
 
-@pytest.mark.parametrize("values", [[], [0.3], [0.3] * 50, [0, 0] + [0.3] * 50, [0.3, 0.31] * 25])
+@pytest.mark.parametrize("values", [[], [0.3], [0.3] * 50, [-0.73] * 50, [0, 0] + [0.3] * 50, [0.3, 0.31] * 25])
 def test_a_series_without_a_different_baseline_has_no_step(values):
     assert find_step(sample(values), 1, 0.05) is None
 

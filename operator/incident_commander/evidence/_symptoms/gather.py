@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
+from itertools import islice
 
 from incident_commander.api.detection import is_detected
 from incident_commander.api.evaluation import is_measured
@@ -41,6 +42,7 @@ from incident_commander.ports import Metrics
 from incident_commander.ports.metrics import Rule, RuleSource
 
 _MAX_ALERTS, _MAX_CONDITIONS, _MAX_READINGS, _MAX_SPLITS, _MAX_COMPARISONS = 4, 3, 4, 4, 8
+_MAX_COMPARED_RULES, _MAX_COMPARED_CONDITIONS = 400, 2
 
 _Readings = Sequence[Condition]
 """The ways to confine one condition to the namespace. The first with data is used."""
@@ -83,12 +85,14 @@ async def measure_symptoms(
     return symptoms, gaps
 
 
-def _plan(rule: AlertRule, rules: Sequence[Rule], tenant: Tenant, labels: Mapping[str, str]) -> list[_Readings]:
+def _plan(
+    rule: AlertRule, rules: Sequence[Rule], tenant: Tenant, labels: Mapping[str, str], limit: int | None = None
+) -> list[_Readings]:
     """Return the rule's distinct conditions on application series."""
     # A tenant chooses its Service names and hosts, so they unlock no expression that it also chose.
     owner = tenant if rule.is_loaded else Tenant(tenant.namespace)
     distinct: dict[Node, _Readings] = {}
-    for condition in iter_conditions(rule.expression):
+    for condition in islice(iter_conditions(rule.expression), limit):
         expanded = expand_recorded(condition.value, rules, {"namespace": tenant.namespace, **rule.labels})
         if is_about_application(expanded):
             values = (value for node in (expanded, condition.value) for value in iter_confined(node, owner, labels))
@@ -106,11 +110,12 @@ def _is_service_level(readings: _Readings) -> bool:
 async def _find_other_conditions(
     reader: SymptomReader, rules: Sequence[Rule], tenant: Tenant, now: datetime
 ) -> list[_Readings]:
-    """Return the error and latency conditions of all rules whose metrics exist in the namespace."""
+    """Return the error and latency conditions of the rules whose metrics exist in the namespace."""
     recording = [rule for rule in rules if not rule.is_alert]
     by_metric: dict[str, list[_Readings]] = {}
-    for rule in list_namespace_rules(rules, tenant.namespace):
-        for readings in filter(_is_service_level, _plan(rule, recording, tenant, {})):
+    own_first = sorted(rules, key=lambda rule: tenant.namespace not in f"{rule.expression} {rule.labels}")
+    for rule in islice(list_namespace_rules(own_first, tenant.namespace), _MAX_COMPARED_RULES):
+        for readings in filter(_is_service_level, _plan(rule, recording, tenant, {}, _MAX_COMPARED_CONDITIONS)):
             by_metric.setdefault(tree.get_metric(tree.list_selectors(readings[0].value)[0]), []).append(readings)
     names = "|".join(filter(tree.NAME.fullmatch, by_metric))
     count = Aggregate("count", Selector((Matcher(METRIC_NAME, "=~", names),)), (METRIC_NAME,), False)

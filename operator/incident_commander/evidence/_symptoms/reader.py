@@ -14,6 +14,7 @@ from incident_commander.evidence._promql_syntax import (
     Aggregate,
     Binary,
     Call,
+    Matcher,
     Node,
     Number,
     PromQLError,
@@ -23,11 +24,12 @@ from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.signals import (
     Condition,
     derive_signal,
+    is_internal_state,
     is_outcome,
     shorten_ranges,
 )
-from incident_commander.evidence._symptoms.steps import Points
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.evidence._symptoms.steps import Points, average
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom, get_baseline
 from incident_commander.evidence.lookback import measure_lookback
 from incident_commander.ports import Metrics, Query, Series
 
@@ -41,6 +43,7 @@ _PER_POD_LABELS = frozenset(
 )
 _ADDRESS = re.compile(r"(?:[\d.]+|\[[\da-f:]+\]):\d+")
 _POD_SUFFIX = re.compile(r"(?:(?:-[bcdfghjklmnpqrstvwxz2456789]{6,10})?-[a-z0-9]{5}|-\d+)$")
+_REFUSAL = "(?i)40[137]|429|4xx|unauth.*|forbidden|.*denied|resource_?exhausted|rate_?limited"
 _MAX_SERIES, _MAX_SERVICES = 100, 20
 _HISTORY_BEFORE_ALERT, _MAX_HISTORY = timedelta(minutes=75), timedelta(hours=12)
 _STEP_SECONDS, _MAX_POINTS = 15, 720
@@ -74,7 +77,7 @@ class SymptomReader:
             fingerprint="",
             metric=tree.get_metric(selector) or "the alert's value",
             promql=promql,
-            quantity=Quantity.AVAILABILITY if is_check else signal.quantity,
+            quantity=Quantity.AVAILABILITY if is_check and not is_internal_state(value) else signal.quantity,
             sign=condition.sign,
             threshold=condition.threshold,
             scrape_seconds=scrape,
@@ -83,8 +86,13 @@ class SymptomReader:
             traffic=None if traffic is None else _combine(traffic, sum),
             labels=dict(sorted(set(first).intersection(*others))),
         )
-        if not splits or symptom.step is None:
+        if not splits or (step := symptom.step) is None:
             return symptom
+        if signal.traffic and signal.quantity is Quantity.ERROR_RATIO:
+            for matcher in _list_refusal_matchers(own(inputs))[:1]:
+                refused = await self.query(tree.add_matchers(shorten_ranges(signal.traffic, window), matcher))
+                if _accounts_for_step(_combine(own(refused), sum), symptom):
+                    symptom = replace(symptom, is_refusal=True)
         by_label = {}
         for label in _select_split_labels(value, own(inputs))[:splits]:
             groups: dict[str, list[Series]] = {}
@@ -93,7 +101,7 @@ class SymptomReader:
             by_label[label] = {name: _combine(group, worst) for name, group in groups.items() if name}
         matchers = tree.list_selectors(value)[-1].matchers  # a ratio's total, which includes new status codes
         new = Binary("unless", Selector(matchers), Selector(matchers, None, window))
-        appeared = await self.query(_limit(new), datetime.fromtimestamp(symptom.step.first_bad_at, UTC))
+        appeared = await self.query(_limit(new), datetime.fromtimestamp(step.first_bad_at, UTC))
         return replace(symptom, splits=by_label, began_as_new_series=bool(own(appeared)))
 
     async def read_services(self, condition: Condition) -> list[Symptom]:
@@ -137,6 +145,23 @@ class SymptomReader:
             if inputs := await self.query(counts, self._alerted_at):
                 return inputs + await self.query(counts, earlier)
         return []
+
+
+def _list_refusal_matchers(inputs: Sequence[Series]) -> list[Matcher]:
+    pairs = {pair for series in inputs for pair in series.labels.items()}
+    return [Matcher(k, "=~", _REFUSAL) for k, v in sorted(pairs) if re.fullmatch(_REFUSAL, v) and is_outcome(k, v)]
+
+
+def _accounts_for_step(requests: Points, symptom: Symptom) -> bool:
+    """Return True if the rise in these requests per second is most of the rise in an error ratio."""
+    if (step := symptom.step) is None:
+        return False
+    rates = dict(requests)
+    shares = [(at, rates.get(at, 0) / total) for at, total in symptom.traffic or () if total]
+    part, whole = (
+        (average(p, step.first_bad_at) or 0) - (get_baseline(p, step) or 0) for p in (shares, symptom.points)
+    )
+    return part > whole / 2
 
 
 def _limit(node: Node) -> Node:

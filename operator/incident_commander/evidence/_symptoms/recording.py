@@ -20,6 +20,7 @@ _FIELDS = (
     "scrape_seconds",
     "window_seconds",
     "began_as_new_series",
+    "is_refusal",
 )
 
 
@@ -68,4 +69,5 @@ def _decode(parts: dict[str, list[Series]]) -> Symptom:
         splits=splits,
         labels=parts["labels"][0].labels,
         began_as_new_series=settings["began_as_new_series"] == "True",
+        is_refusal=settings.get("is_refusal") == "True",
     )

@@ -62,7 +62,10 @@ def expand_recorded(node: Node, rules: Sequence[Rule], labels: Mapping[str, str]
         if not isinstance(selector, Selector) or selector.range_seconds or selector.offset_seconds:
             return selector
         metric = tree.get_metric(selector)
-        recording = [rule for rule in rules if not rule.is_alert and rule.name == metric]
+        recording = [rule for rule in rules if rule.name == metric and not rule.is_alert]
+        # SLO generators record one metric with hundreds of rules, which differ in a constant label.
+        for label, _, value in (matcher for matcher in selector.matchers if matcher.operator == "="):
+            recording = [rule for rule in recording if rule.labels.get(label, value) == value]
         try:
             inlined = {_inline(rule, selector): rule for rule in recording}
         except PromQLError:

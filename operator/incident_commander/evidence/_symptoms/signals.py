@@ -34,6 +34,11 @@ _AVERAGES = frozenset({"rate", "irate", "avg_over_time", "min_over_time", "max_o
 _TOTALS = frozenset({"increase", "sum_over_time", "count_over_time"})
 PLATFORM_METRIC = re.compile(r"(?:kube|kubelet|container|node)_|(?:up|ALERTS)$")
 """Series about Kubernetes objects and scrapes, which the objects' own status explains better."""
+_INTERNAL_STATE = re.compile(
+    r"(?:^|[_:])(?:hits?|miss(?:es)?|evict[a-z]*|cpu|gc|bytes|size|length|age|lag|behind|uptime|timestamp|is_leader)"
+    r"(?:_(?:total|sum|count|bucket|seconds|ms|duration|pause|ratio|rate|max|master))*(?::|$)",
+    re.IGNORECASE,
+)
 _SECONDS_PER_UNIT = {"seconds": 1.0, "milliseconds": 1e-3, "ms": 1e-3, "microseconds": 1e-6}
 
 
@@ -86,11 +91,22 @@ def is_outcome(label: str, value: str) -> bool:
     return bool(_OUTCOME_LABEL.search(label) or (label != "le" and _STATUS_CODE.match(value)))
 
 
+def is_internal_state(node: Node) -> bool:
+    """Return True for a cache, size, age or role. These can look like errors or latency, but restarts move them."""
+    matchers = [matcher for selector in tree.list_selectors(node)[:1] for matcher in selector.matchers]
+    if any(m.label != "le" and _STATUS_CODE.match(m.value) for m in matchers):
+        return False
+    return any(_INTERNAL_STATE.search(m.value) for m in matchers if m.label == "__name__" or is_outcome(m.label, ""))
+
+
 def derive_signal(condition: Condition) -> Signal:
     """Classify a condition, after removing the constants and filters around its value."""
     condition = _unwrap(condition)
     value = condition.value
     metrics = [tree.get_metric(selector) for selector in tree.list_selectors(value)]
+    is_quotient = any(isinstance(n, Binary) for n in tree.walk(value)) or "_bucket" in "".join(metrics)
+    if is_internal_state(value):
+        return Signal(condition, Quantity.RATE if _is_counted(value) and not is_quotient else Quantity.GAUGE)
     if isinstance(value, Call) and value.function == "histogram_quantile" and len(value.arguments) == 2:
         counted = _to_rate(tree.add_matchers(value.arguments[1], Matcher("le", "=", "+Inf")))
         return _build_distribution(condition, metrics, counted)
@@ -109,8 +125,9 @@ def derive_signal(condition: Condition) -> Signal:
         total = tree.rewrite_matchers(value, lambda matchers: (m for m in matchers if not is_outcome(m.label, m.value)))
         if total == value or condition.sign < 0:
             return Signal(condition, Quantity.RATE)
-        if not isinstance(value, Aggregate):
-            value, total = (Aggregate("sum", n, _list_outcome_labels(value), without=True) for n in (value, total))
+        outcomes = _list_outcome_labels(value)
+        if not isinstance(value, Aggregate) or set(outcomes).isdisjoint(value.labels) == value.without:
+            value, total = (Aggregate("sum", n, outcomes, without=True) for n in (value, total))
         return derive_signal(Condition(Binary("/", value, total), 1, None))
     if condition.sign < 0 or any(isinstance(n, Binary) for n in tree.walk(value)):
         return Signal(condition, Quantity.GAUGE)

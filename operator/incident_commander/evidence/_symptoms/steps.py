@@ -16,6 +16,7 @@ Points = Sequence[tuple[float, float]]
 _BASELINE_POINTS, _MIN_BEFORE, _MIN_AFTER = 40, 5, 2
 _MIN_DEVIATIONS = 4
 _MIN_RELATIVE_SIZE = 0.25
+_ROUNDING_ERROR = 1e-9
 _ONSET_FRACTION = 0.1
 """The part of the step at which a sample counts as affected."""
 _RECOVERED_POINTS = 8
@@ -67,7 +68,7 @@ def _locate(values: Sequence[float], threshold: float | None) -> tuple[int, floa
     history = min(history, history[-_RECOVERED_POINTS:], key=median)
     before = median(history)
     size, noise = fmean(values[split:]) - before, median(abs(value - before) for value in history)
-    is_step = size > max(_MIN_DEVIATIONS * noise, _MIN_RELATIVE_SIZE * before)
+    is_step = size > max(_MIN_DEVIATIONS * noise, _MIN_RELATIVE_SIZE * before, _ROUNDING_ERROR * abs(before))
     was_breached = threshold is not None and median(values[:split][-_RECOVERED_POINTS:]) > threshold
     if was_breached and (earlier := _locate(values[:split], threshold)):
         return earlier

@@ -71,6 +71,8 @@ class Symptom:
     """The labels that identify the service."""
     began_as_new_series: bool = False
     """Whether an input series appeared at the step. Its rate then shows one scrape later."""
+    is_refusal: bool = False
+    """Whether the step consists of responses that deny access or enforce a rate limit."""
 
     @cached_property
     def step(self) -> Step | None:

@@ -31,6 +31,8 @@ class Tenant:
     hosts: frozenset[str] = frozenset()
     callers: frozenset[str] = frozenset()
     """The namespaces that may forward alerts to this one."""
+    namesakes: frozenset[str] = frozenset()
+    """The namespaces whose names extend this one's. A proxy's ``shop-api-web-80`` may belong to ``shop-api``."""
 
     @classmethod
     def of(cls, namespace: str, objects: Iterable[Object], namespaces: Iterable[Object] = ()) -> Tenant:
@@ -38,9 +40,11 @@ class Tenant:
         own = [obj for obj in objects if fields.namespace(obj) == namespace]
         hosts = {fields.text(rule, "host") for obj in own for rule in fields.items(obj, "spec", "rules")}
         hosts |= {str(host) for obj in own for host in fields.mapping(obj, "spec").get("hostnames") or ()}
+        namespaces = list(namespaces)
+        namesakes = frozenset(name for name in map(fields.name, namespaces) if name.startswith(f"{namespace}-"))
         consent = Consent(namespaces)
         callers = frozenset(caller for caller in consent.callers if consent.allows(caller, namespace))
-        return cls(namespace, frozenset(map(fields.name, own)), frozenset(hosts - {""}), callers)
+        return cls(namespace, frozenset(map(fields.name, own)), frozenset(hosts - {""}), callers, namesakes)
 
     def for_alert(self, alert: Alert) -> Tenant:
         """Return the tenant in which an alert is measured: a consenting caller if it forwarded the alert."""
@@ -65,6 +69,8 @@ class Tenant:
         service, _, namespace = host.partition(".")
         if host in self.hosts or (service in self.names and namespace == self.namespace):
             return True
+        if any(re.match(rf"{re.escape(name)}-(?![a-z0-9]+(?:@|$))", matcher.value) for name in self.namesakes):
+            return False
         backend = re.fullmatch(rf"(?:httproute/)?{re.escape(self.namespace)}([-_/])(.*)", matcher.value)
         return backend is not None and any(backend[2].startswith(name + backend[1]) for name in self.names)
 
