@@ -6,11 +6,13 @@ from urllib.parse import quote_plus
 
 import pytest
 
+from incident_agents.diagnosis._attribution.caveats import iter_caveats
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert
 from incident_commander.evidence._symptoms.recording import decode_symptoms, encode_symptoms
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.evidence import build_target_ref
 from incident_rehearsal.behaviour import Behaviour
@@ -157,3 +159,65 @@ async def test_recorded_symptoms_replay_unchanged():
     symptoms = (await shop.gather()).symptoms
     assert symptoms[0].splits
     assert decode_symptoms(list(encode_symptoms(symptoms))) == list(symptoms)
+
+
+@pytest.mark.parametrize(
+    ("ratios", "rate", "caveat"),
+    [
+        ([0.5] * 4, 0.03, "fewer than"),
+        ([0.6, 0.6, 0.5, 0.4, 0.3, 0.2], 10, "recovering"),
+        ([0.9] * 2 + [0.4] * 8, 10, ""),
+        ([0.5, 0.2] * 6, 10, ""),
+        ([0.1, 0.2, 0.3, 0.3], 1, ""),
+    ],
+)
+def test_a_random_or_fading_step_has_a_caveat(ratios, rate, caveat):
+    points = [(15.0 * n, value) for n, value in enumerate([0] * 20 + ratios)]
+    symptom = Symptom("f", "calls", "", Quantity.ERROR_RATIO, 1, 0.05, 15, 60, points, [(at, rate) for at, _ in points])
+    assert [caveat in text for text in iter_caveats(symptom, symptom.step)] == [True] * bool(caveat)
+
+
+@pytest.mark.parametrize(("code", "is_automatic"), [("403", False), ("404", True)])
+async def test_a_release_that_denies_requests_needs_approval(code, is_automatic):
+    class ClientErrors(RequestMonitoring):
+        def build_rules(self):
+            return (replace(r, expression=r.expression.replace("5..", "[45]..")) for r in super().build_rules())
+
+        def export(self, labels, counters):
+            for name, own, value in super().export(labels, counters):
+                is_error = own.get(self.status_label, "").startswith("5")
+                yield name, {**own, self.status_label: code} if is_error else own, value
+
+    shop = Shop(ClientErrors())
+    shop.web.roll_out(tag="failing")
+    hypotheses = await shop.diagnose()
+    assert (hypotheses[0].cause, authorises_revert(hypotheses)) == (Cause.HARMFUL_CHANGE, is_automatic)
+
+
+async def test_a_change_that_trades_latency_for_errors_may_be_a_mitigation():
+    shop = Shop()
+    shop.web.roll_out(tag="slow")
+    shop.wait(300)
+    shop.web.roll_out(tag="failing")
+    hypotheses = await shop.diagnose()
+    assert ("mitigation" in hypotheses[0].summary, authorises_revert(hypotheses)) == (True, False)
+
+
+async def test_a_new_pod_that_is_slow_is_not_replaced():
+    shop = Shop()
+    shop.outside["web"] = {"delay_seconds": 4}
+    names = (pod["metadata"]["name"] for pod, _ in shop.world.kubelet.running())
+    shop.world.api.delete(kinds.POD, "shop", next(name for name in names if name.startswith("web")))
+    (replica,) = (h for h in await shop.diagnose() if h.cause is Cause.REPLICA_DEGRADED)
+    assert (replica.confidence < 50, "warming up" in replica.summary) == (True, True)
+
+
+async def test_a_release_off_the_known_path_is_named_with_its_command():
+    shop = Shop()
+    hidden = shop.add("tax")
+    shop.wait(200)
+    hidden.roll_out(tag="harmless")
+    shop.degrade("web")
+    (suspect,) = (h for h in await shop.diagnose() if h.cause is Cause.HARMFUL_CHANGE)
+    assert (suspect.confidence < 50, authorises_revert([suspect])) == (True, False)
+    assert "kubectl rollout undo Deployment/tax" in suspect.facts["remedy"]

@@ -47,6 +47,8 @@ class Outage:
     """Every series that got worse at about the same time, the alert's first."""
     steady: Sequence[Reading]
     """The error and latency series that did not."""
+    compared: Sequence[Reading]
+    """All error and latency series but the alert's, including those that got worse at another time."""
 
     @property
     def on_path(self) -> list[Symptom]:
@@ -89,7 +91,7 @@ def find_outages(case: Case) -> Iterator[Outage]:
         path = transitive_callees(graph, ref) | {ref, main.exporter}
         if main.symptom.step and case.is_in_scope(ref, case.by_ref[ref].namespace):
             steady = [r for r in others if r not in ongoing and _has_recent_samples(case, r.symptom)]
-            yield Outage(main.symptom, main.symptom.step, case.by_ref[ref], path, [main, *stepped], steady)
+            yield Outage(main.symptom, main.symptom.step, case.by_ref[ref], path, [main, *stepped], steady, others)
 
 
 def _resolve(case: Case, symptom: Symptom) -> Reading:

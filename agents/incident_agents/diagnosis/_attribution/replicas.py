@@ -7,6 +7,7 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from incident_agents.diagnosis._attribution.caveats import iter_caveats
 from incident_agents.diagnosis._attribution.outages import Outage
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
@@ -14,7 +15,7 @@ from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence._symptoms.steps import Points, Step, average
-from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.evidence.queries import pod_pattern
@@ -22,6 +23,7 @@ from incident_commander.ports import Object
 
 NORMAL, AFFECTED = 0.2, 0.5
 """Positions on a step, where 0 is the baseline and 1 is the new level."""
+_WARM_UP_SECONDS = 300
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,8 +104,12 @@ def find_degraded_replica(outage: Outage, workload: Workload) -> Finding | None:
 def _build_finding(outage: Outage, replicas: Replicas, pod: Object, peers: Sequence[Object]) -> Finding:
     workload, name = replicas.workload, fields.name(pod)
     value, usual = (replicas.symptom.format_value(replicas.get_current(p) or 0) for p in (pod, peers[0]))
+    caveat, created = next(iter_caveats(replicas.symptom, replicas.step), ""), fields.created(pod)
+    is_new = created is not None and replicas.symptom.points[-1][0] - created.timestamp() < _WARM_UP_SECONDS
+    if is_new and replicas.symptom.quantity is not Quantity.ERROR_RATIO and not replicas.began_healthy([pod]):
+        caveat = "it is new and may still be warming up"
     # Members with their own data or role, such as a primary, differ by design.
-    is_replaceable = workload.kind == "Deployment" and not has_claims(workload.object)
+    is_replaceable = workload.kind == "Deployment" and not has_claims(workload.object) and not caveat
     verb, advice = (
         (("delete", "pod"), "Replace the pod") if is_replaceable else (("logs",), "Check the pod's role and log")
     )
@@ -113,7 +119,8 @@ def _build_finding(outage: Outage, replicas: Replicas, pod: Object, peers: Seque
         workload,
         [pod],
         confidence=estimate(Basis.OBSERVED, "baseline", "peers") if is_replaceable else MAX_REMARK_CONFIDENCE,
-        summary=f"{outage.describe()}; only pod {name} is affected, at {value} against {usual} for its peers",
+        summary=f"{outage.describe()}; only pod {name} is affected, at {value} against {usual} for its peers"
+        + (caveat and f", but {caveat}"),
         evidence=[outage.cite()],
         facts={"remedy": Remedy(advice, command=command)},
         affected=[outage.workload],

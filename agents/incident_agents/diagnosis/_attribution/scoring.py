@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
 
+from incident_agents.diagnosis._attribution.caveats import iter_caveats, was_in_outage
 from incident_agents.diagnosis._attribution.outages import Outage
 from incident_agents.diagnosis._attribution.replicas import Replicas, iter_replicas
 from incident_agents.diagnosis._attribution.traffic import find_traffic_change, list_traffic
@@ -57,7 +58,7 @@ def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> li
     recent = (
         c for c in changes if _is_on_path(case, outage, c) and c.effective and c.effective[-1].end.timestamp() >= since
     )
-    suspects = [_score(case, outage, change, findings) for change in recent]
+    suspects = [_apply_caveats(outage, _score(case, outage, change, findings)) for change in recent]
     suspects.sort(key=lambda suspect: (suspect.standing, suspect.change.at), reverse=True)
     close = [s for s in suspects if s.standing >= Standing.PLAUSIBLE and s.change.kind is not ChangeKind.RESTART]
     if len(close) > 1:
@@ -66,6 +67,29 @@ def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> li
             reason = f"{other.object.short_ref} was {other.verb} at about the same time"
             suspects[suspects.index(suspect)] = replace(suspect, standing=Standing.PLAUSIBLE, reason=reason)
     return suspects
+
+
+def list_unlinked_suspects(case: Case, outage: Outage) -> list[Suspect]:
+    """Return the namespace's changes at the onset that are off the known path, which lacks addresses inside images."""
+    changes = list_changes(case.evidence, timedelta(hours=1, seconds=case.now.timestamp() - outage.onset[0]))
+    return [
+        Suspect(change, Standing.PLAUSIBLE, f"{outage.workload.short_ref} is not known to depend on it")
+        for change in reversed(changes)
+        if change.effective and change.main_edit.object.namespace == outage.workload.namespace
+        if not _is_on_path(case, outage, change) and _score(case, outage, change, ()).standing >= Standing.PLAUSIBLE
+    ]
+
+
+def _apply_caveats(outage: Outage, suspect: Suspect) -> Suspect:
+    if suspect.standing is not Standing.MEASURED:
+        return suspect
+    caveats = list(iter_caveats(outage.symptom, outage.step))
+    caveats += (
+        f"it may be a mitigation: {reading.symptom.noun} at {reading.subject} was already beyond its threshold"
+        for reading in outage.compared
+        if reading.subject in outage.path and was_in_outage(reading.symptom, suspect.change.at.timestamp())
+    )
+    return replace(suspect, standing=Standing.PLAUSIBLE, reason=caveats[0]) if caveats else suspect
 
 
 def _is_on_path(case: Case, outage: Outage, change: Change) -> bool:

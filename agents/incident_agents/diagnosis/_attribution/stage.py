@@ -9,7 +9,7 @@ from datetime import timedelta
 from incident_agents.diagnosis._attribution.findings import build_change_finding
 from incident_agents.diagnosis._attribution.outages import Outage, find_outages
 from incident_agents.diagnosis._attribution.replicas import describe_affected_pods, find_degraded_replica
-from incident_agents.diagnosis._attribution.scoring import Standing, Suspect, score_changes
+from incident_agents.diagnosis._attribution.scoring import Standing, Suspect, list_unlinked_suspects, score_changes
 from incident_agents.diagnosis._attribution.traffic import describe_affected_group, find_traffic_change
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
@@ -49,6 +49,9 @@ def attribute(case: Case, ranked: Sequence[Finding]) -> list[Finding]:
             findings = [best, *(_subordinate(finding, best, outage) for finding in findings)]
     if not any(finding.confidence >= CONFIDENCE_THRESHOLD for finding in findings):
         findings += filter(None, [_suspect_last_change(case)])
+        for outage in find_outages(case):
+            if (unlinked := _suspect_unlinked_change(case, outage)) and all(f.key != unlinked.key for f in findings):
+                findings.append(unlinked)
     return sorted(findings, key=lambda finding: -finding.confidence)
 
 
@@ -122,6 +125,15 @@ def _suspect_last_change(case: Case) -> Finding | None:
                 measured=False,
             )
             return replace(finding.shorten(), analyser=_ANALYSER)
+    return None
+
+
+def _suspect_unlinked_change(case: Case, outage: Outage) -> Finding | None:
+    """Name a change off the known request path with its command, at a confidence that yields no plan."""
+    for suspect in list_unlinked_suspects(case, outage):
+        if _is_revertible(case, suspect):
+            finding = _build_finding(case, outage, suspect, ()).shorten()
+            return replace(finding, confidence=MAX_REMARK_CONFIDENCE, analyser=_ANALYSER)
     return None
 
 
