@@ -6,7 +6,7 @@ import pytest
 
 from incident_commander.api._failure import CurrentFailure, OutageMode
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Alert, Claim, Phase, Snooze
+from incident_commander.api.incident import Alert, Claim, Outcome, Phase, Snooze
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
 from incident_commander.coordinator._failure.identity import Symptoms, identify_baseline
@@ -85,6 +85,18 @@ def test_another_alert(phase, before, after, spec, cause, expected):
 def test_only_a_users_failing_revision_is_new(phase, revision, is_failing, expected):
     board = wait_in(phase, DOWN)
     assert is_new(board, DOWN, revision=revision, released_at=later(300), is_release_failing=is_failing) is expected
+
+
+@pytest.mark.parametrize("before", [DEGRADED, DOWN])
+def test_losing_the_old_pods_of_a_stalled_release_is_new_once(before):
+    assert is_new(wait_in(Phase.AWAITING_APPROVAL, before), DOWN, has_old_pods=True) is (before is DEGRADED)
+
+
+@pytest.mark.parametrize("after", [DEGRADED, DOWN])
+def test_a_rejection_does_not_cover_a_wider_outage(after):
+    board = wait_in(Phase.CLOSED, DEGRADED)
+    board.status = board.status.model_copy(update={"outcome": Outcome.REJECTED})
+    assert is_new(board, after) is (after is DOWN)
 
 
 def test_harm_after_a_fix_is_left_to_verification():

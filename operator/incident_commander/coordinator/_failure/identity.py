@@ -24,6 +24,7 @@ from incident_commander.intake.revision import revision_digest
 from incident_commander.intake.severity import get_highest_severity
 from incident_commander.ports import Object
 
+MIN_RECOVERY_TIME = timedelta(minutes=15)
 _MIN_UNREADY_TIME = timedelta(minutes=1)
 _MAX_STARTUP_TIME = timedelta(minutes=5)
 _MIN_RESTARTS = 2
@@ -39,6 +40,8 @@ class Symptoms:
     """Whether a pod of the newest revision clearly fails, or an old pod blocks its rollout."""
     is_ready: bool = True
     """Whether every pod is ready."""
+    has_old_pods: bool = False
+    """Whether pods of an earlier revision remain."""
 
 
 def list_firing(incident: Incident) -> list[Alert]:
@@ -65,9 +68,20 @@ def observe_symptoms(incident: Incident, target: Object, related: Objects, now: 
     # With the Recreate strategy, a template has no ReplicaSet until the old pods are gone.
     if newest is None or newest.since is None or normalise_template(newest.template, content=True) != template:
         return Symptoms(identity, is_ready=is_ready)
-    is_failing = any(_is_failing(pod, now) for pod in pods_of_revision(newest, members))
+    updated = pods_of_revision(newest, members)
+    is_failing = any(_is_failing(pod, now) for pod in updated)
     is_blocked = bool(describe_blocked_rollout(target, related, newest.since, now))
-    return Symptoms(identity, newest.since, is_failing or is_blocked, is_ready)
+    return Symptoms(identity, newest.since, is_failing or is_blocked, is_ready, len(updated) < len(members))
+
+
+def has_outage_ended(incident: Incident, target: Object, related: Objects, now: datetime) -> bool:
+    """Return True if all pods have long been ready, although an alert has fired throughout."""
+    members = _list_live_pods(target, related)
+    if not members or not all(map(pods.is_ready, members)):
+        return False
+    times = [readiness_changed_at(pod) or now for pod in members]
+    times.append(min((alert.starts_at for alert in list_firing(incident)), default=now))
+    return now - max(times) >= MIN_RECOVERY_TIME
 
 
 def is_worse(observed: FailureIdentity, known: FailureIdentity) -> bool:

@@ -69,6 +69,8 @@ def _describe_clear_change(view: View, failure: CurrentFailure, symptoms: Sympto
         return ""  # The fix may have done the harm, in which case verification undoes it.
     if (known.mode, observed.mode) == (OutageMode.ALERT_ONLY, OutageMode.DOWN):
         return "all pods are now failing"
+    if (known.mode, observed.mode) == (OutageMode.DEGRADED, OutageMode.DOWN) and symptoms.has_old_pods:
+        return "the pods of the previous revision are now failing too"
     end = next((entry for entry in reversed(status.timeline) if entry.outcome is not None), None)
     if end is not None and end.phase is Phase.RESOLVED and (failure.changed_at or end.at) <= end.at:
         return "an alert has started since the fix was verified" if (observed.last_alert_at or end.at) > end.at else ""
@@ -126,7 +128,9 @@ def _describe_diagnosed_change(
     if is_verifying:
         return ""
     is_acknowledged = _is_acknowledged(view)
-    if is_worse(suspected, known) and (is_acknowledged or not is_same_cause):
+    # A rejection acknowledges the page too, and only a higher severity would trigger it again.
+    has_spread = status.outcome is Outcome.REJECTED and suspected.mode.rank > known.mode.rank
+    if is_worse(suspected, known) and (is_acknowledged or has_spread or not is_same_cause):
         return "the failure has become more severe"
     # While the pods are ready, only their alerts distinguish two failures.
     has_other_alert = suspected.mode is OutageMode.ALERT_ONLY and any(

@@ -6,13 +6,15 @@ from dataclasses import replace
 
 from incident_commander.actions.rollouts import desired_pods, ready_pods
 from incident_commander.api import kinds
-from incident_commander.api._failure import CurrentFailure
+from incident_commander.api._failure import CurrentFailure, OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import LABEL_ARCHIVED, LABEL_TARGET_HASH, NOT_ARCHIVED
 from incident_commander.api.paging import Problem
 from incident_commander.coordinator._failure.identity import (
+    MIN_RECOVERY_TIME,
     has_new_alert,
+    has_outage_ended,
     identify_baseline,
     list_firing,
     merge_identities,
@@ -96,8 +98,10 @@ async def _update_baseline(cluster: Cluster, view: View, transition: Transition)
     if (failure is None and not before.terminal) or before is Phase.PENDING:
         identity = identify_baseline(incident, target, await _read_related(cluster, target), view.now)
         return failure.model_copy(update={"identity": identity}) if failure else CurrentFailure(identity=identity)
-    if failure is None or before is after:
-        return failure
+    if failure is None:
+        return None
+    if before is after:
+        return await _expire_outage(cluster, view, failure, target)
     if before in _WRITING_PHASES and any(map(may_have_written, incident.status.current_attempts[-1:])):
         failure = failure.model_copy(update={"fix_revision": revision_digest(target)})
     if (
@@ -106,8 +110,25 @@ async def _update_baseline(cluster: Cluster, view: View, transition: Transition)
         or (before, after) == (Phase.VERIFYING, Phase.ESCALATED)
     ):
         identity = identify_baseline(incident, target, await _read_related(cluster, target), view.now)
+        is_new_outage = (failure.identity.mode, identity.mode) == (OutageMode.ALERT_ONLY, OutageMode.DOWN)
+        if is_new_outage and after is Phase.ESCALATED:
+            return failure  # No diagnosis has seen it, and no undo has ended it.
         failure = failure.model_copy(update={"identity": merge_identities(failure.identity, identity)})
     return failure
+
+
+async def _expire_outage(cluster: Cluster, view: View, failure: CurrentFailure, target: Object) -> CurrentFailure:
+    """Reset the mode once the pods have recovered, so that a lingering alert does not hide the next outage."""
+    known, status = failure.identity, view.incident.status
+    if (
+        known.mode is OutageMode.ALERT_ONLY
+        or status.phase is Phase.VERIFYING
+        or not (view.symptoms and view.symptoms.is_ready)
+        or view.now - (status.started_at or view.now) < MIN_RECOVERY_TIME
+        or not has_outage_ended(view.incident, target, await _read_related(cluster, target), view.now)
+    ):
+        return failure
+    return failure.model_copy(update={"identity": known.model_copy(update={"mode": OutageMode.ALERT_ONLY})})
 
 
 async def _read_related(cluster: Cluster, target: Object) -> Objects:
