@@ -140,6 +140,23 @@ def test_a_new_pod_that_fails_for_a_minute_and_a_half_fails_plainly(status: Obje
 
 
 @pytest.mark.parametrize(
+    ("age", "has_serving_peer", "fails"),
+    [(310, False, True), (200, False, False), (310, True, False), (900, False, False)],
+)
+def test_a_revision_without_a_node_fails_after_five_minutes(age: float, has_serving_peer: bool, fails: bool) -> None:
+    web = deployment(revision=2)
+    new = replica_set(web, "7f9c8d5b44", revision=2, age=900)
+    status = {
+        "phase": "Pending",
+        "conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}],
+    }
+    pending = {**pod(new, "abcde", running(), age=age), "status": status}
+    peers = [pod(new, "fghij", running(), age=age)] if has_serving_peer else []
+    objects = evidence(web, new, pending, *peers).objects
+    assert bool(describe_persistent_failures(web, objects, NOW - timedelta(seconds=400), NOW)) is fails
+
+
+@pytest.mark.parametrize(
     ("serving", "youngest", "age", "found"),
     [
         (running(), running(ready=False), 20, RolloutProgress.ADVANCING),

@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 from incident_commander.evidence.health.state import describe
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, list_pods
+from incident_commander.evidence.kube.pod_history import has_lost_readiness
 from incident_commander.evidence.kube.pods import ContainerProblem
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander.ports import Object
@@ -14,6 +15,8 @@ from incident_commander.ports import Object
 FAILURE_GRACE_PERIOD = timedelta(seconds=90)
 _MIN_RESTARTS = 2
 """This many restarts rule out a container that merely started before its dependencies."""
+_MAX_STALL = timedelta(minutes=5)
+"""Long enough for a dependency's failover or a new node."""
 MAX_RECORDING_DELAY = timedelta(seconds=10)
 """A change can create pods this long before it is recorded as applied."""
 
@@ -24,10 +27,15 @@ def describe_persistent_failures(obj: Object, objects: Objects, since: datetime,
     Pods from before the change are ignored, because they may be in backoff and not have retried yet.
     """
     history = list_revisions(obj, objects)
+    live = (pod for pod in list_pods(obj, objects) if not pods.is_terminating(pod))
+    updated = [pod for pod in live if is_in_newest_revision(pod, obj, history) is not False]
+    stalled = [_is_stalled(pod, since, now) for pod in updated if not pods.is_finished(pod)]
+    if stalled and all(stalled):
+        return f"every updated pod has been unready or unschedulable for {_MAX_STALL.total_seconds():.0f} s"
     problems = tuple(
         problem
-        for pod in list_pods(obj, objects)
-        if _is_new(pod, since, now) and is_in_newest_revision(pod, obj, history) is not False
+        for pod in updated
+        if _is_new(pod, since, now)
         for problem in pods.find_container_problems(pod)
         if _is_persistent(problem)
     )
@@ -54,13 +62,21 @@ def describe_blocked_rollout(obj: Object, objects: Objects, since: datetime, now
 
 
 def _is_new(pod: Object, since: datetime, now: datetime) -> bool:
-    """Return True for a non-terminating pod created since the change and older than the failure grace period."""
+    """Return True for a pod created since the change and older than the failure grace period."""
     created = fields.created(pod)
-    return (
-        created is not None
-        and since - MAX_RECORDING_DELAY <= created <= now - FAILURE_GRACE_PERIOD
-        and not pods.is_terminating(pod)
-    )
+    return created is not None and since - MAX_RECORDING_DELAY <= created <= now - FAILURE_GRACE_PERIOD
+
+
+def _is_stalled(pod: Object, since: datetime, now: datetime) -> bool:
+    """Return True if the pod lost readiness or found no node after the change, and has stayed so."""
+    scheduled = fields.condition(pod, "PodScheduled")
+    if scheduled.get("reason") == "Unschedulable":
+        stalled_at = fields.created(pod)
+    elif any(has_lost_readiness(pod, container) for container in pods.containers(pod)):
+        stalled_at = fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime")
+    else:
+        return False
+    return stalled_at is not None and since - MAX_RECORDING_DELAY <= stalled_at <= now - _MAX_STALL
 
 
 def _is_persistent(problem: ContainerProblem) -> bool:
