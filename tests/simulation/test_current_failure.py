@@ -113,6 +113,42 @@ async def test_further_alerts_about_a_crash_loop_keep_its_approval():
     assert team.status.phase is Phase.VERIFYING
 
 
+async def test_an_outage_that_outlasts_an_undo_gets_its_own_diagnosis():
+    team = Team(Mode.AUTO)
+    await team.inject(THROTTLING)
+    await team.reach(Phase.VERIFYING, Cause.CPU_THROTTLED)
+    await team.run(seconds=120)
+    await team.inject(HANG, Behave(fail_probes()))
+    await team.run(seconds=500)
+    assert team.pages
+    assert Reason.FAILURE_CHANGED in [entry.reason for entry in team.status.timeline]
+
+
+async def test_a_claimed_outage_that_ended_does_not_hide_the_next_one():
+    team = Team(Mode.APPROVE)
+    await team.inject(HANG)
+    await team.reach(Phase.AWAITING_APPROVAL)
+    await team.fire("warning")
+    await team.run(seconds=60)
+    await team.claim()
+    for pod in list(team.world.api.store.scan(kinds.POD)):
+        team.world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
+    await team.run(seconds=1000)
+    assert len(team.pages) == 1, [entry.message for entry in team.status.timeline[-4:]]
+    await team.inject(HANG)
+    await team.run(seconds=240)
+    assert len(team.pages) == 2
+
+
+async def test_a_serving_member_on_a_cordoned_node_is_not_stopped():
+    team = Team(Mode.AUTO, "StatefulSet")
+    await team.inject(THROTTLING)
+    for node in list(team.world.api.store.scan(kinds.NODE)):
+        team.world.edit(kinds.NODE, None, node["metadata"]["name"], spec={"unschedulable": True})
+    await team.reach(Phase.AWAITING_APPROVAL, Cause.CPU_THROTTLED)
+    assert "cordoned node" in team.status.plan.approval_reason
+
+
 async def test_an_earlier_claim_stops_the_fix_but_not_the_page():
     team = Team(Mode.APPROVE)
     await team.inject(THROTTLING)

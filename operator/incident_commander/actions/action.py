@@ -55,6 +55,8 @@ class Situation:
     """Data of the ConfigMaps that only some of the target's revisions read, by name."""
     config_keys: Mapping[str, Collection[str]] = field(default_factory=dict)
     """The keys of each readable ConfigMap of any revision, by name."""
+    cordoned_nodes: Sequence[str] = ()
+    """The names of the cordoned nodes. Read only for a workload that rolls out without surge pods."""
     missing_objects: Collection[str] = ()
     """The ConfigMaps, Secrets and claims of any revision that are known to be deleted, as ``Kind/name``."""
     revision_records: RevisionRecords = field(default_factory=dict)

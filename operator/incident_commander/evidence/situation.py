@@ -157,6 +157,7 @@ async def read_situation(
         config_keys={
             name: {*fields.mapping(c, "data"), *fields.mapping(c, "binaryData")} for name, c in configs.items() if c
         },
+        cordoned_nodes=await _read_cordoned_nodes(cluster, obj),
         missing_objects=[
             *(f"ConfigMap/{name}" for name, config in configs.items() if config is None),
             *(f"Secret/{name}" for name, version in secrets.items() if not version.digest),
@@ -232,6 +233,19 @@ async def _read_missing_claims(cluster: Cluster, namespace: str | None, specs: S
         if not fields.text(claim, "metadata", "deletionTimestamp") and fields.text(claim, "status", "phase") != "Lost"
     }
     return [f"PersistentVolumeClaim/{name}" for name in sorted(names - usable)]
+
+
+async def _read_cordoned_nodes(cluster: Cluster, workload: Object) -> list[str]:
+    """Return the cordoned nodes, for a workload that stops a pod before its replacement is scheduled."""
+    strategy = fields.mapping(workload, "spec", "strategy")
+    has_no_surge = strategy.get("type") == "Recreate" or fields.value(strategy, "rollingUpdate", "maxSurge") in (
+        0,
+        "0%",
+    )
+    if has_no_surge or fields.text(workload, "kind") == "StatefulSet":
+        with suppress(Forbidden):
+            return [fields.name(node) for node in await cluster.list(kinds.NODE, fields="spec.unschedulable=true")]
+    return []
 
 
 async def _read_caller_config(

@@ -1,5 +1,6 @@
 """The effect of a fix, and which undos and replacements pass the gate."""
 
+from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
@@ -104,6 +105,20 @@ def test_undo_does_not_cost_serving_pods(step, strategy, after, refusal):
 def test_harm_justifies_a_disruption_but_not_pods_that_cannot_start():
     assert not explain_unsafe_change(StateChange(disruption="it stops pods", repairs_harm=True))
     assert explain_unsafe_change(StateChange(missing=["ConfigMap/app"], repairs_harm=True))
+
+
+@pytest.mark.parametrize(
+    ("strategy", "after", "is_refused"),
+    [
+        ("Recreate", state(2, CRASH), True),
+        ("Recreate", state(1, CRASH), False),
+        ("Recreate", state(3), False),
+        ("RollingUpdate", state(2, CRASH), False),
+    ],
+)
+def test_one_failing_pod_does_not_justify_stopping_the_others(strategy, after, is_refused):
+    change = predict_undo(Plan.model_construct(steps=[RESIZE]), build_situation(strategy=strategy), after, None, NOW)
+    assert bool(explain_unsafe_change(replace(change, repairs_harm=True))) is is_refused
 
 
 def read_key(kind, key):

@@ -18,13 +18,15 @@ class StateChange:
     """How the write costs serving pods."""
     repairs_harm: bool = False
     """Whether the write undoes a fix that made the service worse than it was in the restored state."""
+    risks_outage: bool = False
+    """Whether the disruption stops pods that still carry the service, while their peers fail for an unknown reason."""
 
 
 def explain_unsafe_change(change: StateChange) -> str:
     """Return why only a user may make the change, or an empty string."""
     if change.missing:
         return f"it would stop serving pods whose replacements cannot start without {', '.join(change.missing[:3])}"
-    if change.repairs_harm:
+    if change.repairs_harm and not change.risks_outage:
         return ""
     if change.failed_state:
         return f"it would restore {change.failed_state}"

@@ -79,7 +79,9 @@ def predict_undo(
         cost = f"it would replace serving pods while only {state.serving} of {state.desired} are available"
     elif is_short:
         cost = "it would stop more serving pods than minHealthyPercent or a PodDisruptionBudget allows"
-    return StateChange(list_missing_references(steps, situation, serving), failed, cost)
+    # Pods that serve with the fix suggest another reason for the failing ones, which would also hit replacements.
+    risks_outage = bool(is_short and state.failure) and 2 * state.updated_serving >= state.desired
+    return StateChange(list_missing_references(steps, situation, serving), failed, cost, risks_outage=risks_outage)
 
 
 def _changes_revision(plan: Plan) -> bool:

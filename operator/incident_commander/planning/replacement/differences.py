@@ -38,9 +38,16 @@ def list_differences(plan: Plan, step: Step, situation: Situation, interrupted: 
     if step.action is not ActionName.SUSPEND_JOB and not count_scaled_down(step, situation.target):
         differences += [*_find_mutable_images(step, situation, working), *_find_staged_template(situation)]
         serving = list(filter(pods.is_ready, list_replaced_pods(step, situation)))
+        differences += _find_cordons(situation, serving)
         if refusal := explain_unsafe_change(StateChange(list_missing_references(plan.steps, situation, serving))):
             differences.insert(0, refusal)
     return differences
+
+
+def _find_cordons(situation: Situation, serving: Sequence[Object]) -> Iterator[str]:
+    """Describe a serving pod whose replacement cannot reuse its capacity or its local volumes."""
+    if pod := next((p for p in serving if fields.text(p, "spec", "nodeName") in situation.cordoned_nodes), None):
+        yield f"{reference(pod)} runs on a cordoned node, and its replacement may find no other"
 
 
 def _find_protections(situation: Situation, working: Sequence[Object]) -> Iterator[str]:
