@@ -47,7 +47,7 @@ def follow_failure(view: View) -> Transition | None:
     draft = Draft(view.incident, view.now)
     if (suspected := failure.suspected) is None:
         if not _needs_check(view, failure, symptoms):
-            return None
+            return _adopt_alerts(draft, failure, symptoms.identity)
         return draft.set(failure=failure.model_copy(update={"suspected": symptoms.identity})).build(0.0)
     diagnosis = view.get_statement(Role.DIAGNOSIS, Diagnosis)
     hypotheses = diagnosis.hypotheses if diagnosis is not None and diagnosis.after == failure.check_id else None
@@ -58,6 +58,18 @@ def follow_failure(view: View) -> Transition | None:
         return restart_diagnosis(view, symptoms.identity, change)
     update = {"identity": merge_identities(failure.identity, suspected), "suspected": None}
     return draft.set(failure=failure.model_copy(update=update)).build(0.0)
+
+
+def _adopt_alerts(draft: Draft, failure: CurrentFailure, observed: FailureIdentity) -> Transition | None:
+    """Record the alerts that fire while all pods fail, so that one which resolves late is not "another alert".
+
+    Their start is not recorded, so they are still diagnosed if they outlast the outage.
+    """
+    known = failure.identity
+    if not (known.mode is observed.mode is OutageMode.DOWN) or {*observed.alerts} <= {*known.alerts}:
+        return None
+    identity = known.model_copy(update={"alerts": merge_identities(known, observed).alerts})
+    return draft.set(failure=failure.model_copy(update={"identity": identity})).build(0.0)
 
 
 def _describe_clear_change(view: View, failure: CurrentFailure, symptoms: Symptoms) -> str:
