@@ -45,7 +45,10 @@ class Tenants:
         self.world = World(1)
         notify = [NotificationPolicy.model_validate(route) for route in routes]
         self.system = RehearsedSystem(
-            self.world, policies=[build_policy(Mode.AUTO)], destinations=self.inboxes, notify=notify
+            self.world,
+            policies=[build_policy(Mode.AUTO, release_grace_seconds=0)],
+            destinations=self.inboxes,
+            notify=notify,
         )
         self.world.add_node("node-1", cpu="32", memory="64Gi")
         self.services = [Service(self.world, team, "api", self._behave, ("1", "2", "bad"), 2) for team in self.errors]

@@ -142,9 +142,9 @@ def test_an_incident_takes_forty_lines_at_most_and_its_message_a_dozen(story: st
     assert len(story.splitlines()) <= 2 * 40 + 20 + 12
 
 
-def test_who_is_on_call_is_told_only_of_what_is_for_people(story: str) -> None:
+def test_a_rollback_is_reported_and_only_the_failed_fix_asks_for_action(story: str) -> None:
     mended, undone = story.split("2 of 2:")
-    assert "Message      ✓ on-call was not paged" in mended
+    assert "Message      ✓ Fixed: HarmfulChange" in mended
     assert "Message      • Action required: CPUThrottled" in undone
     assert "made the service worse" in " ".join(undone.split())
     assert re.search(r"^ +kubectl incident claim \S+ -n \S+ *$", undone, re.MULTILINE)

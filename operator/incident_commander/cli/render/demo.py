@@ -272,6 +272,8 @@ def _render_notification(recording: Recording) -> Section:
         return Section("Message", "on-call was not paged", tone=Mood.GOOD)
     at, notice = recording.phone.messages[-1]
     message = build_content(notice)
+    if recording.last.status.phase is Phase.RESOLVED:
+        return Section("Message", message.verdict, tone=Mood.GOOD)
     facts = [_truncate_line(styled(f"{name}: {text}")) for name, text in message.facts]
     when = styled(f"sent to on-call at {format_time_of_day(at)}", "dim")
     lines = (when, styled(message.message), styled(message.next_step, "bold"), *facts, *map(styled, message.commands))
