@@ -135,6 +135,19 @@ async def test_a_harmless_release_is_not_blamed(coincidence, is_proxy):
     assert explanation in hypotheses[0].summary
 
 
+@pytest.mark.parametrize("tag", ["slow", "unpublished"])
+async def test_an_unmeasured_workload_that_changed_or_failed_at_the_onset_may_be_a_hidden_dependency(tag):
+    shop = Shop()
+    cache = shop.add("cache")
+    shop.wait(60)
+    shop.web.roll_out(tag="harmless")
+    cache.roll_out(tag=tag)
+    shop.outside["web"] = RELEASES["failing"]
+    hypotheses = await shop.diagnose()
+    assert not authorises_revert(hypotheses[:1])
+    assert "cache" in hypotheses[0].summary
+
+
 async def test_timing_alone_only_offers_the_rollback():
     shop = Shop(RequestMonitoring(error_alert="HighErrorRate"))
     shop.web.roll_out(tag="slow")

@@ -19,6 +19,7 @@ from incident_agents.diagnosis.topology.calls import build_call_graph, transitiv
 from incident_commander.api.causes import Cause
 from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, list_changes
+from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import pods_of_revision
 from incident_commander.ports import Object
@@ -58,13 +59,15 @@ def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> li
     recent = (
         c for c in changes if _is_on_path(case, outage, c) and c.effective and c.effective[-1].end.timestamp() >= since
     )
-    suspects = [_apply_caveats(outage, _score(case, outage, change, findings)) for change in recent]
+    suspects = [_apply_caveats(case, outage, _score(case, outage, change, findings)) for change in recent]
     suspects.sort(key=lambda suspect: (suspect.standing, suspect.change.at), reverse=True)
-    close = [s for s in suspects if s.standing >= Standing.PLAUSIBLE and s.change.kind is not ChangeKind.RESTART]
+    close = [suspect for suspect in suspects if suspect.standing >= Standing.PLAUSIBLE]
+    # Restarting a changed workload is no second suspect. Restarting a dependency is: it may have lost its state.
+    edited = {ref for s in close if s.change.kind is not ChangeKind.RESTART for ref in s.change.workloads}
+    close = [s for s in close if s.change.kind is not ChangeKind.RESTART or not s.change.workloads <= edited]
     if len(close) > 1:
         for suspect in close:
-            other = next(s.change.main_edit for s in close if s is not suspect)
-            reason = f"{other.object.short_ref} was {other.verb} at about the same time"
+            reason = next(_describe_rival_change(other.change) for other in close if other is not suspect)
             suspects[suspects.index(suspect)] = replace(suspect, standing=Standing.PLAUSIBLE, reason=reason)
     return suspects
 
@@ -80,7 +83,7 @@ def list_unlinked_suspects(case: Case, outage: Outage) -> list[Suspect]:
     ]
 
 
-def _apply_caveats(outage: Outage, suspect: Suspect) -> Suspect:
+def _apply_caveats(case: Case, outage: Outage, suspect: Suspect) -> Suspect:
     if suspect.standing is not Standing.MEASURED:
         return suspect
     caveats = list(iter_caveats(outage.symptom, outage.step))
@@ -89,7 +92,25 @@ def _apply_caveats(outage: Outage, suspect: Suspect) -> Suspect:
         for reading in outage.compared
         if reading.subject in outage.path and was_in_outage(reading.symptom, suspect.change.at.timestamp())
     )
+    caveats += _iter_hidden_dependencies(case, outage)
     return replace(suspect, standing=Standing.PLAUSIBLE, reason=caveats[0]) if caveats else suspect
+
+
+def _iter_hidden_dependencies(case: Case, outage: Outage) -> Iterator[str]:
+    """Describe the workloads off the known path that failed or changed at the onset, unless they serve normally."""
+    known = outage.path.union(*(transitive_callers(build_call_graph(case), ref) for ref in outage.path))
+    for workload, pod in case.unhealthy_pods:
+        failed_at = (readiness_changed_at(pod) or case.now).timestamp()
+        is_at_onset = outage.onset[0] - _PROPAGATION_SECONDS <= failed_at <= outage.onset[1] + _PROPAGATION_SECONDS
+        if is_at_onset and workload.namespace == outage.workload.namespace and workload.ref not in known:
+            yield f"{workload.short_ref} began failing at about the same time"
+    for change in (suspect.change for suspect in list_unlinked_suspects(case, outage)):
+        if change.workloads and not _is_measured_healthy(outage, change.workloads):
+            yield _describe_rival_change(change)
+
+
+def _describe_rival_change(change: Change) -> str:
+    return f"{change.main_edit.object.short_ref} was {change.main_edit.verb} at about the same time"
 
 
 def _is_on_path(case: Case, outage: Outage, change: Change) -> bool:

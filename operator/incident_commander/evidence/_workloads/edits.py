@@ -279,9 +279,11 @@ class EditReader:
 
     def _list_loads(self, workload: Object, source: Source, at: datetime) -> Iterator[Interval]:
         """Yield the periods in which the workload's pods may have loaded an edit: a volume refresh, then a start."""
+        later = [edit for edit in self._rollouts[reference(workload)] if edit.at >= at - CREATION_WINDOW]
         if is_updated_in_place(pod_spec(workload), source):
-            yield Interval(at, at + _MAX_VOLUME_REFRESH)
-        if later := [edit for edit in self._rollouts[reference(workload)] if edit.at >= at - CREATION_WINDOW]:
+            replaced_at = (max(at, rollout.effective[0].end) for rollout in later[-1:])
+            yield Interval(at, min((at + _MAX_VOLUME_REFRESH, *replaced_at)))
+        if later:
             yield from later[-1].effective
             return
         starts = [
