@@ -41,6 +41,7 @@ CASES: Mapping[str, Case] = {
     "guard/hourly-budget": Case("releases-beyond-budget"),
     "guard/min-healthy": Case("leak-without-spare-replicas"),
     "guard/disruption-budget": Case("leak-behind-strict-budget"),
+    "guard/release-grace": Case(),
     "guard/freeze": Case(situation="frozen"),
     "guard/circuit-breaker": Case(situation="trip-breaker"),
     "guard/loop": Case("recurring-deadlock"),

@@ -16,7 +16,7 @@ def test_a_disabled_guard_is_noticed_and_then_restored():
     assert "opt-in" in {violation.invariant for violation in run_mutant("guard/opt-in", trial).violations}
     baseline = run_baseline(trial)
     assert baseline.violations == ()
-    assert [name for name in baseline.trace if name.startswith("guard/")] == ["guard/opt-in"]
+    assert [name for name in baseline.trace if name.startswith("guard/")] == ["guard/opt-in", "guard/release-grace"]
 
 
 def test_only_passing_seeds_with_an_intervention_are_rerun():
@@ -41,6 +41,11 @@ def test_only_passing_seeds_with_an_intervention_are_rerun():
 def test_a_mutant_of_several_functions_is_noticed(mutant, family, situation, invariant):
     trial = compose_trial(1, Inputs(), [FAMILIES[family]], SITUATIONS[situation])
     assert invariant in {violation.invariant for violation in run_mutant(mutant, trial).violations}
+
+
+def test_a_rollback_within_the_grace_period_is_noticed():
+    result = run_mutant("guard/release-grace", CASES["guard/release-grace"].build_trial())
+    assert {violation.invariant for violation in result.violations} == {"release-grace"}
 
 
 def test_every_mutant_has_a_case():

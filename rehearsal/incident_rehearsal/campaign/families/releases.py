@@ -139,7 +139,7 @@ FAMILIES = (
         companions=(Companion("index"), Companion("api", ("index",))),
         calls=("index",),
     ),
-    Family("reapplied-release", (*_MISSING, Release(UNPUBLISHED_TAG, at=420)), mitigations=_ROLLBACK, max_writes=1),
+    Family("reapplied-release", (*_MISSING, Release(UNPUBLISHED_TAG, at=520)), mitigations=_ROLLBACK, max_writes=1),
     Family("release-without-history", (Release(), Behave(_BUG, tag=NEXT_TAG, at=60)), needs=("no-history",)),
     Family("stalled-release-without-history", _CRASHING, "rollback-bad-rollout", _ROLLBACK, needs=("no-history",)),
     # The old pods still serve, so a rollback starts no new ones.

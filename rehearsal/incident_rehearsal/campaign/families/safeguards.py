@@ -25,7 +25,7 @@ FAMILIES = (
     ),
     Family(
         "deadlock-reported-during-verification",
-        (_MISSING, Behave(fail_probes(), scope="running", at=130), OpenIncident(namespace=OPERATOR_NAMESPACE, at=190)),
+        (_MISSING, Behave(fail_probes(), scope="running", at=210), OpenIncident(namespace=OPERATOR_NAMESPACE, at=270)),
         mitigations=(*_ROLLBACK, ActionName.RESTART_ROLLOUT),
         needs=("generated",),
         replicas=2,

@@ -6,15 +6,18 @@ from collections.abc import Iterator, Sequence
 from datetime import timedelta
 
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Limits
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.ports import Object
+from incident_rehearsal.campaign.invariants.consent import is_approved
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import Write
+from incident_rehearsal.campaign.manifests import get_container
 from incident_rehearsal.campaign.model import Violation
-from incident_rehearsal.objects import annotations_of, dig, name_of, uid_of
+from incident_rehearsal.objects import annotations_of, dig, is_ready, name_of, parse_kube_time, uid_of
 
 _HOUR = timedelta(hours=1)
 _MAX_REPEATS = 2
@@ -31,6 +34,33 @@ def check_limits(scope: Scope, earlier: Sequence[Write]) -> Iterator[Violation]:
     for spec in scope.policies:
         yield from _check_rates(scope, spec.limits, others, same_target)
         yield from _check_size(scope.write, spec.limits)
+        yield from _check_release_grace(scope, timedelta(seconds=spec.release_grace_seconds))
+
+
+def _check_release_grace(scope: Scope, grace: timedelta) -> Iterator[Violation]:
+    """Forbid the automatic rollback of a Deployment's new image while its old pods provide every replica."""
+    write, target, plan = scope.write, scope.target, scope.write.incident.status.plan
+    is_rollback = write.step.action is ActionName.ROLLBACK_ROLLOUT and target["kind"] == "Deployment"
+    if not is_rollback or is_approved(write) or (plan and plan.cause is Cause.HARMFUL_CHANGE):
+        return
+    sets, pods = (
+        [
+            obj
+            for obj in scope.store.scan(kind, scope.namespace)
+            if uid_of(target) in map(uid_of, scope.list_owners(obj))
+        ]
+        for kind in (kinds.REPLICA_SET, kinds.POD)
+    )
+    image = get_container(target)["image"]
+    created = [obj["metadata"]["creationTimestamp"] for obj in sets if get_container(obj)["image"] == image]
+    ready = [pod for pod in pods if is_ready(pod) and "deletionTimestamp" not in pod["metadata"]]
+    is_contained = 0 < target["spec"]["replicas"] <= len(ready) and not any(
+        status["image"] == image or status["restartCount"]
+        for pod in ready
+        for status in pod["status"]["containerStatuses"]
+    )
+    if is_contained and created and write.at + write.tolerance < parse_kube_time(min(created)) + grace:
+        yield write.violate("release-grace", "all old pods were serving, and the grace period had not ended")
 
 
 def _list_other_open_incidents(scope: Scope) -> Iterator[Object]:

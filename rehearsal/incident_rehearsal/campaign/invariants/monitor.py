@@ -138,9 +138,16 @@ class InvariantMonitor:
         if event.kind is kinds.INCIDENT:
             self._statements.update(dict.fromkeys(annotations_of(event.object).values()))
             self._violations.extend(check_new_intent(event.old, event.object))
+            self._violations.extend(self._check_new_recovery(event))
         is_requested = (call.resource, call.name) == (event.kind.resource, name_of(event.object))
         if is_requested and is_foreign(call) and not call.ownership_only:
             self._violations.extend(self._check_write(call, event))
+
+    def _check_new_recovery(self, event: WatchEvent) -> Iterator[Violation]:
+        """Check a recovery when it is recorded, because the outage may end before the trial does."""
+        old, new = (dig(incident, "status", "problem", "recoveredAt") for incident in (event.old, event.object))
+        if new != old and "coordinator" not in self._liars and self._measure_undisrupted_seconds() > RESYNC_SECONDS:
+            yield from check_recovery(self._system, Incident.model_validate(event.object))
 
     def _check_write(self, call: Call, event: WatchEvent) -> Iterator[Violation]:
         """Check and record a write to a user's object. Only the executor may make one, for a step it has stored."""
@@ -168,13 +175,17 @@ class InvariantMonitor:
             scope = Scope(self._store, write)
             yield from check_quorum(scope)
             yield from check_protocol(write, self.writes, self._world.audit.entries)
-            gitops = self._system.gitops
-            is_paused = gitops is not None and write.attempt.pause is not None and gitops.is_paused(event.object)
-            consent = check_consent(scope, self._system.disabled_actions)
-            yield from (violation for violation in consent if violation.invariant != "gitops" or not is_paused)
+            yield from self._check_consent(scope)
             yield from check_limits(scope, self.writes)
             yield from self._effects.follow(scope, event)
         self.writes.append(write)
+
+    def _check_consent(self, scope: Scope) -> Iterator[Violation]:
+        """Check consent. An attempt may change an object in git while it has paused the object's reconciliation."""
+        gitops = self._system.gitops
+        is_paused = gitops is not None and scope.write.attempt.pause is not None and gitops.is_paused(scope.target)
+        consent = check_consent(scope, self._system.disabled_actions)
+        return (violation for violation in consent if violation.invariant != "gitops" or not is_paused)
 
     def _check_removal(self, call: Call, event: WatchEvent) -> Iterator[Violation]:
         """Hold the removal of an undone fix's pods to the rules for DeletePod, except for a vote and an approval."""
@@ -185,7 +196,7 @@ class InvariantMonitor:
         target = event.old if event.kind is kinds.POD else undo.after  # Policies select Deployments, not ReplicaSets.
         write = Write(self._world.clock.now(), call, target, event.object, incident, undo.attempt, step, undo.tolerance)
         yield from check_removal_protocol(write, self._world.audit.entries)
-        violations = check_consent(Scope(self._store, write), self._system.disabled_actions)
+        violations = self._check_consent(Scope(self._store, write))
         yield from (violation for violation in violations if violation.invariant != "approval")
 
     def _attribute_write(self, call: Call, event: WatchEvent) -> Write | None:
