@@ -42,6 +42,8 @@ _LOCATION = re.compile(r"(?:host|port|name|addr|address|url|uri|schemas?|path|fi
 _DATABASE_PORTS = frozenset(
     {1433, 1521, 2379, 3306, 4222, 5432, 5672, 6379, 6432, 9042, 9092, 9200, 11211, 26257, 27017}
 )
+_DOMAIN = re.compile(r"(?<!\S)[a-z0-9-]+\.(?:com|net|org|io|dev|cloud)(?!\S)")
+"""A bare domain, which looks like a file name to the address parser."""
 _SETTING_NAME = re.compile(r"\w[\w.-]*")
 _CONTAINER_LISTS = frozenset({"containers", "initContainers"})
 _MAX_DEPTH = 16
@@ -84,7 +86,7 @@ def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Ob
         return "a database address"
     if any(not fields.mapping(by_name[host], "spec", "selector") if host in by_name else "." in host for host in hosts):
         return "an external address"
-    return None
+    return "an external address" if "region" in name.split() or _DOMAIN.search(f"{change.old} {change.new}") else None
 
 
 def _split_words(*texts: str) -> str:

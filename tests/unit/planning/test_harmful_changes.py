@@ -170,6 +170,8 @@ FORMS = {
         ("ALLOWED_ORIGINS", "all", "none", "access control"),
         ("REQUIRE_SIGNED_REQUESTS", "false", "true", "access control"),
         ("DISABLE_WRITES", "false", "true", "a maintenance switch"),
+        ("AWS_REGION", "eu-west-1", "eu-north-1", "an external address"),
+        ("RATES", "fx.io", "rates.com", "an external address"),
         ("WORKER_PAUSED", "0", "1", "a maintenance switch"),
         ("CACHE_PASSWORD", "1234", "5678", "a credential"),
         ("REDIS_CACHE_DB", "0", "1", "a database address"),
