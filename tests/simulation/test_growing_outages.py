@@ -13,6 +13,7 @@ from incident_rehearsal.campaign.model import Inputs
 from incident_rehearsal.campaign.run import Simulation
 from incident_rehearsal.campaign.situations import SITUATIONS
 from incident_rehearsal.system import build_policy
+from tests.simulation.run import rehearse
 from tests.simulation.test_related_incidents import Platform, alert, webhook
 
 FAMILY = FAMILIES["recreate-rollback-while-dependency-down"]
@@ -69,10 +70,17 @@ async def test_a_plan_is_offered_for_approval_if_half_the_voters_require_it(monk
 
 @pytest.mark.slow
 async def test_an_undone_fix_verifies_offline_after_the_next_plan_is_deferred():
+    run = await rehearse("harmful-fix", 1, limits={"maxAttempts": 3, "cooldownSeconds": 3000})
+    first = run.incidents[0].status
+    assert first.execution.attempts[0].outcome == "Undone"
+    assert first.plan.runbook != first.execution.attempts[0].runbook
+    assert run.monitor.finish() == []
+
+
+@pytest.mark.slow
+async def test_an_approval_excuses_only_the_outage_of_its_own_plan():
     simulation = simulate("attended", maxAttempts=3, cooldownSeconds=300)
     await simulation.run()
-    [incident] = simulation.system.incidents()
-    assert incident.status.plan.runbook != incident.status.execution.attempts[0].runbook
     assert simulation.judge().violations == ()
     # Consent to any other plan does not excuse the rollback's outage.
     simulation.site.accepted_outages = {(key, "sha256:other") for key, _ in simulation.site.accepted_outages}

@@ -98,3 +98,6 @@ docs/rehearse.md:
 docs/localisation.md:
   "incident-commander diagnose -n shop --jaeger-url http://localhost:16686":
     reason: it needs a trace store; `make test-jaeger` tests the adapter
+docs/secrets.md:
+  "kubectl annotate namespace shop incidentcommander.io/forward-alerts-to=bank":
+    reason: it needs two applications under load; tests/simulation/test_forwarded_alerts.py sets the same annotations

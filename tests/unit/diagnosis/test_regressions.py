@@ -54,6 +54,7 @@ def believed(
     query: str = "request_error_ratio",
     more: list[Series] | None = None,
     back: bool = False,
+    cause: Cause = Cause.CRASH_AFTER_ROLLOUT,
 ) -> Hypothesis | None:
     """The newest revision of web as a cause. Shares of its failed requests before and after it came, minutes ago."""
     variables = {"DB_HOST": "store", "DB_PORT": "8080"}
@@ -83,9 +84,7 @@ def believed(
     found = evidence(None, web, retired, current, own, store, kept, behind, *services, *slices, node())
     found = replace(found, series={query: series}, alerts=alerts)
     told = diagnose(found, None, NOW).hypotheses
-    return next(
-        (h for h in told if h.cause is Cause.CRASH_AFTER_ROLLOUT and h.confidence >= CONFIDENCE_THRESHOLD), None
-    )
+    return next((h for h in told if h.cause is cause and h.confidence >= CONFIDENCE_THRESHOLD), None)
 
 
 def test_a_revision_since_which_requests_take_longer_is_why_however_long_ago_it_came() -> None:
@@ -117,15 +116,19 @@ def test_a_share_of_failures_that_jumps_with_the_newest_revision_is_its_doing() 
     assert {c.kind for c in found.evidence} >= {CitationKind.METRIC, CitationKind.OBJECT}
 
 
-def test_where_nobody_measures_an_alert_about_errors_tells_but_less_surely() -> None:
-    measured, alerted = believed(0.001, 0.4), believed(None, None, alerts=(firing(2),))
+@pytest.mark.parametrize("name", ["HighErrorRate", "Zebra"])
+def test_an_unmeasured_alert_of_any_name_only_suggests_the_release(name) -> None:
+    measured, alerted = (
+        believed(0.001, 0.4),
+        believed(None, None, alerts=(firing(2, name),), cause=Cause.HARMFUL_CHANGE),
+    )
     assert measured is not None
     assert alerted is not None
     assert alerted.confidence < 60 < measured.confidence
 
 
 def test_nobody_is_sent_to_the_last_words_of_a_container_that_runs():
-    found = believed(None, None, alerts=(firing(2),))
+    found = believed(None, None, alerts=(firing(2),), cause=Cause.HARMFUL_CHANGE)
     assert "--previous" not in next_step(found).command
 
 

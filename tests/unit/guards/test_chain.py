@@ -15,7 +15,7 @@ from tests.unit.guards.scene import NAMESPACE, NOW, past, pod_scene, policy, sce
 
 NAMES = [
     "enabled", "opt-in", "scope", "deny-list", "policy", "prevention", "blast-radius", "undone",
-    "target-lock", "cooldown", "attempts", "concurrency",
+    "target-lock", "cooldown", "release-grace", "attempts", "concurrency",
     "hourly-budget", "min-healthy", "disruption-budget", "freeze", "circuit-breaker", "loop", "gitops", "claim",
     "approval",
 ]  # fmt: skip
