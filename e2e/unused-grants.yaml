@@ -10,6 +10,7 @@
     - endpointslices.discovery.k8s.io
     - events
     - horizontalpodautoscalers.autoscaling
+    - httproutes.gateway.networking.k8s.io
     - ingresses.networking.k8s.io
     - jobs.batch
     - limitranges
@@ -39,7 +40,6 @@
     - apiservices.apiregistration.k8s.io
     - configmaps
     - endpoints
-    - httproutes.gateway.networking.k8s.io
     - ingressclasses.networking.k8s.io
     - leases.coordination.k8s.io
     - mutatingwebhookconfigurations.admissionregistration.k8s.io
@@ -80,6 +80,14 @@
   verbs: [patch]
   resources: [daemonsets.apps, pods/resize, statefulsets.apps]
   why: the scenarios break Deployments; the same actions on other workloads are tried in tests/functional/actions
+- identities: [executor, agent-verification]
+  verbs: [patch]
+  resources: [httproutes.gateway.networking.k8s.io, ingresses.networking.k8s.io]
+  why: no scenario edits a route; tests/simulation/test_harmful_changes.py reverts both kinds
+- identities: [gateway]
+  verbs: [list]
+  resources: [httproutes.gateway.networking.k8s.io, ingresses.networking.k8s.io, namespaces, pods, services]
+  why: used only for an application's alert that names no workload, or that is forwarded to a dependency
 - identities: [agent-verification]
   verbs: [delete]
   resources: [networkpolicies.networking.k8s.io]

@@ -6,6 +6,7 @@ import pytest
 
 from incident_commander.adapters.destinations.content import Stage, classify_notice
 from incident_commander.api.incident import Phase
+from incident_commander.api.kinds import RUNBOOK
 from incident_commander.api.policy import Mode
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import compose_trial
@@ -70,10 +71,18 @@ async def test_a_plan_is_offered_for_approval_if_half_the_voters_require_it(monk
 
 @pytest.mark.slow
 async def test_an_undone_fix_verifies_offline_after_the_next_plan_is_deferred():
-    run = await rehearse("harmful-fix", 1, limits={"maxAttempts": 3, "cooldownSeconds": 3000})
+    step = {"name": "scale", "action": "ScaleWorkload", "actOn": "Object", "parameters": {"replicas": "6"}}
+    spec = {"match": {"causes": ["MemoryLimitTooLow"]}, "priority": 900, "steps": [step]}
+
+    def add_useless_runbook(system):
+        system.world.apply(RUNBOOK, None, {"metadata": {"name": "scale-out"}, "spec": spec})
+
+    run = await rehearse(
+        "memory-limit-too-low", 1, disturb=add_useless_runbook, limits={"maxAttempts": 3, "cooldownSeconds": 3000}
+    )
     first = run.incidents[0].status
-    assert first.execution.attempts[0].outcome == "Undone"
-    assert first.plan.runbook != first.execution.attempts[0].runbook
+    assert first.execution.attempts[0].outcome == "Undone", first.message
+    assert first.plan.runbook != first.execution.attempts[0].runbook, first.message
     assert run.monitor.finish() == []
 
 

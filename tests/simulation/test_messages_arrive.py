@@ -52,12 +52,14 @@ class Pager:
 
 
 def due(incident: Incident) -> list[str]:
-    """Keys of what is for people, and of the end of an Incident that was for them."""
+    """Return the keys of requests to on-call and of rollbacks, and of the end of such an Incident."""
     found: list[str] = []
     for entry in incident.status.timeline:
         recommended = entry.outcome is Outcome.RECOMMENDED
         asks = entry.phase in (Phase.AWAITING_APPROVAL, Phase.ESCALATED) or recommended
-        if asks or (found and entry.phase in (Phase.RESOLVED, Phase.CLOSED)):
+        plan = incident.status.plan
+        rolls_back = entry.phase is Phase.EXECUTING and plan is not None and plan.steps[0].restores_revision
+        if asks or rolls_back or (found and entry.phase in (Phase.RESOLVED, Phase.CLOSED)):
             found.append(f"{incident.metadata.uid}/{entry.serial}")
     return found
 
@@ -186,7 +188,12 @@ async def seconds_to_fix(system: RehearsedSystem) -> float:
 @pytest.mark.slow
 async def test_a_flood_of_messages_that_nobody_takes_holds_up_no_fix() -> None:
     pagers = Pager(), Busy()
-    systems = [RehearsedSystem(World(5), policies=[build_policy(Mode.AUTO)], destinations={"pager": p}) for p in pagers]
+    systems = [
+        RehearsedSystem(
+            World(5), policies=[build_policy(Mode.AUTO, release_grace_seconds=0)], destinations={"pager": p}
+        )
+        for p in pagers
+    ]
     for system in systems:
         # The simulator runs one reconcile at a time, so the monitor's polls would be counted as time to fix.
         system.engine.stop("problem-monitor")
@@ -196,4 +203,4 @@ async def test_a_flood_of_messages_that_nobody_takes_holds_up_no_fix() -> None:
     assert 0 < pagers[1].calls < 50, "one try at a time tells enough"
     pagers[1].open = True
     await systems[1].engine.run(seconds=120)
-    assert len(pagers[1].got) == len(set(pagers[1].got)) == FLOOD
+    assert len(pagers[1].got) == len(set(pagers[1].got)) == FLOOD + 1, "the rollback is reported too"
