@@ -252,7 +252,8 @@ class Stage(Workbench):
             ran = await self.people.verify(exported, agents, nowhere)
             self.check(ran.code == 0, "the certificate is verified offline", ran.said)
             forged = Path(folder, "forged.json")
-            forged.write_text(exported.read_text().replace('"round": 1', '"round": 2'))
+            certified = incident["status"]["consensus"]["certificate"]["round"]
+            forged.write_text(exported.read_text().replace(f'"round": {certified}', f'"round": {certified + 1}'))
             ran = await self.people.verify(forged, agents, nowhere)
             self.check(ran.code != 0, "a tampered certificate is rejected", ran.said)
 

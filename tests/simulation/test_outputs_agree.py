@@ -37,7 +37,6 @@ CASES = [
     ("connection-leak", "unattended"),
     ("deadlock-in-shared-service", "unattended"),
     ("crashing-release", "rejected"),
-    ("crashing-release", "undo"),
 ]
 
 
@@ -122,6 +121,11 @@ async def test_random_trials(seed):
 async def test_one_fault_is_one_outage(family, situation):
     totals = await check_trial(compose_trial(1, INPUTS, [FAMILIES[family]], SITUATIONS[situation]))
     assert totals.incidents == 1
+
+
+async def test_a_users_undo_after_the_recovery_starts_a_second_outage():
+    trial = compose_trial(1, INPUTS, [FAMILIES["crashing-release"]], SITUATIONS["undo"])
+    assert (await check_trial(trial)).incidents == 2
 
 
 async def test_simultaneous_faults_are_separate_outages():

@@ -106,7 +106,7 @@ class Outage:
         (Mode.OBSERVE, None, Outcome.RECOMMENDED),
         (Mode.APPROVE, "Reject", Outcome.REJECTED),
         (Mode.APPROVE, None, Outcome.EXPIRED),
-        (Mode.APPROVE, "Approve", Outcome.ROLLED_BACK),
+        (Mode.APPROVE, "Approve", Outcome.ESCALATED),
     ],
 )
 async def test_page_resolves_on_recovery_and_no_earlier(mode: Mode, decision: str | None, outcome: Outcome) -> None:
