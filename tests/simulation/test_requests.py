@@ -11,7 +11,7 @@ from tests.simulation.run import COMPONENTS, rehearse
 
 ALL, OF_A_VOTER = 300, 42
 """Until the patch."""
-BYTES = 49_000
+BYTES = 50_000
 """Of the record as JSON when everything is over."""
 
 
