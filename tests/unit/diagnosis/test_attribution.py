@@ -11,10 +11,12 @@ from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert
+from incident_commander.evidence._symptoms.calls import iter_implied_calls
 from incident_commander.evidence._symptoms.recording import decode_symptoms, encode_symptoms
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.evidence.relevance import assess_relevance
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
@@ -146,6 +148,33 @@ async def test_an_unmeasured_workload_that_changed_or_failed_at_the_onset_may_be
     hypotheses = await shop.diagnose()
     assert not authorises_revert(hypotheses[:1])
     assert "cache" in hypotheses[0].summary
+
+
+@pytest.mark.parametrize(("env", "is_linked"), [({"MAIL_READ_TIMEOUT": "3s"}, True), ({"MAIL_HOST": "mx.io"}, False)])
+async def test_a_client_setting_links_a_dependency_whose_address_is_hidden(env, is_linked):
+    shop = Shop()
+    shop.web.roll_out(env=env)
+    shop.wait(120)
+    Service(shop.world, "shop", "mail", None, tuple(RELEASES), 1).roll_out(tag="failing")
+    shop.degrade("web")
+    evidence = await shop.gather()
+    top = diagnose(evidence, None, evidence.captured_at).hypotheses[0]
+    assert (summarise(top) == (Cause.HARMFUL_CHANGE, "mail", True)) is is_linked
+    assert (
+        assess_relevance(evidence, evidence.target.model_copy(update={"name": "mail", "uid": None})).relevant
+        is is_linked
+    )
+
+
+async def test_a_proxy_calls_the_services_whose_requests_it_counts():
+    shop = Shop()
+    shop.degrade("web")
+    evidence = await shop.gather()
+    counted = replace(
+        evidence.symptoms[0], labels={"namespace": "shop", "pod": "search", "to": "shop-web-80@kubernetes"}
+    )
+    edges = iter_implied_calls(replace(evidence, symptoms=[counted]))
+    assert [(edge.source, edge.target) for edge in edges] == [("Deployment/shop/search", "Service/shop/web")]
 
 
 async def test_timing_alone_only_offers_the_rollback():

@@ -10,12 +10,16 @@ from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_firing
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
+from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._symptoms.calls import iter_implied_calls
 from incident_commander.evidence._symptoms.reader import POD_LABELS, SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.steps import Step, average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.series import inline
 from incident_commander.ports import Query
 
@@ -80,7 +84,7 @@ def find_outages(case: Case) -> Iterator[Outage]:
     firing = {alert.fingerprint for alert in case.alerts if is_firing(case, alert)}
     ongoing = [reading for reading in readings if _is_ongoing(case, reading.symptom)]
     alerting = (r for r in ongoing if r.symptom.fingerprint in firing and r.subject in case.by_ref)
-    graph = build_call_graph(case)
+    graph = build_request_graph(case)
     for ref, group in group_by(alerting, lambda reading: reading.subject).items():
         latest = max(group, key=lambda r: (r.symptom.quantity.is_service_level, r.symptom.onset))
         together = [r for r in group if _began_together(r.symptom, latest.symptom)]
@@ -92,6 +96,17 @@ def find_outages(case: Case) -> Iterator[Outage]:
         if main.symptom.step and case.is_in_scope(ref, case.by_ref[ref].namespace):
             steady = [r for r in others if r not in ongoing and _has_recent_samples(case, r.symptom)]
             yield Outage(main.symptom, main.symptom.step, case.by_ref[ref], path, [main, *stepped], steady, others)
+
+
+@cached_per_case
+def build_request_graph(case: Case) -> dict[str, frozenset[str]]:
+    """Extend the call graph by the calls that client settings and proxies' series imply."""
+    graph = dict(build_call_graph(case))
+    services = {reference(service): service for service in case.evidence.list_objects(kinds.SERVICE)}
+    for edge in iter_implied_calls(case.evidence):
+        if edge.source in graph and (backend := find_service_backend(case, services[edge.target])):
+            graph[edge.source] |= {backend.ref} - {edge.source}
+    return graph
 
 
 def _resolve(case: Case, symptom: Symptom) -> Reading:

@@ -8,14 +8,14 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 
 from incident_agents.diagnosis._attribution.caveats import iter_caveats, was_in_outage
-from incident_agents.diagnosis._attribution.outages import Outage
+from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph
 from incident_agents.diagnosis._attribution.replicas import Replicas, iter_replicas
 from incident_agents.diagnosis._attribution.traffic import find_traffic_change, list_traffic
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.topology.callers import known_services
-from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
+from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
 from incident_commander.api.causes import Cause
 from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, list_changes
@@ -98,7 +98,7 @@ def _apply_caveats(case: Case, outage: Outage, suspect: Suspect) -> Suspect:
 
 def _iter_hidden_dependencies(case: Case, outage: Outage) -> Iterator[str]:
     """Describe the workloads off the known path that failed or changed at the onset, unless they serve normally."""
-    known = outage.path.union(*(transitive_callers(build_call_graph(case), ref) for ref in outage.path))
+    known = outage.path.union(*(transitive_callers(build_request_graph(case), ref) for ref in outage.path))
     for workload, pod in case.unhealthy_pods:
         failed_at = (readiness_changed_at(pod) or case.now).timestamp()
         is_at_onset = outage.onset[0] - _PROPAGATION_SECONDS <= failed_at <= outage.onset[1] + _PROPAGATION_SECONDS
@@ -168,7 +168,7 @@ def _iter_refutations(
             yield "some of the new pods serve normally"
     if traffic := find_traffic_change(outage):
         yield traffic
-    graph = build_call_graph(case)
+    graph = build_request_graph(case)
     related = outage.path.union(*(transitive_callers(graph, ref) | {ref} for ref in change.workloads))
     unrelated = sorted({r.subject for r in outage.stepped if r.subject in case.by_ref} - related)
     if len(unrelated) > 1:
@@ -176,7 +176,7 @@ def _iter_refutations(
 
 
 def _iter_doubts(case: Case, outage: Outage, change: Change) -> Iterator[str]:
-    symptom, graph = outage.symptom, build_call_graph(case)
+    symptom, graph = outage.symptom, build_request_graph(case)
     if not symptom.quantity.is_service_level:
         yield "the value does not show that requests are served worse"
     elif not list_traffic(outage) and not (symptom.quantity is Quantity.AVAILABILITY and symptom.points[-1][1] == 0):
@@ -205,7 +205,7 @@ def _is_rival(case: Case, outage: Outage, change: Change, finding: Finding) -> b
     """Return True if a confident finding locates the fault in something that the change did not touch."""
     if finding.confidence < CONFIDENCE_THRESHOLD or finding.coincides or finding.cause.record.inferred:
         return False
-    graph = build_call_graph(case)
+    graph = build_request_graph(case)
     touched = change.workloads | set(map(str, change.objects))
     callers = touched.union(*(transitive_callers(graph, ref) for ref in change.workloads))
     if finding.depends_on & touched or finding.cause is Cause.DEPENDENCY_ADDRESS_WRONG:
