@@ -24,9 +24,8 @@ from incident_commander.evidence.kube.authors import last_edit
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
 from incident_commander.evidence.kube.owners import list_pods
 from incident_commander.evidence.kube.pods import all_containers
-from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.planning._change_steps import MEASURED_HARM
-from incident_commander.planning._sensitive_edits import find_sensitive_edit, is_database_service
+from incident_commander.planning._sensitive_edits import find_sensitive_edit, is_database_service, switches_data
 from incident_commander.planning.config_values import diff_container_settings
 from incident_commander.planning.invalid_edits import may_be_invalid
 from incident_commander.planning.replacement.order import find_restored_revision
@@ -97,8 +96,9 @@ def _find_sensitive_target(step: Step, situation: Situation) -> str | None:
     if step.target.kind in SCALED and fields.integer(target, "spec", "replicas") == 0:
         return "scaling to zero"
     if step.target.kind == kinds.SERVICE.kind:
-        is_switched = any(operation.path.startswith("/spec/selector") for operation in step.operations)
-        if is_database_service(target) or (is_switched and any(map(has_claims, list_pods(target, situation.related)))):
+        selectors = [decode(operation.value) for operation in step.operations if operation.path == "/spec/selector"]
+        backends = list_pods(target, situation.related)
+        if is_database_service(target) or any(switches_data(selector, backends) for selector in selectors):
             return "a database address"
     return None
 

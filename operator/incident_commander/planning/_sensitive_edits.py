@@ -11,6 +11,8 @@ from difflib import SequenceMatcher
 from typing import Any
 
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.owners import selects
+from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.planning.config_values import ValueChange
 from incident_commander.ports import Object
@@ -63,6 +65,13 @@ def is_database_service(service: Object) -> bool:
     names = _split_words(fields.name(service), *(fields.text(port, "name") for port in ports))
     numbers = {fields.integer(port, key) for port in ports for key in ("port", "targetPort")}
     return bool(_DATABASE.search(names) or numbers & _DATABASE_PORTS)
+
+
+def switches_data(previous_selector: object, backends: Sequence[Object]) -> bool:
+    """Return True if a Service now selects pods with data, unless it only added them to its stateless backends."""
+    selector = previous_selector if isinstance(previous_selector, dict) else {}
+    retained = [pod for pod in backends if selects(selector, fields.strings(pod, "metadata", "labels"))]
+    return any(map(has_claims, retained or backends))
 
 
 def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Object]) -> str | None:

@@ -21,7 +21,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.guards.approval import check_approval
 from incident_commander.planning._change_steps import Reversal, encode_reversals
-from incident_commander.planning._sensitive_edits import find_sensitive_edit
+from incident_commander.planning._sensitive_edits import find_sensitive_edit, switches_data
 from incident_commander.planning.planner import derive
 from incident_commander.planning.provenance import require_provenance
 from incident_rehearsal.system import build_policy
@@ -187,3 +187,10 @@ def test_category_does_not_depend_on_where_a_setting_is_stored(form, key, old, n
 @pytest.mark.parametrize("text", ["maintenance:\n  enabled: {}\n", "[auth]\nenabled = {}\n", "allow:\n- {}\n"])
 def test_enclosing_section_makes_a_line_sensitive(text):
     assert find_sensitive_edit({"app.conf": text.format("no")}, {"app.conf": text.format("yes")}, SERVICES)
+
+
+@pytest.mark.parametrize(("previous", "is_switch"), [("web", False), ("store", True), ("old-store", True)])
+def test_a_selector_that_only_grew_around_stateless_pods_is_no_database_switch(previous, is_switch):
+    volumes = {"web": [], "store": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
+    pods = [{"kind": "Pod", "metadata": {"labels": {"app": app}}, "spec": {"volumes": v}} for app, v in volumes.items()]
+    assert switches_data({"app": previous}, pods) is is_switch
