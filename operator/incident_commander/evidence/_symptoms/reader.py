@@ -47,7 +47,7 @@ _REFUSAL = "(?i)40[137]|429|4xx|unauth.*|forbidden|.*denied|resource_?exhausted|
 _MAX_SERIES, _MAX_SERVICES = 100, 20
 _HISTORY_BEFORE_ALERT, _MAX_HISTORY = timedelta(minutes=75), timedelta(hours=12)
 _STEP_SECONDS, _MAX_POINTS = 15, 720
-_SAMPLING_SECONDS, _MIN_WINDOW_SECONDS, _MAX_SCRAPE_SECONDS, _SCRAPES_PER_WINDOW = 300, 60, 120, 2.5
+_SAMPLING_SECONDS, _MIN_WINDOW_SECONDS, _SCRAPES_PER_WINDOW = 120, 60, 2.5
 
 
 class SymptomReader:
@@ -141,7 +141,7 @@ class SymptomReader:
         for selector in tree.list_selectors(signal.traffic or signal.condition.value)[:2]:
             counts = _limit(Call("count_over_time", (Selector(selector.matchers, _SAMPLING_SECONDS),)))
             # Pods that were replaced in a period have fewer samples in it.
-            earlier = self._alerted_at - timedelta(seconds=_SAMPLING_SECONDS)
+            earlier = self._alerted_at - timedelta(seconds=2 * _SAMPLING_SECONDS)
             if inputs := await self.query(counts, self._alerted_at):
                 return inputs + await self.query(counts, earlier)
         return []
@@ -170,7 +170,7 @@ def _limit(node: Node) -> Node:
 
 def _estimate_intervals(counts: Sequence[Series]) -> tuple[float, int]:
     """Return the scrape interval, and the shortest range that gives a steady rate."""
-    scrape = min(_SAMPLING_SECONDS / max(1, *(series.points[-1][1] for series in counts)), _MAX_SCRAPE_SECONDS)
+    scrape = _SAMPLING_SECONDS / max(1, *(series.points[-1][1] for series in counts))
     return scrape, max(_MIN_WINDOW_SECONDS, round(_SCRAPES_PER_WINDOW * scrape))
 
 
