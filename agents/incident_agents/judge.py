@@ -39,6 +39,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.gitops.plans import attach_change
+from incident_commander.planning._change_steps import MEASURED_HARM
 from incident_commander.planning.blast_radius import find_unrecorded
 from incident_commander.planning.invalid_edits import REJECTED_IN_LOGS
 from incident_commander.planning.planner import Candidates, find_object
@@ -128,6 +129,8 @@ class Judge:
         read_logs = self._source.has_read_logs(evidence)
         if evidence.logs:  # An objection quotes the diagnosis.
             diagnosis = redact_diagnosis(case, evidence, diagnosis)
+        if plan.cause is not Cause.HARMFUL_CHANGE:
+            diagnosis = _discount_timing(diagnosis)
         support = find_supporting_hypothesis(plan, diagnosis, case)
         if isinstance(support, Ballot):
             if support.reason != VoteReason.CAUSE_UNKNOWN:
@@ -176,6 +179,17 @@ class Judge:
             claim = {"reverts_invalid_edit": plan.reverts_invalid_edit}
             derived = replace(derived, plans=tuple(own.model_copy(update=claim) for own in derived.plans))
         return Review(compare_with_candidates(case, plan, derived, runbooks, rulebook), read_logs)
+
+
+def _discount_timing(diagnosis: Diagnosis) -> Diagnosis:
+    """Treat a change without measured harm as an unknown cause: it neither confirms nor contradicts another cause."""
+    hypotheses = [
+        h.model_copy(update={"cause": Cause.UNKNOWN, "facts": {}})
+        if h.cause is Cause.HARMFUL_CHANGE and MEASURED_HARM not in h.facts
+        else h
+        for h in diagnosis.hypotheses
+    ]
+    return diagnosis.model_copy(update={"hypotheses": hypotheses})
 
 
 def filter_by_plan_object(plan: Plan, hypotheses: Sequence[Hypothesis], case: Case) -> list[Hypothesis]:

@@ -113,7 +113,7 @@ async def test_a_release_that_fails_requests_while_ready_reaches_a_quorum(withhe
     web.roll_out(env={"ALLOWED_HOSTS": "localhost"})
     status = await shop.result()
     assert (status.phase, status.plan.steps[0].action) == (Phase.AWAITING_APPROVAL, "RollbackRollout"), status.message
-    assert not status.plan.rests_on_logs, "every voter measures the step in the alert's series"
+    assert status.plan.rests_on_logs is bool(withheld), status.plan.approval_reason
 
 
 async def test_an_error_that_is_logged_after_the_published_diagnosis_still_reaches_a_quorum(monkeypatch):

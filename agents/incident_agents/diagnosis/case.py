@@ -30,6 +30,7 @@ from incident_commander.evidence.kube.topology import Topology
 from incident_commander.evidence.logs.transcript import RECENCY_RESOLVED, RECOVERED_AGE, STALE, IndexedLog
 from incident_commander.evidence.trim import event_time
 from incident_commander.intake.foreign import is_signal
+from incident_commander.intake.target import get_alert_candidates
 from incident_commander.ports import Object
 
 _T = TypeVar("_T")
@@ -213,8 +214,15 @@ class Case:
         return self.evidence.namespace in (None, namespace)
 
     def is_target(self, obj: Object) -> bool:
-        """Return True if the object is the target itself."""
-        return self.target is not None and reference(self.target) == reference(obj)
+        """Return True if the object is the target itself, or the Service that its alert is about."""
+        return self.target is not None and reference(obj) in (reference(self.target), *self.alerted_services)
+
+    @cached_property
+    def alerted_services(self) -> frozenset[str]:
+        """The Services that the Incident's alerts are about. The gateway made their workload the target."""
+        alerts = self.incident.spec.alerts if self.incident is not None and self.target is not None else ()
+        named = (ref for alert in alerts for ref in get_alert_candidates(alert).refs[:1])
+        return frozenset(str(ref) for ref in named if ref.kind == "Service")
 
     @cached_property
     def target_pods(self) -> tuple[Object, ...]:

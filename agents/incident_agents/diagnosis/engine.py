@@ -38,7 +38,6 @@ from incident_commander.evidence.collect.gaps import shorten_gap
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.trim import event_time, is_well_formed
-from incident_commander.intake.target import get_alert_candidates
 from incident_commander.ports import Object
 
 _MAX_HYPOTHESES, _MAX_CITATIONS, _MAX_GAPS = 8, 12, 16
@@ -140,13 +139,7 @@ def rank_findings(case: Case, by_analyser: Mapping[str, Sequence[Finding]]) -> l
     related = case.near_refs
     if findings and case.target is not None:
         related = related.union(find_failure_path(case), find_suspect_dependencies(case))
-    return limit_unconfirmed(rank(findings, case.target_refs | _find_alerted_services(case), related, callers))
-
-
-def _find_alerted_services(case: Case) -> set[str]:
-    """Return the Services that the Incident's alerts are about. The gateway made their workload the target."""
-    alerts = case.incident.spec.alerts if case.incident is not None and case.target is not None else ()
-    return {str(ref) for alert in alerts for ref in get_alert_candidates(alert).refs[:1] if ref.kind == "Service"}
+    return limit_unconfirmed(rank(findings, case.target_refs | case.alerted_services, related, callers))
 
 
 def build_hypothesis(finding: Finding) -> Hypothesis:

@@ -7,10 +7,10 @@ from urllib.parse import quote_plus
 import pytest
 
 from incident_agents.diagnosis._attribution.caveats import iter_caveats
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents.diagnosis.engine import diagnose, run_diagnosis
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Alert
+from incident_commander.api.incident import Alert, Incident
 from incident_commander.evidence._symptoms.calls import iter_implied_calls
 from incident_commander.evidence._symptoms.recording import decode_symptoms, encode_symptoms
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
@@ -263,3 +263,22 @@ async def test_a_release_off_the_known_path_is_named_with_its_command():
     (suspect,) = (h for h in await shop.diagnose() if h.cause is Cause.HARMFUL_CHANGE)
     assert (suspect.confidence < 50, authorises_revert([suspect])) == (True, False)
     assert "kubectl rollout undo Deployment/tax" in suspect.facts["remedy"]
+
+
+async def test_the_alerted_services_own_fault_is_found_without_logs_when_its_workload_is_the_target():
+    shop = Shop()
+    shop.degrade("web")
+    spec = shop.world.api.get(kinds.SERVICE, "shop", "web")["spec"]
+    alerts = (await shop.gather()).alerts
+    shop.world.edit(kinds.SERVICE, "shop", "web", spec=spec | {"ports": [{"port": 8080, "targetPort": 9999}]})
+    evidence = await gather(
+        build_target_ref(shop.world.api.get(kinds.DEPLOYMENT, "shop", "web")),
+        cluster=shop.world.cluster(),
+        metrics=None,
+        clock=shop.world.clock,
+        namespace="shop",
+    )
+    incident = Incident(metadata={"name": "web", "namespace": "shop"}, spec={"severity": "Critical", "alerts": alerts})
+    workup = run_diagnosis(replace(evidence, logs=()), incident, evidence.captured_at)
+    assert workup.case.is_target(evidence.find(kinds.SERVICE, "shop", "web"))
+    assert workup.diagnosis.hypotheses[0].cause is Cause.SERVICE_WRONG_PORT
