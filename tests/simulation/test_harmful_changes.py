@@ -1,4 +1,4 @@
-"""Each kind of change that harms a service with ready pods is taken back, by itself or after approval."""
+"""Each kind of change that harms a service with ready pods is reverted, automatically or after approval."""
 
 from __future__ import annotations
 

@@ -104,7 +104,7 @@ class Workload:
 
     @cached_property
     def history(self) -> RevisionHistory:
-        """What is known about each revision."""
+        """The known facts about each revision."""
         records = self.evidence.revision_records.get(fields.text(self.object, "metadata", "uid"), {})
         return RevisionHistory(self.object, self.objects, records, self.pods)
 

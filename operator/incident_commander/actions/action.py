@@ -60,7 +60,7 @@ class Situation:
     missing_objects: Collection[str] = ()
     """The ConfigMaps, Secrets and claims of any revision that are known to be deleted, as ``Kind/name``."""
     revision_records: RevisionRecords = field(default_factory=dict)
-    """What the change journals observed about the target's revisions."""
+    """The change journals' records of the target's revisions."""
 
     @property
     def revision_history(self) -> RevisionHistory:

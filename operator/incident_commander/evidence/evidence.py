@@ -117,7 +117,7 @@ class Evidence:
     symptoms: Sequence[Symptom] = ()
     """The measured series behind application alerts."""
     revision_records: Mapping[str, RevisionRecords] = field(default_factory=dict)
-    """What the change journals observed about each workload's revisions, by UID."""
+    """The change journals' records of each workload's revisions, by UID."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

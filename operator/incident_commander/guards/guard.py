@@ -85,7 +85,7 @@ class GuardInput:
     policies: Sequence[RemediationPolicy] = ()
     """All policies of the cluster, for the step's dependants."""
     revision_records: RevisionRecords = field(default_factory=dict)
-    """What the change journals observed about the target's revisions."""
+    """The change journals' records of the target's revisions."""
 
     def policy_for(self, obj: Object) -> RemediationPolicy | None:
         """Return the effective policy of another object in the blast radius."""

@@ -40,7 +40,7 @@ _WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds
 
 
 class ChangeKind(enum.Enum):
-    """What was changed. A change of several objects has the first of their kinds in this order."""
+    """The kind of edit. A change of several objects has the first of their kinds in this order."""
 
     RELEASE = enum.auto()
     CONFIG = enum.auto()

@@ -33,7 +33,7 @@ class Rank(enum.IntEnum):
 
 
 class Form(enum.IntEnum):
-    """What a label's value may be, most specific first."""
+    """The possible meanings of a label value, most specific first."""
 
     WORKLOAD = 0
     POD = 1

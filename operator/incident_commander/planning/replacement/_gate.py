@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class StateChange:
-    """What is known about the state that a write leads to, and about the way there."""
+    """The known facts about the state that a write leads to, and about the transition."""
 
     missing: Sequence[str] = ()
     """The ConfigMaps, Secrets, keys and claims that the replacements of serving pods need and cannot have."""
