@@ -35,7 +35,7 @@ class RehearsedJournal:
         self._clock = clock
         self._etcd = etcd
         self._journal = Journal()
-        self._store = Store(ConfigMaps(etcd), OPERATOR_NAMESPACE, writer)  # type: ignore[arg-type]
+        self._store = Store(ConfigMaps(etcd), OPERATOR_NAMESPACE, writer)
         self._write_heartbeat()
         self._is_sync_scheduled = False
         self.restart_recorder()
@@ -52,7 +52,7 @@ class RehearsedJournal:
     def restart_recorder(self) -> None:
         """Discard the revision recorder's memory, as a restart of the agent does."""
         _run_synchronously(self._store.load())
-        self._revisions = RevisionRecorder(ConfigMaps(self._etcd), self._store)  # type: ignore[arg-type]
+        self._revisions = RevisionRecorder(ConfigMaps(self._etcd), self._store)
         for kind in REVISION_KINDS:
             for obj in self._etcd.scan(kind):
                 self._revisions.record_object(kind, obj, self._clock.now())

@@ -55,12 +55,12 @@ def already_played(story: str, played: dict[tuple[str, int], Recording], monkeyp
     monkeypatch.setattr(demo, "record", recalled)
 
 
-def test_it_tells_of_one_incident_that_is_mended_and_one_whose_fix_is_undone(story: str) -> None:
-    mended, undone = story.split("2 of 2:")
+def test_it_shows_one_incident_that_is_fixed_and_one_whose_fix_is_undone(story: str) -> None:
+    fixed, undone = story.split("2 of 2:")
 
-    assert "Resolved: Remediated" in mended
-    assert re.search(r"Error ratio +• \[.+\|.+\] 0.2% → \d\d% → 0.2%", mended)
-    assert "The workload is healthy" in mended
+    assert "Resolved: Remediated" in fixed
+    assert re.search(r"Error ratio +• \[.+\|.+\] 0.2% → \d\d% → 0.2%", fixed)
+    assert "The workload is healthy" in fixed
     assert "Undone using the recorded previous values" in undone
     assert "Escalated: manual action required; no changes remain" in undone
 
@@ -143,8 +143,8 @@ def test_an_incident_takes_forty_lines_at_most_and_its_message_a_dozen(story: st
 
 
 def test_a_rollback_is_reported_and_only_the_failed_fix_asks_for_action(story: str) -> None:
-    mended, undone = story.split("2 of 2:")
-    assert "Message      ✓ Fixed: HarmfulChange" in mended
+    fixed, undone = story.split("2 of 2:")
+    assert "Message      ✓ Fixed: HarmfulChange" in fixed
     assert "Message      • Action required: CPUThrottled" in undone
     assert "made the service worse" in " ".join(undone.split())
     assert re.search(r"^ +kubectl incident claim \S+ -n \S+ *$", undone, re.MULTILINE)

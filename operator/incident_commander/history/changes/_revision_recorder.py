@@ -24,7 +24,8 @@ from incident_commander.evidence.kube.authors import last_edit
 from incident_commander.history.changes._revision_log import RevisionLog, parse_log
 from incident_commander.history.changes.journal import MAX_OBJECTS
 from incident_commander.history.changes.store import Store
-from incident_commander.ports import Cluster, Object
+from incident_commander.ports import Object
+from incident_commander.ports._object_store import ObjectStore
 from incident_commander.ports._revision_records import Observed
 
 REVISION_KINDS = {
@@ -62,7 +63,7 @@ class _PendingCheck:
 class RevisionRecorder:
     """One journal's observations of revisions. Only ``sync`` and ``save`` perform I/O."""
 
-    def __init__(self, cluster: Cluster, store: Store) -> None:
+    def __init__(self, cluster: ObjectStore, store: Store) -> None:
         """Resume from a loaded store."""
         self._cluster, self._store = cluster, store
         self._logs = {uid: log for uid, text in store.revisions.items() if (log := parse_log(text))}

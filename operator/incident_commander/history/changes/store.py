@@ -21,7 +21,8 @@ from incident_commander.evidence.kube import fields
 from incident_commander.history.changes.journal import Key, Known
 from incident_commander.history.changes.packing import Named, iter_packed_batches, match_all, parse_version, unpack
 from incident_commander.history.changes.watched import LABEL, PARTS, store_names
-from incident_commander.ports import Cluster, Object, PatchType, Version
+from incident_commander.ports import Object, PatchType, Version
+from incident_commander.ports._object_store import ObjectStore
 
 PART_BYTES = 640 * 1024
 """Below the megabyte that the API server allows in a ConfigMap (``MaxSecretSize``)."""
@@ -71,7 +72,7 @@ class Part:
 class Store:
     """The journal ConfigMaps of one agent. Only one process may write them at a time."""
 
-    def __init__(self, cluster: Cluster, namespace: str, writer: Role) -> None:
+    def __init__(self, cluster: ObjectStore, namespace: str, writer: Role) -> None:
         self._cluster = cluster
         self._namespace = namespace
         self._writer, self._names = writer, store_names(writer)
@@ -208,7 +209,7 @@ class Store:
         self.until = now
 
 
-async def read_parts(cluster: Cluster, namespace: str, writer: Role) -> list[Part]:
+async def read_parts(cluster: ObjectStore, namespace: str, writer: Role) -> list[Part]:
     """Read a writer's ConfigMaps up to the first missing one; they are created in order. Raises ``ClusterError``."""
     parts: list[Part] = []
     for name in store_names(writer):
