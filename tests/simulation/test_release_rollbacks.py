@@ -1,13 +1,16 @@
 """When mode Auto rolls back a release that the detector reports, with the default waits."""
 
+import copy
+
 import pytest
 
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
-from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
 from incident_commander.guards.gather import read_stored_attempts
-from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.behaviour import Behaviour, Exit
 from incident_rehearsal.identities import agent_account
 from incident_rehearsal.prometheus.stock import STOCK_RULES
 from incident_rehearsal.scenarios.scenario import Service
@@ -50,6 +53,7 @@ async def test_a_users_failing_rollback_is_not_reversed_without_approval():
     status = await team.wait(240)
     assert (status.phase, status.execution.attempts) == (Phase.AWAITING_APPROVAL, [])
     assert "withdrawn by a user" in status.plan.approval_reason
+    assert status.confidence < 80
     assert team.events == ["ApprovalRequired"]
 
 
@@ -95,3 +99,23 @@ async def test_the_loss_of_an_old_pod_ends_the_grace_period():
     old = next(p for p in team.world.api.store.scan(kinds.POD) if p["spec"]["containers"][0]["image"].endswith(":1"))
     team.world.api.delete(kinds.POD, "shop", old["metadata"]["name"])
     assert (await team.wait(40)).phase is Phase.VERIFYING
+
+
+@pytest.mark.parametrize(
+    "line", ["could not reach the database", "dial tcp 10.20.0.5:5432: connect: connection refused"]
+)
+async def test_an_outage_after_an_undo_is_not_attributed_to_the_restored_revision(line):
+    team = Team(strategy="Recreate")
+    await team.release("2")
+    await team.wait(200)
+
+    def restore(deployment):
+        restored = copy.deepcopy(deployment)
+        restored["spec"]["template"]["spec"]["containers"][0]["image"] = f"{team.api.repository}:1"
+        return restored
+
+    team.crashing["1"] = Behaviour(exit_after=1, exit=Exit(1, (line,)))
+    team.world.api.change(kinds.DEPLOYMENT, "shop", "api", restore, manager=FIELD_MANAGER_EXECUTOR)
+    status = await team.wait(180)
+    assert Cause.CRASH_AFTER_ROLLOUT not in [hypothesis.cause for hypothesis in status.hypotheses]
+    assert status.phase is Phase.ESCALATED

@@ -158,6 +158,22 @@ class Workload:
         """Whether the template changed recently enough to have caused the symptom. The first revision is excluded."""
         return self._has_recent_change(self.revisions)
 
+    @property
+    def has_untried_rollout(self) -> bool:
+        """Whether there was a recent rollout, other than a return to a revision that served."""
+        return self.recent_rollout and not self.history.is_restored
+
+    @property
+    def is_rollout_suspect(self) -> bool:
+        """Whether a recent rollout may explain a crash.
+
+        A revision that served is suspected only if a user restored it over a working release, which may have
+        changed the data.
+        """
+        if not self.recent_rollout or self.has_untried_rollout:
+            return self.recent_rollout
+        return self.previous_healthy != "false" and self.history.was_withdrawn(self.earlier[0].template)
+
     @cached_property
     def recent_release(self) -> bool:
         """Whether there was a recent rollout other than a plain restart."""

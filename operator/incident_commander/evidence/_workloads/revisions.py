@@ -100,6 +100,15 @@ class RevisionHistory:
             any(has_only_crashed(pod, c, now) for c in pods.containers(pod)) for pod in once_ready
         )
 
+    @cached_property
+    def is_restored(self) -> bool:
+        """Whether the newest template is recorded to have served, and was first used before the one it replaced."""
+        if not self.revisions or Observed.SERVED not in self._get_record(self.revisions[0].template):
+            return False
+        current = self._ids[self.revisions[0].name]
+        replaced = next((other for other in self._ids.values() if other != current), current)
+        return self._introduced.index(current) < self._introduced.index(replaced)
+
     def has_started(self, container: str | None = None) -> bool | None:
         """Return whether the newest release ran this container, or any. None if it has no pod to show that."""
         if self.revisions and Observed.SERVED in self._get_record(self.revisions[0].template):
@@ -147,12 +156,8 @@ class RevisionHistory:
             return False
         if Observed.ROLLED_BACK in self._get_record(template):
             return True
-        by_age = sorted(
-            self.revisions, key=lambda r: (fields.text(r.source, "metadata", "creationTimestamp"), r.number)
-        )
-        introduced = [self._ids[revision.name] for revision in by_age]
         return latest is not None and any(
-            is_rollback(self._ids[latest.name], self._ids[later.name], introduced)
+            is_rollback(self._ids[latest.name], self._ids[later.name], self._introduced)
             for later in self.revisions
             if later.number > latest.number
         )
@@ -173,6 +178,14 @@ class RevisionHistory:
     @cached_property
     def _ids(self) -> dict[str, TemplateId]:
         return {revision.name: identify_template(revision.template) for revision in self.revisions}
+
+    @cached_property
+    def _introduced(self) -> list[TemplateId]:
+        """The templates in the order of their first use."""
+        by_age = sorted(
+            self.revisions, key=lambda r: (fields.text(r.source, "metadata", "creationTimestamp"), r.number)
+        )
+        return [self._ids[revision.name] for revision in by_age]
 
     def _exclude_earlier(self, members: Sequence[Object]) -> list[Object]:
         earlier = (revision for revision in self.revisions[1:] if not has_same_template(self.revisions[0], revision))

@@ -79,7 +79,7 @@ def _find_ready_but_failing(case: Case, workload: Workload) -> Iterator[Finding]
     """
     if (
         workload.ready
-        or workload.recent_rollout
+        or workload.has_untried_rollout
         or find_stale_config(workload)
         or not (unhealthy := case.list_unhealthy_pods(workload))
     ):
@@ -183,7 +183,9 @@ def _assess_dependency(
     service, error_count = dependency.service, len(dependency.errors)
     backend = _find_workload_by_host(case, workload, dependency)
     # If the previous revision is healthy with the same dependency, the dependency is unlikely to be the cause.
-    exonerated = workload.recent_rollout and workload.only_newest(unhealthy) and workload.previous_healthy == "true"
+    exonerated = (
+        workload.has_untried_rollout and workload.only_newest(unhealthy) and workload.previous_healthy == "true"
+    )
     rollout_faults = 2 * exonerated  # the new revision's code or its configuration
     if error_count and (remote := resolve_remote_service(case.evidence, dependency.errors[-1].address.host)):
         confidence, reason = _assess_remote_service(case, workload, dependency, remote)

@@ -64,6 +64,7 @@ _POST_START_ADVICE = (
     "Fix the postStart hook's command, or ignore its failure (|| true). It runs concurrently with the application, "
     "which may not be ready yet."
 )
+_RESTORED_NOTE = "this revision served before it was restored, so a dependency or its data may have changed"
 _TAG_AND_DIGEST = re.compile(r"(:[\w.-]+)?(@sha256:\w+)?$")
 _SIGNALS = {132: "SIGILL", 135: "SIGBUS", 139: "SIGSEGV", 159: "SIGSYS"}
 """Signal names by exit code, for Linux on x86 and ARM."""
@@ -183,7 +184,9 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     name = worst.container.name
     changed = workload.changed(name)
     exit_status = f"exit code {worst.code}" if worst.code is not None else worst.reason or worst.container.waiting
-    since_rollout = workload.recent_rollout and workload.only_newest(unhealthy) and not was_restarted_for_edit(workload)
+    since_rollout = (
+        workload.is_rollout_suspect and workload.only_newest(unhealthy) and not was_restarted_for_edit(workload)
+    )
     rollout_note = f"; the newest revision changed {describe_parts(changed)}" if changed and since_rollout else ""
 
     reason = exit_reason(case, worst.pod, name, _MAX_QUOTE_LENGTH)
@@ -270,8 +273,8 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
             confidence=estimate(
                 Basis.OBSERVED,
                 history == "true",
-                timing=changed and history != "false",
-                alternatives=(not changed) + 2 * (history == "false"),
+                timing=changed and history != "false" and workload.has_untried_rollout,
+                alternatives=(not changed or workload.history.is_restored) + 2 * (history == "false"),
                 gaps=2 * (history == "unknown"),
             ),
             summary=(
@@ -291,7 +294,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     cause = _select_cause(case, worst, reason)
     looping = worst.container.waiting == "CrashLoopBackOff" or worst.container.restarts >= 2
     settled = reason is not None and reason.settled and not _has_unhealthy_dependency(case, workload, worst.pod)
-    tail = "; no rollout explains it" if error is None and not _lacks_rollout_history(case, workload) else ""
+    tail = _describe_rollout_history(case, workload) if error is None else ""
     facts |= {
         "key": reason.captured_name if reason is not None else "",
         "resource": error.resource if error is not None else "",
@@ -424,6 +427,8 @@ def _database_name(case: Case, workload: Workload) -> str:
 
 
 def _describe_previous_revision(workload: Workload) -> str:
+    if workload.history.is_restored:
+        return _RESTORED_NOTE
     if workload.served is not None and workload.served.number:
         return f"revision {workload.served.number} was healthy"
     descriptions = {"true": "was healthy", "false": "was also unhealthy"}
@@ -459,6 +464,8 @@ def _cite_rollout(workload: Workload, container: str) -> list[Citation]:
     return [citing.cite_object(source, path) for source, path in cited_fields]
 
 
-def _lacks_rollout_history(case: Case, workload: Workload) -> bool:
-    """Return True if the evidence was pasted and contains no rollout history."""
-    return case.evidence.pasted and workload.rollout_age is None
+def _describe_rollout_history(case: Case, workload: Workload) -> str:
+    """Explain why no rollout is suspected. Pasted evidence may have no history to show that."""
+    if workload.recent_rollout and workload.history.is_restored:
+        return f"; {_RESTORED_NOTE}"
+    return "" if case.evidence.pasted and workload.rollout_age is None else "; no rollout explains it"
