@@ -12,9 +12,11 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator.view import View
 from incident_rehearsal.behaviour import Behaviour, Exit
+from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
+from tests.simulation import test_harmful_changes as harmful
 
 CRASH = Behaviour(exit_after=1.0, exit=Exit(1, ("ValueError: invalid value for WORKERS: 'four'",)))
 
@@ -85,3 +87,12 @@ async def test_an_incident_that_recovers_before_its_proposal_names_the_fix(monke
     monkeypatch.setattr("incident_commander.coordinator.phases.diagnosis._get_planning_seconds_left", lambda _: 15)
     _, other = await break_shared_config(1, 0)
     assert reasons(other) == [Reason.RECEIVED, Reason.SHARED_FIX]
+
+
+async def test_a_recovery_names_the_incident_that_fixed_the_workload_or_its_backend() -> None:
+    shop = harmful.Shop(monitoring=RequestMonitoring)
+    await shop.system.engine.run(seconds=900)
+    shop.release()
+    await shop.system.engine.run(seconds=700)
+    (sibling,) = (incident for incident in shop.system.incidents() if not incident.status.execution.attempts)
+    assert sibling.status.timeline[-1].reason == Reason.SHARED_FIX, sibling.status.message

@@ -7,13 +7,18 @@ from contextlib import suppress
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Incident, IncidentStatus
+from incident_commander.api.incident import Incident, IncidentStatus, Outcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator.gather import CoordinatorContext, recheck_health
-from incident_commander.coordinator.phases.shared_fix import find_shared_fix, may_share_fix, share_fix
+from incident_commander.coordinator.phases.shared_fix import (
+    find_preceding_fix,
+    find_shared_fix,
+    may_share_fix,
+    share_fix,
+)
 from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import ClusterError
@@ -31,9 +36,12 @@ async def apply_shared_fix(context: CoordinatorContext, view: View, transition: 
     incident, target = view.incident, view.incident.spec.target_ref
     if target is None or not target.namespace or not may_share_fix(incident, transition):
         return transition
+    has_recovered = transition.status.outcome is Outcome.SELF_HEALED
     try:
         dependencies = await _read_dependencies(context.cluster, target, transition.status)
-        others = await _read_acting_incidents(context.cluster, target.namespace) if dependencies else []
+        others = (
+            await _read_acting_incidents(context.cluster, target.namespace) if dependencies or has_recovered else []
+        )
     except ClusterError:
         return transition
     cause = transition.status.cause
@@ -41,6 +49,8 @@ async def apply_shared_fix(context: CoordinatorContext, view: View, transition: 
     if not cause and (diagnosis := view.get_statement(Role.DIAGNOSIS, Diagnosis)) and diagnosis.hypotheses:
         cause = diagnosis.hypotheses[0].cause
     fix = find_shared_fix(incident, cause, dependencies, others)
+    if fix is None and has_recovered:
+        fix = find_preceding_fix(incident, others)
     if fix is None:
         return transition
     return share_fix(view if view.is_final_check else await recheck_health(context, view), transition, fix)

@@ -31,10 +31,10 @@ _MAX_UNHEALTHY_WAIT = timedelta(minutes=8)
 """Counted from the fix: the kubelet's sync (1 min), its longest restart backoff (5 min), and 2 min without a crash."""
 _MAX_WAIT = timedelta(minutes=15)
 """Counted from the fix, for a healthy workload whose alert has not resolved yet."""
+_MAX_ALERT_LAG = timedelta(minutes=5)
+"""A rule over past samples can start firing this long after the fix."""
 _POLL_SECONDS = 15.0
-_UNSPECIFIC_CAUSES = frozenset(
-    {Cause.CRASH_LOOP, Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED, Cause.UNKNOWN}
-)
+UNSPECIFIC_CAUSES = frozenset({Cause.CRASH_LOOP, Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED, Cause.UNKNOWN})
 """Diagnoses of a workload that still fails or alerts although its cause has just been removed."""
 _NO_USABLE_PLAN = frozenset(
     {
@@ -94,7 +94,7 @@ def find_shared_fix(
             continue
         overlaps = began is not None and status.finished_at is not None and began <= status.finished_at
         active = status.phase in (Phase.EXECUTING, Phase.VERIFYING) or (status.phase is Phase.RESOLVED and overlaps)
-        if active and (cause == status.plan.cause or cause in _UNSPECIFIC_CAUSES):
+        if active and (cause == status.plan.cause or cause in UNSPECIFIC_CAUSES):
             attempt = status.execution.attempts[-1]
             fixes += [
                 SharedFix(other.key, step.target, attempt.started_at, step.outcome is StepOutcome.APPLIED)
@@ -104,6 +104,37 @@ def find_shared_fix(
                 and str(step.target) in dependencies
             ]
     return max(fixes, key=lambda fix: fix.started_at, default=None)
+
+
+def find_preceding_fix(incident: Incident, others: Iterable[Incident]) -> SharedFix | None:
+    """Return the latest fix during this Incident's outage whose blast radius includes the target.
+
+    That is enough to name the fix after a recovery, but not to wait for it.
+    """
+    began = min((alert.starts_at for alert in incident.spec.alerts), default=incident.status.started_at)
+    if began is None or (target := incident.spec.target_ref) is None:
+        return None
+    fixes = [
+        SharedFix(other.key, step.target, attempt.started_at, applied=True)
+        for other in others
+        if other.key != incident.key and began <= (other.status.finished_at or began) and _affects(other, target)
+        for attempt in other.status.current_attempts[-1:]
+        if attempt.outcome is StepOutcome.APPLIED and began <= attempt.started_at + _MAX_ALERT_LAG
+        for step in attempt.steps
+        if step.verb is not Verb.NONE and step.outcome is StepOutcome.APPLIED
+    ]
+    return max(fixes, key=lambda fix: fix.started_at, default=None)
+
+
+def _affects(other: Incident, target: TargetRef) -> bool:
+    """Return True if the Incident's plan is about the target, writes it, or lists it as a dependant."""
+    if (plan := other.status.plan) is None:
+        return False
+    dependants = (plan.blast_radius.dependants if plan.blast_radius else None) or ()
+    return str(target) in map(str, (plan.object, *(step.target for step in plan.steps))) or any(
+        (entry.kind, entry.namespace, entry.name) == (target.kind, target.namespace, target.name)
+        for entry in dependants
+    )
 
 
 def share_fix(view: View, transition: Transition, fix: SharedFix) -> Transition:
