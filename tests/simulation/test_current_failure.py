@@ -214,6 +214,20 @@ async def test_another_failure_during_verification_gets_its_own_plan(steps, phas
     assert [entry.reason for entry in team.status.timeline].count(Reason.FAILURE_CHANGED) == 1
 
 
+@pytest.mark.parametrize(
+    ("step", "cause"),
+    [(HANG, Cause.APP_NOT_ANSWERING), (Behave(of_limit={"memory_bytes": 1.2}), Cause.MEMORY_LIMIT_TOO_LOW)],
+)
+async def test_another_failure_right_after_a_rollback_pages_with_its_own_cause(step, cause):
+    team = Team(Mode.AUTO, actions=["RollbackRollout"])
+    await team.inject(*CRASHING_RELEASE)
+    await team.reach(Phase.VERIFYING)
+    await team.run(seconds=40)
+    await team.inject(step)
+    await team.run(seconds=600, until=lambda: team.pages)
+    assert [page.cause for page in team.pages] == [cause]
+
+
 async def test_a_hotfix_that_is_blocked_after_a_rejection_is_reported():
     team = Team(Mode.APPROVE, "StatefulSet")
     await team.inject(Release(UNPUBLISHED_TAG))

@@ -42,6 +42,8 @@ class Symptoms:
     """Whether every pod is ready."""
     has_old_pods: bool = False
     """Whether pods of an earlier revision remain."""
+    relapsed_at: datetime | None = None
+    """The latest time at which a failing pod of the newest revision stopped being ready."""
 
 
 def list_firing(incident: Incident) -> list[Alert]:
@@ -69,9 +71,12 @@ def observe_symptoms(incident: Incident, target: Object, related: Objects, now: 
     if newest is None or newest.since is None or normalise_template(newest.template, content=True) != template:
         return Symptoms(identity, is_ready=is_ready)
     updated = pods_of_revision(newest, members)
-    is_failing = any(_is_failing(pod, now) for pod in updated)
+    failing = [pod for pod in updated if _is_failing(pod, now)]
+    relapsed_at = max(filter(None, map(readiness_changed_at, filter(may_have_served, failing))), default=None)
     is_blocked = bool(describe_blocked_rollout(target, related, newest.since, now))
-    return Symptoms(identity, newest.since, is_failing or is_blocked, is_ready, len(updated) < len(members))
+    return Symptoms(
+        identity, newest.since, bool(failing) or is_blocked, is_ready, len(updated) < len(members), relapsed_at
+    )
 
 
 def has_outage_ended(incident: Incident, target: Object, related: Objects, now: datetime) -> bool:

@@ -23,6 +23,7 @@ from incident_commander.coordinator._failure.identity import (
 )
 from incident_commander.coordinator._failure.restart import restart_diagnosis
 from incident_commander.coordinator.phases.again import has_recurred
+from incident_commander.coordinator.phases.shared_fix import UNSPECIFIC_CAUSES
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.evidence.health.crashing import FAILURE_GRACE_PERIOD
@@ -34,6 +35,7 @@ _ALERT_WAIT = timedelta(minutes=3)
 """How long a finished Incident leaves a failing release to an alert, which opens an Incident of its own."""
 _MIN_ALERT_DELAY = timedelta(seconds=30)
 """An alert that starts sooner after a release was evaluated on the previous revision's samples."""
+_MEMORY_CAUSES = frozenset({Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
 _MIN_CHECK_INTERVAL = timedelta(seconds=30)
 
 
@@ -106,6 +108,8 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
     incident, known, observed = view.incident, failure.identity, symptoms.identity
     is_due = has_new_alert(observed, known) and view.now - known.observed_at >= _MIN_CHECK_INTERVAL
     if incident.status.phase is Phase.VERIFYING:
+        if (fixed_at := find_unchecked_fix(view)) and (symptoms.relapsed_at or fixed_at) > fixed_at:
+            return True
         recovered_at = _find_recovery(incident) if known.mode is not OutageMode.ALERT_ONLY else None
         return is_due and recovered_at is not None and (observed.last_alert_at or recovered_at) > recovered_at
     if is_worse(observed, known):
@@ -113,6 +117,20 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
     if has_recurred(incident) and not _is_acknowledged(view):
         return False  # The recurrence is diagnosed anyway.
     return is_due and (known.mode is not OutageMode.DOWN or symptoms.is_ready)
+
+
+def find_unchecked_fix(view: View) -> datetime | None:
+    """Return when failing pods were fixed, if a relapse during the verification would need a diagnosis.
+
+    There is one such diagnosis per fix, so that it cannot keep delaying the verdict.
+    """
+    status = view.incident.status
+    fixed_at = status.verification.started_at if status.verification else None
+    if fixed_at is None or status.failure is None or is_cause_check_requested(status.verification):
+        return None
+    was_failing = any(attempt.before and attempt.before.failure for attempt in status.current_attempts[-1:])
+    is_due = status.failure.identity.observed_at <= fixed_at <= view.now - _MIN_CHECK_INTERVAL
+    return fixed_at if was_failing and is_due else None
 
 
 def _find_recovery(incident: Incident) -> datetime | None:
@@ -136,7 +154,7 @@ def _describe_diagnosed_change(
     if top is not None and not is_same_cause and top.cause is not Cause.UNKNOWN and top.confidence >= MIN_CONFIDENCE:
         # Verification waits for a dependency to return.
         is_external = top.cause is Cause.DEPENDENCY_DOWN or str(top.object) != str(view.incident.spec.target_ref)
-        return "" if is_verifying and is_external else "new symptoms have another cause"
+        return "" if is_verifying and (is_external or _may_be_unfixed(view, top)) else "new symptoms have another cause"
     if is_verifying:
         return ""
     is_acknowledged = _is_acknowledged(view)
@@ -151,6 +169,13 @@ def _describe_diagnosed_change(
     )
     is_declined = status.outcome is Outcome.REJECTED and not is_same_cause
     return "another alert is firing" if has_other_alert and (is_acknowledged or is_declined) else ""
+
+
+def _may_be_unfixed(view: View, top: Hypothesis) -> bool:
+    """Return True if the fix has brought no lasting recovery, and the cause may be the original one by another name."""
+    if (recovered_at := _find_recovery(view.incident)) is not None and recovered_at <= view.now:
+        return False
+    return top.cause in UNSPECIFIC_CAUSES or {top.cause, view.incident.status.cause} <= _MEMORY_CAUSES
 
 
 def _is_same_cause(first: Hypothesis, second: Hypothesis) -> bool:

@@ -20,7 +20,7 @@ from incident_commander.coordinator._failure.identity import (
     merge_identities,
     observe_symptoms,
 )
-from incident_commander.coordinator._failure.rule import follow_failure
+from incident_commander.coordinator._failure.rule import find_unchecked_fix, follow_failure
 from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import TargetState, View
 from incident_commander.evidence.collect.listing import format_selector
@@ -61,7 +61,8 @@ async def add_symptoms(cluster: Cluster, view: View) -> View:
     if failure is None or target is None or view.target is not TargetState.PRESENT or not is_failure_followed(incident):
         return view
     is_released = revision_digest(target) not in (failure.identity.revision, failure.fix_revision)
-    is_degraded = ready_pods(target) < desired_pods(target) and incident.status.phase is not Phase.VERIFYING
+    follows_pods = incident.status.phase is not Phase.VERIFYING or find_unchecked_fix(view) is not None
+    is_degraded = ready_pods(target) < desired_pods(target) and follows_pods
     related = await _read_related(cluster, target) if is_released or is_degraded else {}
     symptoms = observe_symptoms(incident, target, related, view.now)
     is_silenced = (incident.status.problem or Problem()).silenced_since is not None
