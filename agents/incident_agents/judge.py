@@ -27,16 +27,17 @@ from incident_agents.log_evidence import (
 )
 from incident_agents.preflight import Rulebook, RulebookReader
 from incident_agents.resolution.propose import merge_runbooks
+from incident_commander.actions.action import Situation
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
-from incident_commander.api.kinds import RUNBOOK
+from incident_commander.api.kinds import POD, RUNBOOK
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
-from incident_commander.evidence.evidence import Evidence
+from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.gitops.plans import attach_change
 from incident_commander.planning._change_steps import MEASURED_HARM
@@ -47,6 +48,7 @@ from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance, same_object
 from incident_commander.planning.recompute import confirm_step
 from incident_commander.planning.runbooks import parse_runbooks
+from incident_commander.planning.stuck_pods import list_flapping_pods
 from incident_commander.planning.tried import tried_runbooks
 from incident_commander.ports import Cluster, Object
 
@@ -233,12 +235,27 @@ def compare_with_candidates(
     try:
         require_provenance(case.incident, plan, next(r for r in runbooks if r.metadata.name == plan.runbook))
         prepared = case.incident.status.execution.preparation
-        _require_same(plan, attach_change(expected, prepared.change if prepared else None), rulebook)
+        own = attach_change(expected, prepared.change if prepared else None)
+        flapping = list_flapping_pods(own, rulebook.situations, case.now)
+        _require_same(
+            _omit_replacements(plan, flapping, rulebook), _omit_replacements(own, flapping, rulebook), rulebook
+        )
     except Refusal as refusal:
         return Ballot(Decision.REJECT, VoteReason.PLAN_STALE, f"the plan does not match the current state: {refusal}")
     if expected.approval_reason and not plan.approval_reason:
         return Ballot(Decision.REJECT, VoteReason.APPROVAL_NEEDED, expected.approval_reason)
     return None
+
+
+def _omit_replacements(plan: Plan, flapping: Sequence[Object], rulebook: Rulebook) -> Plan:
+    """Confirm and remove the steps that replace these pods. The executor skips such a step while its pod is ready."""
+    by_ref, steps = {reference(pod): pod for pod in flapping}, []
+    for step in plan.steps:
+        if step.replaces_stuck_pod and (pod := by_ref.pop(str(step.target), None)):
+            confirm_step(plan, step, Situation(pod, {POD.resource: flapping}), get_bounds(rulebook.policy))
+        else:
+            steps.append(step)
+    return plan.model_copy(update={"steps": steps})
 
 
 def _has_same_effect(plan: Plan, expected: Plan) -> bool:

@@ -6,6 +6,7 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.policy import Mode
+from incident_rehearsal.campaign.generate import generate_trial
 from incident_rehearsal.campaign.model import Activity, Disruption, Fault, Inputs, SecondEvent, ServiceSpec, Trial
 from incident_rehearsal.campaign.run import Simulation, run_trial
 from tests.simulation.test_fault_families import compose
@@ -112,3 +113,9 @@ def test_a_long_verification_window_does_not_delay_the_page_for_a_new_outage(fam
     event = SecondEvent(kind, service.key, "Verifying", 60)
     trial = Trial(1, (service,), (Fault(family, service.key, 700),), second_events=(event,))
     assert "(Verifying)" in run_without_violations(trial)
+
+
+def test_members_that_are_ready_between_crashes_do_not_outdate_the_plan():
+    trace = run_without_violations(generate_trial(1670, Inputs()))
+    assert "delete Pod" in trace
+    assert "PlanStale" not in trace

@@ -7,6 +7,7 @@ container with a corrected ConfigMap. Deployments and DaemonSets replace failing
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import datetime
 
 from incident_commander.actions.action import Situation
 from incident_commander.actions.rollback_rollout import select_revisions
@@ -19,7 +20,7 @@ from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
 from incident_commander.evidence.kube.owners import list_owner_chain
-from incident_commander.evidence.kube.pod_history import find_working_container
+from incident_commander.evidence.kube.pod_history import find_working_container, is_flapping
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, pods_of_revision
 from incident_commander.ports import Object
 
@@ -36,6 +37,15 @@ def list_stuck_pods(plan: Plan, situations: Mapping[str, Situation]) -> list[Obj
     failing = (pod for pod in workload.related.get(kinds.POD.resource, ()) if is_failing(pod))
     stuck = [pod for pod in failing if str(build_target_ref(pod)) not in planned and _is_stuck(pod, plan, situations)]
     return sorted(stuck, key=lambda pod: (len(fields.name(pod)), fields.name(pod)))[:MAX_REPLACED_PODS]
+
+
+def list_flapping_pods(plan: Plan, situations: Mapping[str, Situation], now: datetime) -> list[Object]:
+    """Return the crash-looping pods that ``list_stuck_pods`` includes or omits, depending on when they are read."""
+    workload = situations.get(str(plan.object))
+    if workload is None or plan.proposal_only:
+        return []
+    members = workload.related.get(kinds.POD.resource, ())
+    return [pod for pod in members if is_flapping(pod, now) and _is_stuck(pod, plan, situations, is_crashing=True)]
 
 
 def require_still_stuck(plan: Plan, step: Step, situation: Situation) -> None:
@@ -77,9 +87,11 @@ def is_failing(pod: Object) -> bool:
     return pods.phase(pod) == "Pending" or bool(pods.find_container_problems(pod))
 
 
-def _is_stuck(pod: Object, plan: Plan, situations: Mapping[str, Situation]) -> bool:
+def _is_stuck(pod: Object, plan: Plan, situations: Mapping[str, Situation], *, is_crashing: bool = False) -> bool:
     """Return True if the plan changes what a failing pod runs with, and no controller would replace the pod."""
-    is_crashing = any(problem.restarts or problem.reason != "NotReady" for problem in pods.find_container_problems(pod))
+    is_crashing |= any(
+        problem.restarts or problem.reason != "NotReady" for problem in pods.find_container_problems(pod)
+    )
     rollout = _find_rollout(plan)
     if rollout is not None and _is_outdated_by(rollout, pod, situations[str(plan.object)]):
         # A member that is only unready may be replaying its log, which a higher limit must not interrupt.

@@ -18,7 +18,7 @@ from incident_commander.guards.disruption import estimate_disruption
 from incident_commander.guards.min_healthy import check_min_healthy
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.preconditions import require
-from incident_commander.planning.stuck_pods import require_still_stuck
+from incident_commander.planning.stuck_pods import list_flapping_pods, require_still_stuck
 from tests.unit.actions.workloads import pod, workload
 from tests.unit.guards.scene import NOW, PDBS, pod_scene, scene
 from tests.unit.guards.test_disruption_budget import budget
@@ -44,6 +44,13 @@ def restart(states, kind="StatefulSet", **spec):
         if state != "-"
     ]
     return scene(target=target, related={"pods": members})
+
+
+@pytest.mark.parametrize(("kind", "names"), [("StatefulSet", ["web-1"]), ("Deployment", [])])
+def test_only_a_crash_looping_members_replacement_may_differ_between_voters(kind, names):
+    given = restart("RFD", kind)
+    situations = {str(given.plan.object): Situation(given.target, given.related)}
+    assert [member["metadata"]["name"] for member in list_flapping_pods(given.plan, situations, NOW)] == names
 
 
 def check_side_effects(given):
