@@ -11,7 +11,7 @@ from incident_agents.diagnosis._attribution.caveats import iter_caveats, was_in_
 from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph
 from incident_agents.diagnosis._attribution.replicas import Replicas, iter_replicas
 from incident_agents.diagnosis._attribution.traffic import find_traffic_change, list_traffic
-from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.topology.callers import known_services
@@ -54,8 +54,7 @@ class Suspect:
 def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> list[Suspect]:
     """Return the changes around the onset, best first. At most one has measured harm."""
     since = outage.onset[0] - _MAX_DELAY_SECONDS
-    # A setting takes effect at the next restart, which may be long after its edit.
-    changes = list_changes(case.evidence, timedelta(hours=1, seconds=case.now.timestamp() - since))
+    changes = _list_changes_since(case, since)
     recent = (
         c for c in changes if _is_on_path(case, outage, c) and c.effective and c.effective[-1].end.timestamp() >= since
     )
@@ -74,13 +73,19 @@ def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> li
 
 def list_unlinked_suspects(case: Case, outage: Outage) -> list[Suspect]:
     """Return the namespace's changes at the onset that are off the known path, which lacks addresses inside images."""
-    changes = list_changes(case.evidence, timedelta(hours=1, seconds=case.now.timestamp() - outage.onset[0]))
+    changes = _list_changes_since(case, outage.onset[0] - _MAX_DELAY_SECONDS)
     return [
         Suspect(change, Standing.PLAUSIBLE, f"{outage.workload.short_ref} is not known to depend on it")
         for change in reversed(changes)
         if change.effective and change.main_edit.object.namespace == outage.workload.namespace
         if not _is_on_path(case, outage, change) and _score(case, outage, change, ()).standing >= Standing.PLAUSIBLE
     ]
+
+
+@cached_per_case
+def _list_changes_since(case: Case, since: float) -> list[Change]:
+    """Include the hour before: a setting takes effect at the next restart, which may be long after its edit."""
+    return list_changes(case.evidence, timedelta(hours=1, seconds=case.now.timestamp() - since))
 
 
 def _apply_caveats(case: Case, outage: Outage, suspect: Suspect) -> Suspect:
