@@ -282,3 +282,19 @@ async def test_the_alerted_services_own_fault_is_found_without_logs_when_its_wor
     workup = run_diagnosis(replace(evidence, logs=()), incident, evidence.captured_at)
     assert workup.case.is_target(evidence.find(kinds.SERVICE, "shop", "web"))
     assert workup.diagnosis.hypotheses[0].cause is Cause.SERVICE_WRONG_PORT
+
+
+@pytest.mark.parametrize("is_response", [False, True])
+async def test_a_restart_at_the_onset_is_named_but_one_in_response_to_it_is_not(is_response):
+    shop = Shop()
+    shop.outside["api"] = RELEASES["failing"]  # such as a rotated Secret, which the journal does not track
+    if is_response:
+        shop.degrade("api")
+        shop.wait(90)
+    spec = shop.world.api.get(kinds.DEPLOYMENT, "shop", "api")["spec"]
+    restarted = {"annotations": {"kubectl.kubernetes.io/restartedAt": shop.world.clock.now().isoformat()}}
+    template = spec["template"] | {"metadata": spec["template"]["metadata"] | restarted}
+    shop.world.edit(kinds.DEPLOYMENT, "shop", "api", spec=spec | {"template": template})
+    top, *_ = await shop.diagnose()
+    assert (summarise(top) == (Cause.HARMFUL_CHANGE, "api", False)) is not is_response
+    assert ("Secret" in top.summary) is not is_response

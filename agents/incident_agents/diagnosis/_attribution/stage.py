@@ -50,8 +50,9 @@ def attribute(case: Case, ranked: Sequence[Finding]) -> list[Finding]:
     if not any(finding.confidence >= CONFIDENCE_THRESHOLD for finding in findings):
         findings += filter(None, [_suspect_last_change(case)])
         for outage in find_outages(case):
-            if (unlinked := _suspect_unlinked_change(case, outage)) and all(f.key != unlinked.key for f in findings):
-                findings.append(unlinked)
+            suspected = _suspect_restart(case, outage) or _suspect_unlinked_change(case, outage)
+            if suspected and all(f.key != suspected.key for f in findings):
+                findings.append(suspected)
     return sorted(findings, key=lambda finding: -finding.confidence)
 
 
@@ -124,6 +125,17 @@ def _suspect_last_change(case: Case) -> Finding | None:
                 evidence=[citing.cite_alert(alert)],
                 measured=False,
             )
+            return replace(finding.shorten(), analyser=_ANALYSER)
+    return None
+
+
+def _suspect_restart(case: Case, outage: Outage) -> Finding | None:
+    """Name a restart at the onset. It cannot be reverted, but it loads inputs that the timeline does not show."""
+    for suspect in score_changes(case, outage, ()):
+        change = suspect.change
+        if suspect.standing is Standing.MEASURED and change.kind is ChangeKind.RESTART and not change.is_own:
+            reason = "that changed no setting: it may have loaded a changed Secret or image tag, or lost state"
+            finding = _build_finding(case, outage, Suspect(change, Standing.PLAUSIBLE, reason), ())
             return replace(finding.shorten(), analyser=_ANALYSER)
     return None
 
