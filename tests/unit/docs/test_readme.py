@@ -1,4 +1,4 @@
-"""The README's first picture and its map are what the project is now."""
+"""The README's first picture and the development guide's repository tree are current."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _MADE = set((ROOT / ".gitignore").read_text().split())
 
 def mapped() -> dict[str, set[str]]:
     """Folders that the map names, by the package that they are in; under "" those of the project."""
-    text = (ROOT / "README.md").read_text().partition("## Repository layout")[2].split("```")[1]
+    text = (ROOT / "docs" / "developing.md").read_text().partition("## Repository layout")[2].split("```")[1]
     found: dict[str, set[str]] = {"": set()}
     package = ""
     for line in text.splitlines()[1:]:
