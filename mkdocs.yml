@@ -15,56 +15,42 @@ markdown_extensions:
 nav:
   - Home: index.md
   - Getting started:
-      - install.md
-      - alertmanager.md
-      - kube-prometheus-stack.md
-      - first-hour.md
-      - diagnose.md
-  - Concepts:
-      - architecture.md
-      - policies.md
-      - runbooks.md
-      - diagnosis.md
-      - errors-and-latency.md
-      - localisation.md
-      - consensus.md
-      - blast-radius.md
-      - common-cause.md
-      - verification.md
-      - security.md
-      - secrets.md
-  - How-to guides:
-      - Install on your platform:
+      - Try it:
+          - first-hour.md
+          - diagnose.md
+      - Install it:
+          - install.md
+          - alertmanager.md
+          - kube-prometheus-stack.md
           - install-methods.md
           - install-special-cases.md
           - aws.md
           - sizing.md
+  - Guides:
+      - Respond to an incident:
+          - deciding.md
+          - console.md
+          - operations.md
+          - troubleshooting.md
+          - changes.md
+          - investigation.md
       - Enable remediation:
+          - policies.md
           - observe-to-auto.md
           - rehearse.md
+          - runbooks.md
           - gitops.md
-          - gitops-sources.md
-          - argo-rollouts.md
       - Set up on-call:
           - notifications.md
           - destinations.md
           - console-install.md
-          - console-access.md
-      - Respond to an incident:
-          - console.md
-          - deciding.md
-          - operations.md
-          - changes.md
-          - investigation.md
-      - Improve diagnoses:
-          - wrong-diagnosis.md
-          - diagnosis-rules.md
-          - bundles.md
-          - language-models.md
-      - Prevent outages:
+      - Act earlier:
           - detection.md
           - forecasting.md
-          - prevention.md
+      - Improve diagnoses:
+          - diagnosis-rules.md
+          - logs-and-traces.md
+          - language-models.md
       - Review and audit:
           - reports.md
           - memory.md
@@ -72,73 +58,82 @@ nav:
           - soc2.md
       - Maintain the operator:
           - observability.md
-          - keys.md
           - backup.md
           - upgrade.md
-      - Develop and release:
-          - developing.md
-          - releases.md
-  - Troubleshooting:
-      - troubleshooting.md
-      - Alert runbooks:
-          - runbooks/alerts/IncidentCommanderAPIErrors.md
-          - runbooks/alerts/IncidentCommanderAgentQuarantined.md
-          - runbooks/alerts/IncidentCommanderAgentSilent.md
-          - runbooks/alerts/IncidentCommanderAgentSuspected.md
-          - runbooks/alerts/IncidentCommanderAlertsRejected.md
-          - runbooks/alerts/IncidentCommanderApprovalWaiting.md
-          - runbooks/alerts/IncidentCommanderAuditSinkAway.md
-          - runbooks/alerts/IncidentCommanderScannerFailing.md
-          - runbooks/alerts/IncidentCommanderBadSignatures.md
-          - runbooks/alerts/IncidentCommanderBelowQuorum.md
-          - runbooks/alerts/IncidentCommanderCircuitBreakerTripped.md
-          - runbooks/alerts/IncidentCommanderEvidenceGaps.md
-          - runbooks/alerts/IncidentCommanderFixesDoNotHelp.md
-          - runbooks/alerts/IncidentCommanderGatewayDown.md
-          - runbooks/alerts/IncidentCommanderGatewayRefusing.md
-          - runbooks/alerts/IncidentCommanderIncidentStuck.md
-          - runbooks/alerts/IncidentCommanderKeyExpiring.md
-          - runbooks/alerts/IncidentCommanderNamespaceBreakerTripped.md
-          - runbooks/alerts/IncidentCommanderNoLeader.md
-          - runbooks/alerts/IncidentCommanderNotificationsFailing.md
-          - runbooks/alerts/IncidentCommanderPauseOverdue.md
-          - runbooks/alerts/IncidentCommanderPrometheusUnreachable.md
-          - runbooks/alerts/IncidentCommanderQueueStuck.md
-          - runbooks/alerts/IncidentCommanderReconcilesCrashing.md
-          - runbooks/alerts/IncidentCommanderRightsMissing.md
-          - runbooks/alerts/IncidentCommanderStormActive.md
-          - runbooks/alerts/IncidentCommanderUndoFailed.md
+  - Concepts:
+      - Overview:
+          - architecture.md
+          - glossary.md
+      - From alert to cause:
+          - alert-handling.md
+          - diagnosis.md
+          - errors-and-latency.md
+          - common-cause.md
+      - From plan to fix:
+          - rollbacks.md
+          - blast-radius.md
+          - consensus.md
+          - verification.md
+      - Security:
+          - security.md
+          - secrets.md
   - Reference:
-      - glossary.md
-      - benchmarks.md
-      - diagnosis-cases.md
-      - remediation-cases.md
-      - alert-handling.md
-      - forecast-cases.md
-      - formats.md
-      - console-reference.md
-      - threat-model.md
-      - aws-reference.md
-      - simulator.md
-      - stability.md
-      - api.md
-      - mcp.md
-      - reference/actions.md
-      - reference/agents.md
-      - reference/built-in-runbooks.md
-      - reference/causes.md
-      - reference/commands.md
-      - reference/destinations.md
-      - reference/diagnosisreport.md
-      - reference/guards.md
-      - reference/incidents.md
-      - reference/language-models.md
-      - reference/metrics.md
-      - reference/notificationpolicies.md
-      - reference/recordings.md
-      - reference/remediationpolicies.md
-      - reference/runbooks.md
-      - reference/serviceprofiles.md
-      - reference/diagnosisrules.md
-      - reference/settings.md
-      - reference/sinks.md
+      - Custom resources:
+          - reference/incidents.md
+          - reference/remediationpolicies.md
+          - reference/notificationpolicies.md
+          - reference/runbooks.md
+          - reference/diagnosisrules.md
+          - reference/serviceprofiles.md
+          - reference/agents.md
+      - Causes and fixes:
+          - reference/causes.md
+          - reference/recordings.md
+          - reference/built-in-runbooks.md
+          - reference/actions.md
+          - reference/guards.md
+          - simulator.md
+      - Interfaces:
+          - reference/commands.md
+          - api.md
+          - mcp.md
+          - reference/metrics.md
+          - reference/diagnosisreport.md
+          - formats.md
+      - Configuration:
+          - reference/settings.md
+          - reference/destinations.md
+          - reference/language-models.md
+          - reference/sinks.md
+      - Project:
+          - benchmarks.md
+          - stability.md
+          - developing.md
+  - Alert runbooks:
+      - runbooks/alerts/IncidentCommanderAPIErrors.md
+      - runbooks/alerts/IncidentCommanderAgentQuarantined.md
+      - runbooks/alerts/IncidentCommanderAgentSilent.md
+      - runbooks/alerts/IncidentCommanderAgentSuspected.md
+      - runbooks/alerts/IncidentCommanderAlertsRejected.md
+      - runbooks/alerts/IncidentCommanderApprovalWaiting.md
+      - runbooks/alerts/IncidentCommanderAuditSinkAway.md
+      - runbooks/alerts/IncidentCommanderBadSignatures.md
+      - runbooks/alerts/IncidentCommanderBelowQuorum.md
+      - runbooks/alerts/IncidentCommanderCircuitBreakerTripped.md
+      - runbooks/alerts/IncidentCommanderEvidenceGaps.md
+      - runbooks/alerts/IncidentCommanderFixesDoNotHelp.md
+      - runbooks/alerts/IncidentCommanderGatewayDown.md
+      - runbooks/alerts/IncidentCommanderGatewayRefusing.md
+      - runbooks/alerts/IncidentCommanderIncidentStuck.md
+      - runbooks/alerts/IncidentCommanderKeyExpiring.md
+      - runbooks/alerts/IncidentCommanderNamespaceBreakerTripped.md
+      - runbooks/alerts/IncidentCommanderNoLeader.md
+      - runbooks/alerts/IncidentCommanderNotificationsFailing.md
+      - runbooks/alerts/IncidentCommanderPauseOverdue.md
+      - runbooks/alerts/IncidentCommanderPrometheusUnreachable.md
+      - runbooks/alerts/IncidentCommanderQueueStuck.md
+      - runbooks/alerts/IncidentCommanderReconcilesCrashing.md
+      - runbooks/alerts/IncidentCommanderRightsMissing.md
+      - runbooks/alerts/IncidentCommanderScannerFailing.md
+      - runbooks/alerts/IncidentCommanderStormActive.md
+      - runbooks/alerts/IncidentCommanderUndoFailed.md

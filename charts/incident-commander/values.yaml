@@ -42,7 +42,7 @@ prometheus:
     region: ""
 
 traceStore:
-  # -- Jaeger query service with your applications' traces, for example http://jaeger-query.monitoring:16686; see docs/localisation.md.
+  # -- Jaeger query service with your applications' traces, for example http://jaeger-query.monitoring:16686; see docs/logs-and-traces.md.
   jaegerUrl: ""
   # -- Tempo query frontend, instead of Jaeger, for example http://tempo.monitoring:3200.
   tempoUrl: ""
@@ -370,7 +370,7 @@ investigator:
   # -- ServiceAccount annotations, such as the IAM role for Bedrock.
   serviceAccountAnnotations: {}
 
-# -- Log store for diagnosis and investigations, as {type: loki, url: ...}; see docs/investigation.md. Options ending in File accept a Secret reference.
+# -- Log store for diagnosis and investigations, as {type: loki, url: ...}; see docs/logs-and-traces.md. Options ending in File accept a Secret reference.
 logStore: {}
 
 memory:

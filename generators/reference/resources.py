@@ -24,7 +24,7 @@ _GUIDES = {
     "RemediationPolicy": "See [policies](../policies.md) for examples, and the list of [actions](actions.md). In the "
     "[quorum](../consensus.md#rounds-and-quorums) formula, n is the number of agents and f how many may be faulty.",
     "Runbook": "See [Runbooks](../runbooks.md) for an example, and the lists of [causes](causes.md), "
-    "[actions](actions.md) and [preconditions](../remediation-cases.md#preconditions).",
+    "[actions](actions.md) and [preconditions](../runbooks.md#preconditions).",
     "ServiceProfile": "The estimates appear in [reports](../reports.md).",
 }
 """Links to the pages that explain each kind's usage and enum values."""

@@ -1,1 +1,1 @@
-"""Incident bundles: recorded cluster data served through the ports. See docs/bundles.md for the layout."""
+"""Incident bundles: recorded cluster data served through the ports. See docs/formats.md for the layout."""

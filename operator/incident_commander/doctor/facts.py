@@ -29,7 +29,7 @@ ADMISSION_POLICIES = (
     "people-decide-only",
     "rules-of-people",
 )
-"""Policy names without the ``.incidentcommander.io`` suffix. See docs/threat-model.md."""
+"""Policy names without the ``.incidentcommander.io`` suffix. See docs/security.md."""
 
 
 @dataclass(frozen=True, slots=True)

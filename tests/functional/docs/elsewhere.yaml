@@ -21,7 +21,7 @@ docs/audit.md:
     runs: tests/unit/cli/test_audit.py
   "incident-commander audit restore archive --sinks sinks.yaml --dry-run":
     runs: tests/unit/cli/test_audit.py
-docs/wrong-diagnosis.md:
+docs/diagnosis-rules.md:
   'kubectl incident feedback web-5f2c81a90d wrong -n shop --cause "the licence expired" --rule rule.yaml':
     runs: tests/unit/history/test_scorecard.py
   "kubectl incident bundle web-5f2c81a90d -n shop -o outage":
@@ -78,7 +78,7 @@ docs/memory.md:
 docs/notifications.md:
   "incident-commander notify --dry-run --sample Escalated --severity Critical -n shop":
     runs: tests/unit/cli/test_notifying.py
-docs/releases.md:
+docs/stability.md:
   "for artefact in incident-commander charts/incident-commander; do":
     reason: it needs a published release, Sigstore and GitHub
 docs/reports.md:
@@ -95,7 +95,7 @@ docs/rehearse.md:
     runs: tests/unit/cli/test_rehearse.py
   "incident-commander rehearse --seed 17 --trace":
     runs: tests/unit/cli/test_rehearse.py
-docs/localisation.md:
+docs/logs-and-traces.md:
   "incident-commander diagnose -n shop --jaeger-url http://localhost:16686":
     reason: it needs a trace store; `make test-jaeger` tests the adapter
 docs/secrets.md:

@@ -51,7 +51,7 @@ def incident(house: House, shell: Shell) -> Shell:
 
 
 def test_a_bundle_is_written_diagnosed_and_verified(incident: Shell) -> None:
-    _, of_incident, verified = run(incident, "bundle")
+    verified, _, of_incident = run(incident, "bundle")
     assert (incident.folder / "shop-outage" / "bundle.json").exists()
     assert "verif" in verified.lower(), verified
     assert of_incident
