@@ -67,7 +67,7 @@ test("a bad release is found, claimed, approved, verified and undone", async ({ 
   await test.step("undo", async () => {
     await decide(page, "Undo");
     await expect(page.getByRole("region", { name: "Execution" }).getByText("Undone", { exact: true })).toBeVisible();
-    await expect(verdict).toContainText(/undid that.*Fix undone.*kubectl annotate/);
+    await expect(verdict).toContainText(/undid that.*Fix undone.*kubectl incident allow/);
     await post(page, "demo/reset");
   });
 });

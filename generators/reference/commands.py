@@ -8,6 +8,7 @@ import typer
 from typer.core import TyperCommand, TyperGroup
 
 from generators.reference.markdown import cell
+from incident_commander.cli._help import SECTIONS
 from incident_commander.cli.apps import full_app, plugin_app
 
 _WIDTH = 100
@@ -16,6 +17,8 @@ _HEAD = """# Commands
 <!-- Made by `make generate` from operator/incident_commander/cli; change that. -->
 
 This page has the `--help` text of every command. The [glossary](../glossary.md) defines the terms that it uses.
+
+INDEX
 
 `incident-commander` runs all commands. The kubectl plugin, `kubectl incident`, needs `kubectl-incident` on your PATH
 and runs these: PLUGIN.
@@ -32,9 +35,6 @@ and runs these: PLUGIN.
 | 7 | `notify --dry-run`: a NotificationPolicy is invalid, for example because it names an unknown destination. |
 
 In usage lines, `{name}` is a required argument and `[name]` is an optional one.
-
-| command | purpose |
-|---|---|
 """
 
 
@@ -54,15 +54,28 @@ def leaves(app: typer.Typer | None = None, name: str = "incident-commander") -> 
 def page() -> str:
     """Render the page."""
     plugin = sorted({path.split()[1] for path, _ in leaves(plugin_app(), "kubectl-incident")})
-    commands = [(path.removeprefix("incident-commander "), path, command) for path, command in leaves()]
-    rows = [f"| [{name}](#{name.replace(' ', '-')}) | {_summary(command)} |\n" for name, _, command in commands]
-    parts = [_HEAD.replace("PLUGIN", ", ".join(f"`{name}`" for name in plugin)) + "".join(rows)]
-    for name, path, command in commands:
-        context = command.context_class(
-            command, info_name=path, terminal_width=_WIDTH, max_content_width=_WIDTH, help_option_names=["-h", "--help"]
-        )
-        parts.append(f"## {name}\n\n```text\n{command.get_help(context)}\n```\n")
-    return "\n".join(parts)
+    commands = {path.removeprefix("incident-commander "): command for path, command in leaves()}
+    index, sections = "| task | commands |\n|---|---|\n", []
+    for title, top_level in SECTIONS.items():
+        names = [name for first in top_level for name in commands if name.split()[0] == first]
+        links = {name: f"[{name}](#{name.replace(' ', '-')})" for name in names}
+        index += f"| {title} | {', '.join(links.values())} |\n"
+        rows = "".join(f"| {links[name]} | {_summary(commands[name])} |\n" for name in names)
+        sections.append(f"## {title}\n\n| command | purpose |\n|---|---|\n{rows}")
+        sections += [_render_help(name, commands[name]) for name in names]
+    head = _HEAD.replace("PLUGIN", ", ".join(f"`{name}`" for name in plugin)).replace("INDEX\n", index)
+    return "\n".join([head, *sections])
+
+
+def _render_help(name: str, command: TyperCommand) -> str:
+    context = command.context_class(
+        command,
+        info_name=f"incident-commander {name}",
+        terminal_width=_WIDTH,
+        max_content_width=_WIDTH,
+        help_option_names=["-h", "--help"],
+    )
+    return f"### {name}\n\n```text\n{command.get_help(context)}\n```\n"
 
 
 def _summary(command: TyperCommand) -> str:

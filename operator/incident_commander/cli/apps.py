@@ -7,7 +7,9 @@ from typing import Annotated
 
 import typer
 
+from incident_commander.cli._help import TaskGroup
 from incident_commander.cli.commands import (
+    _stop,
     audit,
     bundle,
     decisions,
@@ -49,6 +51,7 @@ _USER_COMMANDS = (
     report.app,
     scorecard.app,
     decisions.app,
+    _stop.app,
 )
 _GROUPS = {
     "audit": audit.app,
@@ -114,6 +117,7 @@ def demo(
 
 def _create_app(help_: str) -> typer.Typer:
     app = typer.Typer(
+        cls=TaskGroup,
         help=help_,
         epilog=_EXIT_CODES,
         no_args_is_help=True,

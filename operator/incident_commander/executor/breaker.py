@@ -141,7 +141,7 @@ async def trip(cluster: Cluster, namespace: str, reason: str, now: datetime, sco
             kinds.CONFIG_MAP,
             namespace,
             BREAKER_CONFIG_MAP,
-            {"data": data},
+            {"data": {**data, scope_key("trippedBy", scope): None}},
             patch_type=PatchType.MERGE,
             field_manager=FIELD_MANAGER_EXECUTOR,
         )

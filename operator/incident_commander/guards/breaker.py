@@ -5,29 +5,58 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from incident_commander.api.conditions import ConditionType
+from incident_commander.api.incident import Phase
 from incident_commander.api.stored_text import strip_incident_names
 from incident_commander.evidence.kube import fields
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, allow, deny
 
 
 def check_breaker(inputs: GuardInput) -> GuardVerdict:
-    """Deny the step if failed fixes have tripped the cluster's or the namespace's circuit breaker.
+    """Deny the step if an emergency stop or failed fixes have tripped the cluster's or the namespace's circuit breaker.
 
-    A breaker stays tripped until a user runs ``kubectl incident breaker reset``.
+    A breaker stays tripped until a user runs ``kubectl incident resume``. A plan that was queued before that is stale.
     """
     if inputs.breaker.tripped:
-        # The Incidents that tripped it belong to other namespaces, so their names are dropped.
-        reason = strip_incident_names(inputs.breaker.reason) or "no reason was recorded"
-        return deny(
-            "BreakerTripped", f"the circuit breaker is open ({reason}); to resume, run `kubectl incident breaker reset`"
-        )
+        reason = _describe_cause(inputs.breaker)
+        return deny("BreakerTripped", f"all fixes are stopped ({reason}); to resume, run `kubectl incident resume`")
+    scopes = (None, inputs.incident.metadata.namespace, inputs.step.target.namespace)
     for namespace in list_tripped_namespaces(inputs.breaker):
-        if namespace in (inputs.incident.metadata.namespace, inputs.step.target.namespace):
-            reset = f"kubectl incident breaker reset -n {namespace}"
-            detail = strip_incident_names(inputs.breaker.namespaces[namespace].reason) or "no reason was recorded"
-            message = f"the circuit breaker of namespace {namespace} is tripped ({detail}); to resume, run `{reset}`"
-            return deny("NamespaceBreakerTripped", message)
+        if namespace in scopes:
+            reason = _describe_cause(inputs.breaker.namespaces[namespace])
+            resume = f"kubectl incident resume -n {namespace}"
+            return deny(
+                "NamespaceBreakerTripped",
+                f"fixes in namespace {namespace} are stopped ({reason}); to resume, run `{resume}`",
+            )
+    if any(_was_interrupted(inputs, get_scope_breaker(inputs.breaker, scope)) for scope in scopes):
+        return deny("PlanStale", "fixes were stopped and resumed while the plan was queued")
     return allow("BreakerClosed")
+
+
+def _describe_cause(breaker: Breaker) -> str:
+    # The Incidents that tripped it may belong to other namespaces, so their names are dropped.
+    reason = strip_incident_names(breaker.reason) or "no reason was recorded"
+    return f"emergency stop by {breaker.tripped_by}: {reason}" if breaker.tripped_by else f"circuit breaker: {reason}"
+
+
+def _was_interrupted(inputs: GuardInput, breaker: Breaker) -> bool:
+    """Return True if the breaker was reset after the plan was released for execution.
+
+    A plan that waits for another guard may not be evaluated at all while the breaker is tripped.
+    """
+    status = inputs.incident.status
+    if status.phase is not Phase.EXECUTING or breaker.reset_at is None:
+        return False
+    approvals = (c.last_transition_time for c in status.conditions if c.type == ConditionType.APPROVED)
+    released_at = max([inputs.plan.issued_at, *approvals])
+    # The reset time comes from the user's clock. One far in the future must not block every plan.
+    return released_at < breaker.reset_at.replace(microsecond=0) <= inputs.now
+
+
+def get_scope_breaker(breaker: Breaker, scope: str | None) -> Breaker:
+    """Return the breaker of the namespace ``scope`` or, without one, of the cluster."""
+    return breaker.namespaces.get(scope, Breaker()) if scope else breaker
 
 
 def list_tripped_namespaces(breaker: Breaker) -> list[str]:
@@ -45,7 +74,10 @@ def parse_breaker(data: Mapping[str, str]) -> Breaker:
 
     def parse(scope: str | None) -> Breaker:
         state, reason, reset_at = (data.get(scope_key(key, scope), "") for key in ("state", "reason", "resetAt"))
-        return Breaker(state == "Tripped", reason, fields.parse_moment(reset_at))
+        at, by = (data.get(scope_key(key, scope), "") for key in ("trippedAt", "trippedBy"))
+        return Breaker(
+            state == "Tripped", reason, fields.parse_moment(reset_at), tripped_at=fields.parse_moment(at), tripped_by=by
+        )
 
     namespaces = (key.removesuffix(".state") for key in data if key.endswith(".state"))
     return replace(parse(None), namespaces={name: parse(name) for name in namespaces})

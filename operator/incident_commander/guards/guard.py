@@ -53,6 +53,9 @@ class Breaker:
     reset_at: datetime | None = None
     namespaces: Mapping[str, Breaker] = field(default_factory=dict)
     """On the cluster-wide breaker: the breaker of each namespace that has ever tripped."""
+    tripped_at: datetime | None = None
+    tripped_by: str = ""
+    """The user who requested an emergency stop. Empty if failed fixes tripped the breaker."""
 
 
 @dataclass(frozen=True, slots=True)

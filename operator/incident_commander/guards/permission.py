@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.plan import Verb
@@ -48,9 +47,5 @@ def same_object(first: TargetRef, other: TargetRef) -> bool:
 
 def format_allow_command(target: TargetRef) -> str:
     """Return the kubectl command that re-enables remediation of the target."""
-    kind = kinds.find_kind(target.api_version, target.kind)
     namespace_flag = f" -n {target.namespace}" if target.namespace else ""
-    return (
-        f"kubectl annotate {kind.plural if kind else target.kind} {target.name}{namespace_flag} --overwrite"
-        f' {ANNOTATION_ALLOWED_SINCE}="$(date -u +%FT%TZ)"'
-    )
+    return f"kubectl incident allow {target.kind.lower()}/{target.name}{namespace_flag}"

@@ -310,7 +310,7 @@ def _describe_block(incident: Incident) -> str:
     if not reasons & {"BreakerTripped", "NamespaceBreakerTripped"}:
         return ""
     scope = f" -n {incident.metadata.namespace}" if "NamespaceBreakerTripped" in reasons else ""
-    return f" A circuit breaker blocked the fix. To reset it: kubectl incident breaker reset{scope} --reason ..."
+    return f" An emergency stop or the circuit breaker blocked the fix. To resume fixes: kubectl incident resume{scope}"
 
 
 def _format_manual_fix(plan: Plan | None) -> str:

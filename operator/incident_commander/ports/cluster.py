@@ -27,6 +27,7 @@ class PatchType(enum.StrEnum):
 
     JSON = "application/json-patch+json"
     MERGE = "application/merge-patch+json"
+    APPLY = "application/apply-patch+yaml"
 
 
 class Propagation(enum.StrEnum):

@@ -36,10 +36,10 @@ def describe_blocker(incident: Incident, program: str = "kubectl incident") -> s
     """Describe a blocker that only a user can clear, with the command; return an empty string if there is none."""
     ref, reasons = incident.spec.target_ref, list_blocking_reasons(incident)
     if "NamespaceBreakerTripped" in reasons:
-        reset = f"{program} breaker reset -n {incident.metadata.namespace} --reason ..."
-        return f"fixes in this namespace are stopped until its circuit breaker is reset: `{reset}`"
+        resume = f"{program} resume -n {incident.metadata.namespace}"
+        return f"an emergency stop or the circuit breaker blocked the fix: `{resume}` allows fixes in this namespace"
     if "BreakerTripped" in reasons:
-        return f"all fixes are stopped until the circuit breaker is reset: `{program} breaker reset --reason ...`"
+        return f"an emergency stop or the circuit breaker blocked the fix: `{program} resume` allows future fixes"
     if get_user_undo(incident) is not None and (steps := incident.status.execution.attempts[-1].steps):
         return f"the undo blocks further fixes: `{format_allow_command(steps[0].target)}` re-enables remediation"
     if UNDONE_BY_PERSON in reasons and ref is not None:

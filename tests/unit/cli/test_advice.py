@@ -92,7 +92,7 @@ def test_who_turned_a_plan_down_can_ask_for_another() -> None:
 
 def test_after_an_undo_by_a_person_it_says_how_changes_are_allowed_again() -> None:
     undone = incident(Phase.CLOSED, outcome=Outcome.ROLLED_BACK, execution=applied(StepOutcome.UNDONE))
-    allowed = "kubectl annotate deployments web -n shop --overwrite incidentcommander.io/allowed-since="
+    allowed = "kubectl incident allow deployment/web -n shop"
     assert allowed not in get_advice(undone, "ic", NOW)
     undo = UndoRequest(plan_digest=PLAN.digest, requester="ann")
     by_ann = undone.model_copy(update={"spec": undone.spec.model_copy(update={"undo": undo})})

@@ -24,7 +24,7 @@ def test_a_breaker_that_never_tripped_is_closed() -> None:
 def test_a_tripped_one_says_since_when_why_and_how_to_reset_it() -> None:
     out = words(tripped().run("breaker", "status").out)
     assert "Stopped by the circuit breaker at 2026-03-01 11:00:00Z: 3 of the last 5 attempts failed" in out
-    assert "breaker reset" in out
+    assert "incident resume" in out
 
 
 def test_of_one_that_a_person_tripped_it_says_what_the_api_server_knows() -> None:
@@ -93,9 +93,9 @@ def test_who_may_not_read_policies_is_told_of_the_breaker_all_the_same() -> None
 
 def test_a_namespace_breaker_is_listed_and_reset_by_name() -> None:
     where = stage(**{"shop.state": "Tripped", "billing.state": "Tripped"})
-    assert "breaker reset -n shop" in where.run("breaker", "status").out
+    assert "resume -n shop" in where.run("breaker", "status").out
     assert where.run("breaker", "reset", "-y").code != 0
-    assert "breaker reset -n billing" in where.run("breaker", "reset", "-n", "shop", "-y").out
+    assert "resume -n billing" in where.run("breaker", "reset", "-n", "shop", "-y").out
     ((_, _, body),) = where.cluster.patches
     assert body["data"]["shop.state"] == "Closed"
     assert all(key.startswith("shop.") for key in body["data"])

@@ -28,6 +28,15 @@ def test_help_tells_how_a_bundle_is_made_by_hand() -> None:
     assert "> outage/logs/shop/web-1/web.log" in shown
 
 
+def test_commands_are_grouped_by_task_with_the_emergency_stop_first() -> None:
+    for app in (full_app(), plugin_app()):
+        shown = CliRunner().invoke(app, ["-h"]).stdout
+        titles = [line for line in shown.splitlines() if line.endswith(":") and not line.startswith(" ")]
+        assert titles[:3] == ["Options:", "Emergency stop:", "Respond to an Incident:"]
+        assert "Other commands:" not in titles, "add the new command to SECTIONS in cli/_help.py"
+        assert "..." not in shown.partition("Options:")[2]
+
+
 def test_the_exit_codes_are_documented() -> None:
     for app in (full_app(), plugin_app()):
         assert "5  the API server is unavailable" in CliRunner().invoke(app, ["-h"]).stdout

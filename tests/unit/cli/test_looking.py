@@ -356,14 +356,14 @@ def test_an_incident_without_a_proposal_says_so() -> None:
 @pytest.mark.parametrize(
     ("told", "command"),
     [
-        ("roll-back: BreakerTripped (the circuit breaker is open)", "`kubectl incident breaker reset --reason ...`"),
+        ("roll-back: BreakerTripped (the circuit breaker is open)", "`kubectl incident resume`"),
         (
             "roll-back: NotOptedIn (Deployment/shop/web is not opted in)",
             "`kubectl label deployment web -n shop incidentcommander.io/managed=true`",
         ),
         (
             "roll-back: UndoneByPerson (ann took back what Incident shop/web-1 had done)",
-            "`kubectl annotate deployments web -n shop --overwrite incidentcommander.io/allowed-since=",
+            "`kubectl incident allow deployment/web -n shop",
         ),
     ],
 )

@@ -27,7 +27,7 @@ def test_shows_what_it_would_write_asks_and_records_who_asked() -> None:
     ran = stage.run("undo", "web-crash", "--reason", "wanted it", answer="y\n")
     assert ran.code == 0
     assert "Undo Deployment/shop/web: image 1 → 2" in words(ran.out)
-    assert "To re-enable it: kubectl annotate deployments web -n shop" in words(ran.out)
+    assert "To re-enable it: kubectl incident allow deployment/web -n shop" in words(ran.out)
     request = {"planDigest": PLAN.digest, "requester": "jane@example.com", "reason": "wanted it"}
     assert stage.cluster.patches[0][2]["spec"] == {"undo": request}
 

@@ -29,9 +29,7 @@ def test_it_settles_what_was_done_before_and_nothing_after() -> None:
 
 def test_the_command_names_the_object_as_kubectl_does() -> None:
     node = TargetRef(api_version="v1", kind="Node", name="n1")
-    assert format_allow_command(node).startswith(
-        "kubectl annotate nodes n1 --overwrite incidentcommander.io/allowed-since="
-    )
+    assert format_allow_command(node) == "kubectl incident allow node/n1"
 
 
 def test_the_command_writes_a_time_that_counts() -> None:

@@ -36,7 +36,7 @@ def test_it_says_who_when_and_how_to_allow_it_again() -> None:
     assert (verdict.allowed, verdict.reason, verdict.retry_at) == (False, "UndoneByPerson", None)
     for part in ("ann@example.org", "2026-03-04 11:00 UTC", "shop/uid-other"):
         assert part in verdict.message
-    assert "kubectl annotate deployments web -n shop --overwrite incidentcommander.io/allowed-since=" in verdict.message
+    assert "kubectl incident allow deployment/web -n shop" in verdict.message
 
 
 def test_it_holds_for_years_for_whatever_runbook_and_for_an_object_that_was_made_again() -> None:

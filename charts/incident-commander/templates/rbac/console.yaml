@@ -95,6 +95,11 @@ rules:
     {{- end }}
     resourceNames: {{ toJson $names }}
     verbs: ["impersonate-on:user-info:get"]
+  # The emergency stop.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [incident-commander-circuit-breaker]
+    verbs: ["impersonate-on:user-info:patch"]
   # Agent heartbeats.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]

@@ -109,6 +109,21 @@ rules:
     resources: [leases]
     verbs: [list]
 ---
+# For kubectl incident stop and resume, and the console's Stop fixes button. It covers all namespaces.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: incident-commander-emergency-stop
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "incident-commander.labels" . | nindent 4 }}
+rules:
+  # The first stop creates the circuit breaker by server-side apply, for which resourceNames also restricts create.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [incident-commander-circuit-breaker]
+    verbs: [create, get, patch]
+---
 # For incident-commander memory import and delete.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -26,7 +26,9 @@ from incident_commander.cli.options import (
 RoleName = Literal["detection", "diagnosis", "prediction", "resolution", "communication", "verification"]
 
 breaker = group(
-    "Show or reset the circuit breakers. A tripped breaker stops fixes in a namespace or the whole cluster."
+    "Show whether fixes are stopped, and why (`breaker status`).\n\n"
+    "A tripped circuit breaker stops fixes in a namespace or the whole cluster. Repeated failed fixes trip it, and so "
+    "does `stop`."
 )
 
 
@@ -144,7 +146,7 @@ def claim(
     yes: YesOption = False,
     namespace: NamespaceOption = None,
 ) -> Work:
-    """Claim an Incident to handle it manually.
+    """Take over one Incident, which stops its fixes.
 
     While it is claimed, the operator diagnoses, proposes fixes and monitors, but changes nothing.
     """
@@ -164,9 +166,9 @@ def snooze(
     length: Annotated[str, typer.Option("--for", help="Duration, such as 30m, 2h or 1d; 0 cancels the snooze.")] = "1h",
     namespace: NamespaceOption = None,
 ) -> Work:
-    """Pause reminders and escalation.
+    """Mute one Incident's reminders. Fixes continue.
 
-    Diagnosis and remediation continue.
+    Escalation steps are postponed too. To stop fixes, use `claim` for one Incident or `stop` for all.
     """
     from incident_commander.cli.work import claim
 
@@ -205,7 +207,10 @@ def note(
 def list_pauses(
     check: Annotated[bool, typer.Option("--check", help="Fail if there is a pause, as before an uninstall.")] = False,
 ) -> Work:
-    """List the Argo CD and Flux reconcilers that the operator has paused."""
+    """List Argo CD and Flux syncs suspended for a fix (read-only).
+
+    The operator suspends a sync so that it does not revert a fix. To stop the operator's fixes, use `stop`.
+    """
     from incident_commander.cli.work.pauses import print_pauses
 
     return lambda ctx: print_pauses(ctx, check=check)
@@ -214,7 +219,7 @@ def list_pauses(
 @command(breaker, "kubectl incident breaker status", name="status")
 @on_cluster
 def breaker_status(operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE) -> Work:
-    """Show which circuit breakers are tripped, and why."""
+    """Show where fixes are stopped, by whom and why."""
     from incident_commander.cli.work import breaker
 
     return lambda desk: breaker.print_status(desk, operator_namespace)
@@ -235,7 +240,7 @@ def breaker_reset(
         str | None, typer.Option("--namespace", "-n", help="Reset this namespace's breaker; default: the cluster's.")
     ] = None,
 ) -> Work:
-    """Reset a circuit breaker to resume fixes."""
+    """Like `resume`, but fails if fixes are not stopped."""
     from incident_commander.cli.work import breaker
 
     return lambda desk: breaker.reset(desk, operator_namespace, reason=reason, yes=yes, scope=namespace)

@@ -79,7 +79,7 @@ def rehearse(
         bool, typer.Option(help="Also inject crashes, network faults and lying components into the operator.")
     ] = True,
 ) -> None:
-    """Test policies and Runbooks on simulated outages, without a cluster.
+    """Test policies and Runbooks on simulated outages.
 
     Each seed injects faults into a simulated cluster and into the operator, then checks the safety invariants.
 

@@ -1,19 +1,29 @@
-"""breaker status, breaker reset: show and reset the circuit breakers of the cluster and of namespaces."""
+"""stop, resume and breaker: trip, reset and show the circuit breakers of the cluster and of namespaces."""
 
 from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 
 from rich.text import Text
 
 from incident_commander.api import kinds
-from incident_commander.api.meta import format_time
-from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, OPERATOR_NAMESPACE
 from incident_commander.cli.render.text import format_datetime, styled
 from incident_commander.cli.work.decide import FIELD_MANAGER
 from incident_commander.cli.work.failure import INSTALL, CommandError, ExitCode
-from incident_commander.cli.work.session import CommandContext
-from incident_commander.errors import Forbidden, NotFound
+from incident_commander.cli.work.session import CommandContext, create_console
+from incident_commander.decisions._emergency_stop import (
+    RESUME_EFFECTS,
+    STOP_EFFECTS,
+    STOP_ROLE,
+    EmergencyStop,
+    StopRequest,
+)
+from incident_commander.decisions.errors import DecisionRefused, InvalidRequest
+from incident_commander.errors import ClusterError, Forbidden, NotFound
 from incident_commander.evidence.kube import fields
-from incident_commander.guards.breaker import list_tripped_namespaces, parse_breaker, scope_key
+from incident_commander.guards.breaker import get_scope_breaker, list_tripped_namespaces, parse_breaker, scope_key
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.ports import Object
 
@@ -25,14 +35,8 @@ async def print_status(ctx: CommandContext, operator_namespace: str) -> None:
     stored = await _read_config_map(ctx, operator_namespace)
     data = fields.strings(stored, "data")
     namespaces = list_tripped_namespaces(parse_breaker(data))
-    for name in namespaces:
-        ctx.out.print(
-            Text.assemble(("Stopped", "bold red"), styled(f" in namespace {name} {_describe_trip(stored, name)}"))
-        )
-        ctx.print_command("To resume", f"{ctx.program} breaker reset -n {name} --reason ...")
+    _print_stops(ctx, stored, operator_namespace)
     if data.get("state") == _TRIPPED:
-        ctx.out.print(Text.assemble(("Stopped", "bold red"), styled(f" {_describe_trip(stored)}")))
-        ctx.print_command("To resume fixes", f"{ctx.program} breaker reset --reason ...")
         return
     elsewhere = " for all other namespaces" if namespaces else ""
     ctx.out.print(Text.assemble(("closed", "bold green"), f"{elsewhere}; fixes are allowed"))
@@ -40,44 +44,114 @@ async def print_status(ctx: CommandContext, operator_namespace: str) -> None:
         ctx.out.print(styled(f"Last reset at {data['resetAt']} by {data.get('resetBy', 'unknown')}."))
 
 
+async def warn_if_stopped(ctx: CommandContext) -> None:
+    """Print the stops that apply to the command's namespaces to standard error, if the user may read them."""
+    with suppress(ClusterError):
+        stored = await ctx.cluster.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, BREAKER_CONFIG_MAP)
+        for scope in _list_stopped_scopes(stored):
+            if ctx.all_namespaces or scope in (None, ctx.namespace):
+                warning = f"Fixes are stopped in {_name_scope(scope)} {_describe_trip(stored, scope)}"
+                create_console(stderr=True).print(styled(warning))
+
+
+async def stop(ctx: CommandContext, operator_namespace: str, *, reason: str, scope: str | None) -> None:
+    """Stop fixes in the namespace ``scope``, or in the cluster."""
+    user = await ctx.username()
+    with _explain_errors(ctx, "stop fixes", operator_namespace):
+        request = StopRequest(user, reason, scope, ctx.now())
+        if scope:
+            await ctx.namespace_must_exist(scope, "correct the name, or omit -n to stop fixes in all namespaces")
+        is_new = await EmergencyStop(ctx.cluster, operator_namespace, FIELD_MANAGER).stop(request)
+    ctx.out.print(Text(f"Fixes are {'' if is_new else 'already '}stopped in {_name_scope(scope)}.", "bold red"))
+    for effect in STOP_EFFECTS:
+        ctx.out.print(f"- {effect}", soft_wrap=True)
+    with suppress(ClusterError):  # The stop is in effect, so a failed read must not report a failure.
+        _print_stops(ctx, await _read_config_map(ctx, operator_namespace), operator_namespace)
+        if not await ctx.cluster.list(kinds.LEASE, operator_namespace):
+            warning = f"warning: found no operator in namespace {operator_namespace}. If it runs elsewhere, it is NOT"
+            create_console(stderr=True).print(styled(f"{warning} stopped: repeat with --operator-namespace."))
+
+
+async def resume(ctx: CommandContext, operator_namespace: str, *, reason: str, yes: bool, scope: str | None) -> None:
+    """Resume fixes in the namespace ``scope``, or in the cluster, and list the stops that remain."""
+    user = await ctx.username()
+    with _explain_errors(ctx, "resume fixes", operator_namespace):
+        stored = await _read_config_map(ctx, operator_namespace)
+        if scope in _list_stopped_scopes(stored):
+            ctx.out.print(styled(f"Stopped {_describe_trip(stored, scope)}"))
+            for effect in RESUME_EFFECTS:
+                ctx.out.print(f"- {effect}", soft_wrap=True)
+            ctx.set_operation("resume fixes")
+            ctx.confirm(f"Resume fixes in {_name_scope(scope)}?", yes=yes)
+            stopped_at = get_scope_breaker(parse_breaker(fields.strings(stored, "data")), scope).tripped_at
+            request = StopRequest(user, reason, scope, ctx.now())
+            is_new = await EmergencyStop(ctx.cluster, operator_namespace, FIELD_MANAGER).resume(request, stopped_at)
+            ctx.out.print(styled(f"Resumed by {user}." if is_new else "Another user has already resumed fixes."))
+            stored = await _read_config_map(ctx, operator_namespace)
+        else:
+            subject = f"stop of namespace {scope}" if scope else "cluster-wide stop"
+            ctx.out.print(styled(f"There is no {subject}; nothing was changed."))
+    if _list_stopped_scopes(stored):
+        ctx.out.print("Still in effect:")
+        _print_stops(ctx, stored, operator_namespace)
+
+
 async def reset(
     ctx: CommandContext, operator_namespace: str, *, reason: str, yes: bool, scope: str | None = None
 ) -> None:
     """Reset the breaker of the namespace ``scope``, or of the cluster. Earlier attempts no longer count."""
     stored = await _read_config_map(ctx, operator_namespace)
-    data = fields.strings(stored, "data")
     ctx.set_operation("reset the circuit breaker")
-    breaker = parse_breaker(data)
-    tripped = [*([None] if breaker.tripped else []), *list_tripped_namespaces(breaker)]
-    others = [f"{ctx.program} breaker reset{f' -n {name}' if name else ''}" for name in tripped if name != scope]
-    if scope not in tripped:
+    if scope not in (tripped := _list_stopped_scopes(stored)):
         where = f"namespace {scope}" if scope else "the cluster"
-        advice = f"another breaker is tripped: `{others[0]}`" if others else "no action needed"
-        raise ctx.build_error(f"the breaker is not tripped for {where}", advice)
-    ctx.out.print(styled(f"Stopped {_describe_trip(stored, scope)}"))
-    ctx.confirm("Reset the circuit breaker and resume fixes?", yes=yes)
-    user = await ctx.username()
-    ctx.set_operation("reset the circuit breaker")
-    changed = {
-        "state": "Closed",
-        "reason": "",
-        "resetAt": format_time(ctx.now()),
-        "resetBy": user,
-        "resetReason": reason,
-    }
-    changed = {scope_key(key, scope): value for key, value in changed.items()}
-    await ctx.merge(kinds.CONFIG_MAP, operator_namespace, BREAKER_CONFIG_MAP, {"data": changed}, FIELD_MANAGER)
-    ctx.out.print(styled(f"Reset by {user}."))
-    for command in others:
-        ctx.print_command("Another breaker is still tripped", command)
+        others = (f"another breaker is tripped: `{_format_resume(ctx, name, operator_namespace)}`" for name in tripped)
+        raise ctx.build_error(f"the breaker is not tripped for {where}", next(others, "no action needed"))
+    await resume(ctx, operator_namespace, reason=reason, yes=yes, scope=scope)
+
+
+@contextmanager
+def _explain_errors(ctx: CommandContext, operation: str, operator_namespace: str) -> Iterator[None]:
+    ctx.set_operation(operation)
+    try:
+        yield
+    except Forbidden as error:
+        advice = f"you need Role {STOP_ROLE} in namespace {operator_namespace}; ask a cluster administrator"
+        raise CommandError(operation, str(error), advice, ExitCode.FORBIDDEN) from None
+    except NotFound as error:
+        advice = "check --context, and pass the operator's namespace with --operator-namespace"
+        raise CommandError(operation, str(error), advice, ExitCode.NOT_FOUND) from None
+    except DecisionRefused as error:
+        code = ExitCode.USAGE if isinstance(error, InvalidRequest) else ExitCode.NO
+        raise CommandError(operation, str(error), error.advice, code) from None
+
+
+def _list_stopped_scopes(stored: Object) -> list[str | None]:
+    breaker = parse_breaker(fields.strings(stored, "data"))
+    return [*([None] if breaker.tripped else []), *list_tripped_namespaces(breaker)]
+
+
+def _name_scope(scope: str | None) -> str:
+    return f"namespace {scope}" if scope else "all namespaces"
+
+
+def _format_resume(ctx: CommandContext, scope: str | None, operator_namespace: str) -> str:
+    location = f" --operator-namespace {operator_namespace}" if operator_namespace != OPERATOR_NAMESPACE else ""
+    return f"{ctx.program} resume{f' -n {scope}' if scope else ''}{location}"
+
+
+def _print_stops(ctx: CommandContext, stored: Object, operator_namespace: str) -> None:
+    for scope in _list_stopped_scopes(stored):
+        where = f" in namespace {scope}" if scope else ""
+        ctx.out.print(Text.assemble(("Stopped", "bold red"), styled(f"{where} {_describe_trip(stored, scope)}")))
+        ctx.print_command("To resume fixes", _format_resume(ctx, scope, operator_namespace))
 
 
 def _describe_trip(stored: Object, scope: str | None = None) -> str:
     """Describe a trip, as in ``by the circuit breaker at 2026-03-01 11:00:00Z: 3 of the last 5 attempts failed``.
 
-    A manual trip records no author or time, so these come from ``managedFields``.
+    A trip with kubectl records no author or time, so these come from ``managedFields``.
     """
-    data = {key: fields.text(stored, "data", scope_key(key, scope)) for key in ("trippedAt", "reason")}
+    data = {key: fields.text(stored, "data", scope_key(key, scope)) for key in ("trippedAt", "trippedBy", "reason")}
     entries = [
         e
         for e in fields.items(stored, "metadata", "managedFields")
@@ -89,6 +163,8 @@ def _describe_trip(stored: Object, scope: str | None = None) -> str:
     at = fields.parse_moment(
         data.get("trippedAt", "") if manager == FIELD_MANAGER_EXECUTOR else fields.text(last, "time")
     )
+    if data["trippedBy"]:
+        by, at = data["trippedBy"], fields.parse_moment(data["trippedAt"])
     when = f" at {format_datetime(at)}" if at is not None else ""
     return f"by {by}{when}: {data.get('reason') or 'no reason is recorded'}"
 

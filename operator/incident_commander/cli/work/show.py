@@ -18,6 +18,7 @@ from incident_commander.cli.render.proposal import kustomize_patches
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.render.timeline import render_timeline_view
 from incident_commander.cli.work.advice import describe_policy_change, explain_approval_obstacle, get_advice
+from incident_commander.cli.work.breaker import warn_if_stopped
 from incident_commander.cli.work.exported import load_exported_incident
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.memory import HistoryLocation
@@ -61,6 +62,7 @@ async def list_incidents(ctx: CommandContext, output: Output) -> None:
             await ctx.namespace_must_exist(namespace, hint)
         scope = "in any namespace" if namespace is None else f"in namespace {namespace}; use -A for all namespaces"
         ctx.out.print(styled(f"No Incidents {scope}."))
+    await warn_if_stopped(ctx)
 
 
 def _trim_for_list(stored: Object) -> Object:

@@ -24,18 +24,20 @@ TARGETS: tuple[tuple[Kind, tuple[str, ...]], ...] = (
 """The supported target kinds, with kubectl's short names."""
 
 
-def parse_target(target: str, operation: str) -> tuple[Kind, str]:
+def parse_target(
+    target: str, operation: str, targets: tuple[tuple[Kind, tuple[str, ...]], ...] = TARGETS
+) -> tuple[Kind, str]:
     """Parse KIND/NAME. Raises ``CommandError`` listing the supported kinds."""
     kind_name, slash, name = target.partition("/")
     lowered = kind_name.lower()
-    for kind, short in TARGETS:
+    for kind, short in targets:
         if lowered in (kind.kind.lower(), kind.plural, kind.resource, *short):
             if slash and name and "/" not in name:
                 return kind, name
             raise CommandError(
                 operation, f"{target!r} is not in the form KIND/NAME", f"write {kind_name}/NAME", ExitCode.USAGE
             )
-    known = [kind.kind.lower() for kind, _ in TARGETS]
+    known = [kind.kind.lower() for kind, _ in targets]
     suggestions = get_close_matches(lowered, known, n=1)
     advice = f"use one of: {', '.join(known)}; as in deployment/web"
     if suggestions:

@@ -1,0 +1,127 @@
+"""The emergency stop: a circuit breaker that a user trips and resets, shared by the CLI and the API.
+
+Its ConfigMap is not part of the chart and has no labels, so Helm, Argo CD and Flux neither revert nor prune it.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime
+
+from incident_commander.api import kinds
+from incident_commander.api.meta import format_time
+from incident_commander.api.names import DNS_LABEL
+from incident_commander.decisions.errors import InvalidRequest, StaleRequest
+from incident_commander.errors import AlreadyExists, Conflict, Forbidden, NotFound
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.guards.breaker import get_scope_breaker, parse_breaker, scope_key
+from incident_commander.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander.ports import Cluster, Object, PatchType
+
+STOP_ROLE = "incident-commander-emergency-stop"
+MAX_REASON_LENGTH = 256
+STOP_EFFECTS = (
+    "No fix starts, even an approved one. Its Incident escalates to on-call.",
+    "A running fix stops before its next step, and a partly applied fix is undone.",
+    "Applied fixes stay. They are still verified, and undone if they fail.",
+    "Diagnosis, paging and manual undo continue. Open pull requests can still be merged.",
+)
+RESUME_EFFECTS = (
+    "Plans that were queued before the stop are planned and voted on again.",
+    "Plans that were refused during the stop do not run. For a new plan, trigger an Incident.",
+    "Earlier failed fixes no longer count towards the circuit breaker.",
+)
+_MAX_CONFLICT_RETRIES = 4
+
+
+@dataclass(frozen=True, slots=True)
+class StopRequest:
+    """A user's request to stop or resume fixes in the namespace ``scope``, or in the cluster if that is None."""
+
+    user: str
+    reason: str
+    scope: str | None
+    now: datetime
+
+    def __post_init__(self) -> None:
+        if self.scope is not None and not re.fullmatch(DNS_LABEL, self.scope):
+            raise InvalidRequest(f"{self.scope!r} is not a namespace name", "name one namespace, or none for all", "")
+
+
+@dataclass(frozen=True, slots=True)
+class EmergencyStop:
+    """Writes the breaker with the user's own client. Methods raise ``ClusterError``."""
+
+    cluster: Cluster
+    operator_namespace: str
+    field_manager: str
+
+    async def stop(self, request: StopRequest) -> bool:
+        """Stop fixes. Return False if they are already stopped; the first author and reason are then retained."""
+        for _ in range(_MAX_CONFLICT_RETRIES):
+            with suppress(Conflict, AlreadyExists):
+                return await self._trip(request)
+        return await self._trip(request)
+
+    async def resume(self, request: StopRequest, stopped_at: datetime | None) -> bool:
+        """End the stop that began at ``stopped_at``. Return False if there is none.
+
+        Raises ``StaleRequest`` for a later stop, whose reason the user has not seen.
+        """
+        stored = await self._read()
+        breaker = get_scope_breaker(parse_breaker(fields.strings(stored, "data")), request.scope)
+        if not breaker.tripped:
+            return False
+        if breaker.tripped_at != stopped_at:
+            raise StaleRequest("fixes were stopped again in the meantime", "read the new reason, then retry", "")
+        data: dict[str, str | None] = {
+            "state": "Closed",
+            "reason": "",
+            "resetAt": format_time(request.now),
+            "resetBy": request.user,
+            "resetReason": redact(request.reason)[:MAX_REASON_LENGTH],
+        }
+        if breaker.tripped_by:
+            data |= {"trippedBy": None, "trippedAt": None}
+        await self._write(stored, request.scope, data)
+        return True
+
+    async def _trip(self, request: StopRequest) -> bool:
+        stored = await self._read() or await self._create()
+        if get_scope_breaker(parse_breaker(fields.strings(stored, "data")), request.scope).tripped:
+            return False
+        data: dict[str, str | None] = {
+            "state": "Tripped",
+            "reason": redact(request.reason)[:MAX_REASON_LENGTH],
+            "trippedAt": format_time(request.now),
+            "trippedBy": request.user,
+        }
+        await self._write(stored, request.scope, data)
+        return True
+
+    async def _read(self) -> Object:
+        try:
+            return await self.cluster.get(kinds.CONFIG_MAP, self.operator_namespace, BREAKER_CONFIG_MAP)
+        except NotFound:
+            return {}
+
+    async def _create(self) -> Object:
+        namespace = self.operator_namespace
+        body = kinds.CONFIG_MAP.body(metadata={"name": BREAKER_CONFIG_MAP, "namespace": namespace})
+        try:
+            return await self.cluster.create(kinds.CONFIG_MAP, namespace, body, field_manager=self.field_manager)
+        except Forbidden:
+            # STOP_ROLE grants `create` for this name only, which RBAC can match only in a server-side apply.
+            return await self._patch(body, PatchType.APPLY)
+
+    async def _write(self, stored: Object, scope: str | None, data: dict[str, str | None]) -> None:
+        precondition = {"resourceVersion": fields.text(stored, "metadata", "resourceVersion")}
+        scoped = {scope_key(key, scope): value for key, value in data.items()}
+        await self._patch({"metadata": precondition, "data": scoped}, PatchType.MERGE)
+
+    async def _patch(self, body: Object, patch_type: PatchType) -> Object:
+        address = (kinds.CONFIG_MAP, self.operator_namespace, BREAKER_CONFIG_MAP)
+        return await self.cluster.patch(*address, body, patch_type=patch_type, field_manager=self.field_manager)
