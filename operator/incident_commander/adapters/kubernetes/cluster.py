@@ -81,12 +81,12 @@ class KubernetesCluster:
     def with_list_cache(self, seconds: float, kinds: Collection[Kind] | None = None) -> KubernetesCluster:
         """Return a client that caches lists for ``seconds`` and invalidates them on its own writes.
 
-        It also reuses the Incident from the latest watch event. See ``RecentLists`` and ``one_look``.
+        It also reuses the Incident from the latest watch event. See ``RecentLists`` and ``start_read_snapshot``.
         """
         return KubernetesCluster(self._transport, self._identity, RecentLists(seconds, kinds))
 
     async def close(self) -> None:
-        """Close the connections, which all identities of ``seen_as`` share."""
+        """Close the connections, which all identities of ``with_identity`` share."""
         await self._transport.close()
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:

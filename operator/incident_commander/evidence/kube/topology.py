@@ -103,7 +103,7 @@ class Topology:
         return self._by_top_owner.get((kind.resource, reference(top)), [])
 
     def pods_of(self, obj: Object) -> list[Object]:
-        """Return the pods associated with an object; see ``owners.pods_of``."""
+        """Return the pods associated with an object; see ``owners.list_pods``."""
         kind, namespace = fields.text(obj, "kind"), fields.namespace(obj)
         if kind == "Pod":
             return [pod] if (pod := self.find(kinds.POD, namespace, fields.name(obj))) is not None else []
