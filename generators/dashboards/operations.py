@@ -73,6 +73,16 @@ OPERATIONS = Dashboard(
                     ],
                     width=8,
                 ),
+                Panel(
+                    "Alert polling",
+                    "Polls of Alertmanager by result, and old alerts that wait to be stored. Zero if polling is off.",
+                    Unit.SHORT,
+                    [
+                        Target(recent(gateway.GATEWAY_POLLS, ("result",)), "{{result}}"),
+                        Target(most(gateway.GATEWAY_POLL_BACKLOG), "backlog"),
+                    ],
+                    width=24,
+                ),
             ),
         ),
         Row(

@@ -153,6 +153,10 @@ class Settings:
     alertmanager_url: str | None = field(default=None, kw_only=True, repr=False)
     """ALERTMANAGER_URL: The Alertmanager from which silences are read. Without it, silences do not pause
     paging."""
+    alert_polling_url: str | None = field(default=None, kw_only=True, repr=False)
+    """ALERT_POLLING_URL: The Alertmanager that the gateway polls for alerts, or its replicas, comma-separated."""
+    alert_polling_matchers: str | None = field(default=None, kw_only=True)
+    """ALERT_POLLING_MATCHERS: Matchers that a polled alert must all satisfy, one per line, such as ``team="shop"``."""
     jaeger_url: str | None = field(default=None, kw_only=True, repr=False)
     """JAEGER_URL: The Jaeger query service from which the diagnosis reads traces."""
     tempo_url: str | None = field(default=None, kw_only=True, repr=False)

@@ -13,6 +13,10 @@
   labels: {code: "401"}
   fires: ['incident_commander_gateway_requests_total{code="401"} 0+1x60']
   quiet: ['incident_commander_gateway_requests_total{code="401"} 7x60', 'incident_commander_gateway_requests_total{code="200"} 0+5x60']
+- alert: IncidentCommanderPollingFailing
+  labels: {}
+  fires: ['incident_commander_gateway_poll_errors 1x60']
+  quiet: ['incident_commander_gateway_poll_errors 0x60']
 - alert: IncidentCommanderStormActive
   labels: {}
   fires: ['incident_commander_open_storms 0x60', 'incident_commander_gateway_storms{pod="a"} 0x60', 'incident_commander_gateway_storms{pod="b"} 0x40 1x20']

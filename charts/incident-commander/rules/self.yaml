@@ -37,6 +37,14 @@ groups:
           description: >-
             Within 15 minutes {{ $value | humanize }} requests were rejected with {{ $labels.code }}. For 401 and 403, check
             the sender's token and permissions; for 400, 413 and 415, check its payload.
+      - alert: IncidentCommanderPollingFailing
+        expr: max(incident_commander_gateway_poll_errors) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          runbook_url: docs/runbooks/alerts/IncidentCommanderPollingFailing.md
+          summary: The gateway cannot poll Alertmanager.
+          description: Alerts may not be reaching Incident Commander. Check the gateway's log.
       - alert: IncidentCommanderStormActive
         expr: max(incident_commander_open_storms) > 0 or max(incident_commander_gateway_storms) > 0
         for: 5m

@@ -10,7 +10,7 @@ from __future__ import annotations
 from incident_commander.api.incident import Alert, AlertStatus
 
 STATE_REASON = "grafana_state_reason"
-"""Annotation with the comma-separated reasons for a state change."""
+"""Annotation with the comma-separated reasons for a state change. Polling sets it on an expired alert."""
 _UNMEASURED = frozenset({"NoData", "Error"})
 _KEEP_LAST = "KeepLast"
 _DATA_SOURCE_ALERTS = frozenset({"DatasourceNoData", "DatasourceError"})

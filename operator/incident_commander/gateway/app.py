@@ -22,6 +22,7 @@ from incident_commander import errors
 from incident_commander.adapters.kubernetes.readiness import Readiness
 from incident_commander.api.incident import Alert
 from incident_commander.api.prediction import PredictedSeries
+from incident_commander.gateway.alerts._poller import Poller, ReadAlerts
 from incident_commander.gateway.alerts.body import Body, read_body
 from incident_commander.gateway.alerts.load_limit import Admission
 from incident_commander.gateway.alerts.receiver import Receipt, Receiver
@@ -55,6 +56,7 @@ class Gateway:
         settings: GatewaySettings,
         metrics: GatewayMetrics,
     ) -> None:
+        self._cluster = cluster
         self._clock = clock
         self._reviewer = reviewer
         self._settings = settings
@@ -74,6 +76,10 @@ class Gateway:
     def pending_bytes(self) -> int:
         """The total size of the bodies being read or stored."""
         return self._admission.body_bytes
+
+    def build_poller(self, read: ReadAlerts, source: str) -> Poller:
+        """Return a poller that shares the webhook's write queues and rate limits."""
+        return Poller(read, source, self._receiver, self._cluster, self._clock, self._metrics)
 
     async def alerts(self, request: Request) -> Response:
         """Receive an Alertmanager webhook. Respond with 200 only after every alert for this cluster is stored."""

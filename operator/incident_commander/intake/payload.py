@@ -20,6 +20,7 @@ from pydantic_core import from_json
 from incident_commander.api._forwarding import FORWARDED_FROM
 from incident_commander.api.evaluation import STATE_REASON
 from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.api.names import GROUP
 from incident_commander.errors import InvalidPayload
 from incident_commander.intake._subjects.record import RESOLUTION_ANNOTATIONS
 from incident_commander.intake.bounds import LABELS_LIMIT, bounded_maps, sanitize_text
@@ -30,9 +31,11 @@ from incident_commander.intake.spelling import parse_label_name
 from incident_commander.intake.target import TARGET_LABELS
 from incident_commander.intake.times import has_zone, read_time
 
+POLLED_FROM = f"{GROUP}/polled-from"
+"""On a recorded alert: a digest of the Alertmanager URL from which it was polled."""
 _PRIORITY_KEYS = ("alertname", "severity", *TARGET_LABELS, STATE_REASON)
-_GATEWAY_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS, FORWARDED_FROM)
-_RESERVED_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS, STATE_REASON)
+_GATEWAY_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS, FORWARDED_FROM, POLLED_FROM)
+_RESERVED_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS, STATE_REASON, POLLED_FROM)
 """Annotations that an alert may get once it is recorded."""
 _FINGERPRINT_LIMIT = 64
 _MAX_TRUNCATED = 1_000_000

@@ -226,6 +226,13 @@ def add_gateway(process: Process) -> None:
     cluster = process.cluster("gateway")
     reviewer = ClusterReviewer(cluster, process.clock, settings) if process.settings.gateway_tokens else None
     app = create_app(cluster, reviewer, process.clock, settings, process.registry)
+    loops = [app.state.gateway.forwarder.run]
+    if urls := process.settings.alert_polling_url:
+        from incident_commander.adapters.prometheus._alert_polling import AlertmanagerReplicas
+
+        matchers, region = process.settings.alert_polling_matchers or "", process.settings.prometheus_sigv4_region
+        replicas = AlertmanagerReplicas(urls, matchers, region, f"{PREFIX}ALERT_POLLING_URL")
+        loops.append(app.state.gateway.build_poller(replicas.poll, replicas.source).run)
     certificate = _load_certificate(process.settings)
     web = build_server(app, settings, certificate)
     # The process handles signals and stops the server itself.
@@ -237,9 +244,10 @@ def add_gateway(process: Process) -> None:
         serving = asyncio.create_task(web.serve(sockets=[listen(bind)]))
         stopping = asyncio.create_task(process.stop.wait())
         renewing = asyncio.create_task(certificate.watch()) if certificate is not None else None
-        forwarding = asyncio.create_task(app.state.gateway.forwarder.run())
+        tasks = [asyncio.create_task(loop()) for loop in loops]
         await asyncio.wait({serving, stopping}, return_when=asyncio.FIRST_COMPLETED)
-        forwarding.cancel()
+        for task in tasks:
+            task.cancel()
         if renewing is not None:
             renewing.cancel()
         app.state.gateway.draining = True

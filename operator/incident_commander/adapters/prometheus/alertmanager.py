@@ -2,25 +2,15 @@
 
 from __future__ import annotations
 
-import asyncio
-import json
-import re
 from collections.abc import Sequence
 from typing import Any
 
-from incident_commander.adapters.http_body import read_body
-from incident_commander.adapters.prometheus.sigv4 import sign_request
-from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.errors import ConfigurationError, MetricsUnavailable, Unavailable
+from incident_commander.errors import ConfigurationError
 from incident_commander.evidence.kube import fields
 from incident_commander.intake.bounds import bounded_maps, sanitize_text
 from incident_commander.intake.fingerprint import compute_fingerprint
 from incident_commander.intake.target import TARGET_LABELS
-
-_MAX_RESPONSE_BYTES = 16 * 1024 * 1024
-_TIMEOUT_SECONDS = 10.0
-_WORKSPACE_PATH = re.compile(r"/workspaces/[^/]+/alertmanager/?")
 
 
 async def active_alerts(url: str, sigv4_region: str | None = None) -> list[dict[str, Any]]:
@@ -49,36 +39,15 @@ async def _get_alerts(url: str, sigv4_region: str | None, *, suppressed: bool) -
 
 
 async def _get_list(url: str, sigv4_region: str | None, resource: str, query: dict[str, str]) -> list[dict[str, Any]]:
-    import aiohttp
     from yarl import URL
+
+    from incident_commander.adapters.prometheus._alertmanager_api import open_session, request
 
     base = URL(url)
     if base.scheme not in ("http", "https") or not base.host:
         raise ConfigurationError(f"{url!r} is not an Alertmanager URL such as http://alertmanager:9093")
-    endpoint = base / "api/v2" / resource % query
-    timeout = aiohttp.ClientTimeout(total=_TIMEOUT_SECONDS, connect=5)
-    signature: dict[str, str] = {}
-    try:
-        if sigv4_region and _WORKSPACE_PATH.fullmatch(base.path):
-            _, signature = await asyncio.to_thread(sign_request, sigv4_region, str(endpoint))
-        async with (
-            aiohttp.ClientSession(timeout=timeout) as session,
-            session.get(
-                endpoint, headers=signature, allow_redirects=not signature, proxy=environment_proxy(endpoint)
-            ) as response,
-        ):
-            body = await read_body(response, _MAX_RESPONSE_BYTES + 1)
-            status = response.status
-    except (aiohttp.ClientError, OSError, TimeoutError, MetricsUnavailable) as error:
-        raise Unavailable(f"{base.host}: {type(error).__name__}: {error}") from error
-    try:
-        entries = json.loads(body) if status == 200 and len(body) <= _MAX_RESPONSE_BYTES else None
-    except (ValueError, RecursionError):
-        entries = None
-    if not isinstance(entries, list):
-        raise Unavailable(
-            f"{base.host}: {status}; expected a list of {resource} of at most {_MAX_RESPONSE_BYTES} bytes"
-        )
+    async with open_session() as session:
+        entries = (await request(session, base, sigv4_region, resource, list(query.items()))).parse_list()
     return [entry for entry in entries if isinstance(entry, dict)]
 
 

@@ -87,6 +87,12 @@ class Receiver:
             self._metrics.skewed.labels(field_).inc()
         return Receipt(results, notification.truncated, ignored, notification.unreadable)
 
+    async def resolve(self, lane: Lane, alert: Alert, client: str) -> None:
+        """Store the resolution of an alert that an Incident of the lane records. Raises ``ClusterError``."""
+        await self._committer.list_incidents(lane)  # During a storm, an uncached lane would overflow.
+        [result] = await self._lanes.submit(lane, [Arrival(alert, "", client)], {})
+        self._metrics.alerts.labels(result.outcome.value).inc()
+
     def _record_ignored(self, alerts: Sequence[tuple[Alert, IgnoreReason]], unreadable: int) -> None:
         for reason, count in Counter(reason.value for _, reason in alerts).items():
             self._metrics.ignored.labels(reason).inc(count)

@@ -60,3 +60,13 @@ GATEWAY_PENDING_REQUESTS = gauge("gateway_pending_requests", Source.GATEWAY, "Al
 GATEWAY_STORMS = gauge(
     "gateway_storms", Source.GATEWAY, "Namespaces in an alert storm, where new targets share one Incident."
 )
+GATEWAY_POLLS = counter(
+    "gateway_polls_total",
+    Source.GATEWAY,
+    "Polls of Alertmanager. Partial: a replica was not read or alerts were not stored. Failed: no replica was read.",
+    result=("Complete", "Partial", "Failed"),
+)
+GATEWAY_POLL_ERRORS = gauge("gateway_poll_errors", Source.GATEWAY, "Errors in the latest poll of Alertmanager.")
+GATEWAY_POLL_BACKLOG = gauge(
+    "gateway_poll_backlog_alerts", Source.GATEWAY, "Polled alerts older than 15 minutes that are waiting to be stored."
+)
