@@ -25,6 +25,7 @@ nav:
           - install-methods.md
           - install-special-cases.md
           - aws.md
+          - network-policies.md
           - sizing.md
   - Guides:
       - Respond to an incident:
@@ -130,6 +131,7 @@ nav:
       - runbooks/alerts/IncidentCommanderNoLeader.md
       - runbooks/alerts/IncidentCommanderNotificationsFailing.md
       - runbooks/alerts/IncidentCommanderPauseOverdue.md
+      - runbooks/alerts/IncidentCommanderPollingFailing.md
       - runbooks/alerts/IncidentCommanderPrometheusUnreachable.md
       - runbooks/alerts/IncidentCommanderQueueStuck.md
       - runbooks/alerts/IncidentCommanderReconcilesCrashing.md

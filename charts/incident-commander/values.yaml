@@ -41,6 +41,12 @@ prometheus:
     # -- AWS Region of an Amazon Managed Prometheus workspace. If set, queries are signed with each pod's IAM role; see docs/aws.md.
     region: ""
 
+alertPolling:
+  # -- Alertmanager to poll for alerts, as an alternative to its webhook; see docs/alertmanager.md. Prefer a headless Service, such as http://alertmanager-operated.monitoring:9093, or list the replicas, comma-separated.
+  url: ""
+  # -- Matchers that an alert must all satisfy, one per entry, for example ['severity!="info"'].
+  matchers: []
+
 traceStore:
   # -- Jaeger query service with your applications' traces, for example http://jaeger-query.monitoring:16686; see docs/logs-and-traces.md.
   jaegerUrl: ""
@@ -467,7 +473,7 @@ prometheusRule:
     enabled: false
 
 networkPolicies:
-  # -- Create NetworkPolicies that allow only the required ingress and egress.
+  # -- Create NetworkPolicies that limit each pod to the ports it needs. The values ending in To and From also limit the peers; see docs/network-policies.md.
   enabled: true
   # -- NetworkPolicyPeers allowed to post alerts. Empty allows all sources.
   alertsFrom: []
@@ -475,6 +481,10 @@ networkPolicies:
   consoleFrom: []
   # -- NetworkPolicyPeers allowed to scrape metrics. Empty allows all sources.
   metricsFrom: []
+  # -- NetworkPolicyPeers with the API server's addresses. While it is empty and cilium is false, every pod can reach any host on apiServerPorts, whatever the other values say.
+  apiServerTo: []
+  # -- Allow the API server as a Cilium entity instead of by address, which Cilium does not match for nodes. Creates CiliumNetworkPolicies.
+  cilium: false
   # -- API server ports, including both the Service port and the target port.
   apiServerPorts: [443, 6443, 8443]
   # -- NetworkPolicyPeers for egress to Prometheus. Empty allows all destinations.
@@ -486,6 +496,15 @@ networkPolicies:
     namespace: ""
     # -- Labels of the Prometheus pods.
     podLabels: {app.kubernetes.io/name: prometheus}
+  # -- NetworkPolicyPeers for egress to Alertmanager. If empty, polling allows all destinations and reading silences uses notificationsTo.
+  alertmanagerTo: []
+  # -- Alertmanager's pod ports, in addition to the ports in its URLs.
+  alertmanagerPorts: []
+  alertmanagerIngress:
+    # -- Namespace of an Alertmanager that already restricts ingress, as kube-prometheus does (monitoring). If set, the chart adds a NetworkPolicy there that admits its pods. If no other policy selects Alertmanager, this locks out Prometheus.
+    namespace: ""
+    # -- Labels of the Alertmanager pods.
+    podLabels: {app.kubernetes.io/name: alertmanager}
   # -- NetworkPolicyPeers for egress to notification destinations. Empty allows all destinations.
   notificationsTo: []
   # -- Ports of notification destinations. List them here, because the chart cannot read URLs from Secrets.
@@ -506,6 +525,30 @@ networkPolicies:
   traceStoreTo: []
   # -- NetworkPolicyPeers for the executor's egress to gitOps.repositories. Empty allows all destinations.
   forgesTo: []
+  # -- NetworkPolicyPeers for egress to the log store. Empty allows all destinations.
+  logStoreTo: []
+  # -- NetworkPolicyPeers for the console's egress to the OIDC provider. Empty allows all destinations.
+  oidcTo: []
+  # -- NetworkPolicyPeers for egress to the proxies in extraEnv. Empty allows all destinations.
+  proxyTo: []
+  # -- NetworkPolicyPeers for egress to AWS STS, from which pods with an IRSA role get credentials. If empty, each AWS integration's own peers apply.
+  stsTo: []
+  # -- NetworkPolicyPeers for DNS queries. Empty allows all destinations.
+  dnsTo: []
+  # -- The log store's pod ports, in addition to the port in its URL. Loki's gateway listens on 8080.
+  logStorePorts: [8080]
+  # -- The trace store's pod ports, in addition to the port in its URL.
+  traceStorePorts: []
+  # -- The OTLP collector's pod ports, in addition to the port in its URL.
+  tracingPorts: []
+  # -- The memory store's pod ports, in addition to the port in its URL.
+  memoryPorts: []
+  # -- A git server's pod ports, in addition to the port in its URL.
+  forgePorts: []
+  # -- The OIDC provider's pod ports, in addition to the port in its URL.
+  oidcPorts: []
+  # -- A proxy's pod ports, in addition to the port in its URL.
+  proxyPorts: []
   # -- Additional egress rules for all pods.
   extraEgress: []
 

@@ -62,3 +62,9 @@ def test_notes_and_page_recommend_the_same_way_to_keep_values(tmp_path: Path) ->
 def test_a_missing_prometheus_is_told_first_and_only_then(tmp_path: Path) -> None:
     assert "prometheus.url is not set" in notes(tmp_path)
     assert "prometheus.url is not set" not in notes(tmp_path, "prometheus.url=http://p:9090")
+
+
+def test_polling_needs_no_route(tmp_path: Path) -> None:
+    text = notes(tmp_path, "alertPolling.url=http://alertmanager:9093")
+    assert "\n\n2. The gateway polls" in text
+    assert "route:" not in text

@@ -189,11 +189,16 @@ securityContext:
 {{- end }}
 {{- end }}
 
+{{/* The components that get neither Prometheus' settings and credentials nor egress to it. */}}
+{{- define "incident-commander.withoutPrometheus" -}}
+[detector, executor, gateway, setup]
+{{- end }}
+
 {{/* Map of env, volumes and mounts for components that query Prometheus; empty for others. Arguments: {root, component}. */}}
 {{- define "incident-commander.prometheusParts" -}}
 {{- $found := dict "env" list "volumes" list "mounts" list -}}
 {{- with .root.Values.prometheus -}}
-{{- if and .url (not (has $.component (list "detector" "executor" "gateway"))) -}}
+{{- if and .url (not (has $.component (include "incident-commander.withoutPrometheus" . | fromYamlArray))) -}}
 {{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_PROMETHEUS_URL" "value" .url)) -}}
 {{- $headers := list -}}
 {{- range $name, $value := .headers -}}
@@ -291,6 +296,15 @@ gateway-tls
 {{- define "incident-commander.gatewayParts" -}}
 env:
   - {name: INCIDENT_COMMANDER_GATEWAY_BIND, value: "0.0.0.0:8080"}
+  {{- with (.Values.alertPolling).url }}
+  - {name: INCIDENT_COMMANDER_ALERT_POLLING_URL, value: {{ quote . }}}
+  {{- with $.Values.alertPolling.matchers }}
+  - {name: INCIDENT_COMMANDER_ALERT_POLLING_MATCHERS, value: {{ join "\n" . | quote }}}
+  {{- end }}
+  {{- if and ($.Values.prometheus.sigv4).region (not (and $.Values.allInOne.enabled $.Values.prometheus.url)) }}
+  - {name: INCIDENT_COMMANDER_PROMETHEUS_SIGV4_REGION, value: {{ quote $.Values.prometheus.sigv4.region }}}
+  {{- end }}
+  {{- end }}
   {{- if include "incident-commander.gatewayTls" . }}
   - {name: INCIDENT_COMMANDER_GATEWAY_TLS_CERT_FILE, value: /var/run/incident-commander/tls/tls.crt}
   - {name: INCIDENT_COMMANDER_GATEWAY_TLS_KEY_FILE, value: /var/run/incident-commander/tls/tls.key}

@@ -7,40 +7,19 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from functools import partial
 
 from incident_commander.api import kinds
+from incident_commander.doctor._egress_fallback import infer_services
+from incident_commander.doctor._egress_peers import list_destinations
 from incident_commander.doctor.facts import BlockedPort, Facts, Queries, Unread
 from incident_commander.doctor.finding import Finding, fail, skipped, warn
-from incident_commander.doctor.inputs import read
 from incident_commander.errors import NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.ports import Cluster, Object
 
 _PROMETHEUS_PORTS, _EXTRA_EGRESS = "prometheusPorts", "extraEgress"
-_VALUE_BY_VARIABLE = {
-    "INCIDENT_COMMANDER_PROMETHEUS_URL": _PROMETHEUS_PORTS,
-    "INCIDENT_COMMANDER_ALERTMANAGER_URL": _EXTRA_EGRESS,
-    "INCIDENT_COMMANDER_CONSOLE_OIDC_ISSUER": _EXTRA_EGRESS,
-    "INCIDENT_COMMANDER_JAEGER_URL": _EXTRA_EGRESS,
-    "INCIDENT_COMMANDER_TEMPO_URL": _EXTRA_EGRESS,
-    "OTEL_EXPORTER_OTLP_ENDPOINT": _EXTRA_EGRESS,
-    "HTTP_PROXY": _EXTRA_EGRESS,
-    "HTTPS_PROXY": _EXTRA_EGRESS,
-}
-_VALUE_BY_CONFIG_MAP = {
-    "language-models": "languageModelPorts",
-    "audit-sinks": "auditPorts",
-    "notification-destinations": "notificationPorts",
-    "memory-store": _EXTRA_EGRESS,
-}
-"""The sources of URLs, and the chart value below ``networkPolicies`` that opens a port for each."""
-_DEFAULT_PORTS = {"http": 80, "https": 443, "postgres": 5432, "postgresql": 5432}
-_SERVICE_URL = re.compile(
-    rf"({'|'.join(_DEFAULT_PORTS)})://(?:[^\s/@]*@)?([-a-z0-9]+)(?:\.([-a-z0-9]+)(?:\.svc[-a-z0-9.]*)?)?"
-    r"(?::([0-9]{1,5}))?(?![-\w.:])"
-)
+_SERVICE_HOST = re.compile(r"([-a-z0-9]+)(?:\.([-a-z0-9]+)(?:\.svc[-a-z0-9.]*)?)?")
 
 
 async def find_blocked_ports(cluster: Cluster, facts: Facts) -> list[BlockedPort]:
@@ -52,10 +31,12 @@ async def find_blocked_ports(cluster: Cluster, facts: Facts) -> list[BlockedPort
     callers: dict[tuple[str, str, int, str], list[Object]] = {}
     for deployment in deployments:
         template = fields.mapping(deployment, "spec", "template")
-        for text, value in await _read_settings(cluster, facts.namespace, template):
-            for scheme, name, namespace, port in _SERVICE_URL.findall(text):
-                key = namespace or facts.namespace, name, int(port or _DEFAULT_PORTS[scheme]), value
-                callers.setdefault(key, []).append(template)
+        if destinations := list_destinations(policies, template):
+            services = _list_services(destinations)
+        else:
+            services = await infer_services(cluster, facts.namespace, template)
+        for name, namespace, port, value in services:
+            callers.setdefault((namespace or facts.namespace, name, port, value), []).append(template)
     return [
         BlockedPort(f"{namespace}/{name}", port, pod_port, value)
         for (namespace, name, port, value), templates in callers.items()
@@ -64,22 +45,14 @@ async def find_blocked_ports(cluster: Cluster, facts: Facts) -> list[BlockedPort
     ]
 
 
-async def _read_settings(cluster: Cluster, namespace: str, template: Object) -> list[tuple[str, str]]:
-    """Return a pod template's settings that may contain URLs, each with its chart value."""
-    settings = [
-        (fields.text(variable, "value"), value)
-        for container in fields.items(template, "spec", "containers")
-        for variable in fields.items(container, "env")
-        if (value := _VALUE_BY_VARIABLE.get(fields.text(variable, "name").upper()))
+def _list_services(destinations: Sequence[Object]) -> list[tuple[str, str, int, str]]:
+    """Return the name, namespace, port and chart value of each endpoint that may be a Service."""
+    return [
+        (host[1], host[2], fields.integer(endpoint, "port") or 0, fields.text(destination, "portsValue"))
+        for destination in destinations
+        for endpoint in fields.items(destination, "endpoints")
+        if (host := _SERVICE_HOST.fullmatch(fields.text(endpoint, "host").lower()))
     ]
-    for volume in fields.items(template, "spec", "volumes"):
-        for source in fields.items(volume, "projected", "sources"):
-            name = fields.text(source, "configMap", "name")
-            if value := _VALUE_BY_CONFIG_MAP.get(name):
-                stored = await read(partial(cluster.get, kinds.CONFIG_MAP, namespace, name))
-                if not isinstance(stored, Unread):
-                    settings += [(text, value) for text in fields.strings(stored, "data").values()]
-    return settings
 
 
 async def _read_pod_ports(cluster: Cluster, namespace: str, name: str, port: int) -> list[int]:
@@ -119,6 +92,7 @@ def _is_open(policies: Sequence[Object], template: Object, port: int) -> bool:
 
 def check_egress(facts: Facts) -> Iterator[Finding]:
     """Report blocked ports. Not every network plugin enforces policies, so only failing queries make this a FAIL."""
+    yield from facts.egress_peers
     if isinstance(facts.blocked_ports, Unread):
         yield skipped(
             "Egress", facts.blocked_ports.message, "request read access to networkpolicies, services and pods"

@@ -141,6 +141,9 @@ class Facts:
     """The provider's status of each configured model."""
     sinks: Sequence[Sink] | Unread = ()
     """The audit sinks."""
+    polling_metrics: ServiceResponse | Unread | None = field(default=None, kw_only=True)
+    """The gateway's metrics; None if it does not poll Alertmanager."""
+    egress_peers: Sequence[Finding] = field(default=(), kw_only=True)
     log_store: Sequence[Finding] = field(default=(), kw_only=True)
     console: Sequence[Finding] = ()
     """The results of probing the web console."""

@@ -14,6 +14,8 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.schemas import get_schemas
 from incident_commander.doctor import audit, console, destinations, egress, log_store, models, monitoring, needs
+from incident_commander.doctor._egress_peers import probe_egress_peers
+from incident_commander.doctor._polling import read_polling_metrics
 from incident_commander.doctor.facts import Facts, Permission, Token, Unread
 from incident_commander.doctor.inputs import DoctorOptions, find_env_value, read
 from incident_commander.doctor.pauses import list_paused
@@ -88,6 +90,7 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
         facts = replace(
             facts,
             gateway=await read(lambda: web.get(f"{gateway.rstrip('/')}/readyz")),
+            polling_metrics=await read_polling_metrics(web, facts, gateway),
             notifications=await destinations.validate_webhook(
                 cluster, facts.list_objects(kinds.DEPLOYMENT), wanted.namespace
             ),
@@ -95,6 +98,7 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
             language_models=await models.check_models(cluster, web, facts.list_objects(kinds.DEPLOYMENT), facts),
             sinks=await read(lambda: audit.read_sinks(cluster, wanted.namespace, facts.now)),
             blocked_ports=await read(lambda: egress.find_blocked_ports(cluster, facts)),
+            egress_peers=await probe_egress_peers(cluster, facts),
             console=await console.probe_console(cluster, web, facts),
         )
     facts = replace(facts, log_store=await log_store.probe_log_store(cluster, facts))

@@ -7,6 +7,7 @@ from typing import Any
 
 from incident_commander.api import kinds
 from incident_commander.doctor import detection, egress, inhibition, routes, series
+from incident_commander.doctor._polling import check_polling
 from incident_commander.doctor.facts import Facts, Queries, Unread
 from incident_commander.doctor.finding import Finding, fail, ok, skipped, unknown, warn
 from incident_commander.doctor.network_policies import find_blocking_policy
@@ -276,6 +277,7 @@ def check_scanner(facts: Facts) -> Iterator[Finding]:
 
 CHECKS = (
     check_gateway,
+    check_polling,
     check_token,
     check_prometheus,
     series.check_series,

@@ -19,29 +19,4 @@ spec:
     app.kubernetes.io/component: investigator
   ports:
     - {name: ask, port: 8081, targetPort: metrics}
-{{- if .Values.networkPolicies.enabled }}
----
-# The coordinator and the console send it questions.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: investigator
-  namespace: {{ $.Release.Namespace }}
-  labels:
-    {{- include "incident-commander.labels" $ | nindent 4 }}
-spec:
-  podSelector:
-    matchLabels:
-      {{- include "incident-commander.selector" . | nindent 6 }}
-    matchExpressions:
-      - {key: app.kubernetes.io/component, operator: In, values: [all-in-one, console, coordinator]}
-  policyTypes: [Egress]
-  egress:
-    - ports: [{port: 8081, protocol: TCP}]
-      to:
-        - podSelector:
-            matchLabels:
-              {{- include "incident-commander.selector" . | nindent 14 }}
-              app.kubernetes.io/component: investigator
-{{- end }}
 {{- end }}
