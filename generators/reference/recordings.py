@@ -13,7 +13,7 @@ _HEAD = """\
 <!-- Made by `make generate` from agents/incident_agents/diagnosis/metrics; change that. -->
 
 This page lists the Prometheus metrics that diagnosis can interpret. Use it to check whether your exporters are
-supported, or to choose the metrics for a [bundle](../diagnose.md#bundles), a snapshot of cluster data for offline diagnosis.
+supported, or to choose the metrics for a [bundle](../diagnose.md), a snapshot of cluster data for offline diagnosis.
 A bundle may contain any metrics, under any file name. For the operator's own metrics, see [Metrics](metrics.md).
 
 Diagnosis converts each metric into one or more [measures](#measures), such as latency, and attributes them to the
