@@ -155,6 +155,13 @@ class Facts:
         """Return the objects of a kind, or none if the API server does not serve it."""
         return self.objects.get(kind.resource, ())
 
+    def get_operator_namespace(self) -> Object:
+        """Return the operator's Namespace, or the one that Helm would create."""
+        namespaces = self.list_objects(kinds.NAMESPACE)
+        known = () if isinstance(namespaces, Unread) else namespaces
+        fallback = {"metadata": {"name": self.namespace, "labels": {"kubernetes.io/metadata.name": self.namespace}}}
+        return next((namespace for namespace in known if namespace["metadata"]["name"] == self.namespace), fallback)
+
     @property
     def served(self) -> bool:
         """Whether any of the operator's CRDs is installed."""

@@ -49,6 +49,14 @@ _KINDS_TO_LIST = (
 
 async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetime], wanted: DoctorOptions) -> Facts:
     """Collect the input of all checks. Raises ``ClusterError`` only if the API server is unavailable."""
+    facts = await gather_cluster_facts(cluster, web, now, wanted)
+    return await monitoring.add_monitoring_facts(facts, cluster, web, wanted)
+
+
+async def gather_cluster_facts(
+    cluster: Cluster, web: ServiceClient, now: Callable[[], datetime], wanted: DoctorOptions
+) -> Facts:
+    """Collect the input of all checks except those of Prometheus and Alertmanager."""
     user, server_time = await _identify_caller(cluster)
     facts = Facts(now(), wanted.namespace, user, server_time, packaged_schemas=get_schemas())
     slots = asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS)
@@ -101,8 +109,7 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
             egress_peers=await probe_egress_peers(cluster, facts),
             console=await console.probe_console(cluster, web, facts),
         )
-    facts = replace(facts, log_store=await log_store.probe_log_store(cluster, facts))
-    return await monitoring.add_monitoring_facts(facts, cluster, web, wanted)
+    return replace(facts, log_store=await log_store.probe_log_store(cluster, facts))
 
 
 async def _identify_caller(cluster: Cluster) -> tuple[str | Unread, datetime | None]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, TypeVar
 
 from incident_commander.adapters.prometheus.access import PrometheusAccess
@@ -27,6 +28,8 @@ class DoctorOptions:
     token: str | None = None
     access: PrometheusAccess | None = None
     """The caller's Prometheus credentials, if set in the environment."""
+    image: str = ""
+    values_file: Path | None = None
 
 
 async def read(call: Callable[[], Awaitable[_Result]]) -> _Result | Unread:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import json
 import re
 from collections.abc import Mapping
 from dataclasses import replace
@@ -16,9 +15,9 @@ import yaml
 from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.prometheus.answers import explain_partial_response
-from incident_commander.adapters.prometheus.sigv4 import sign_request
 from incident_commander.api import kinds
 from incident_commander.doctor import series
+from incident_commander.doctor._prometheus import get_json
 from incident_commander.doctor.facts import Facts, PrometheusNetwork, Queries, Unread
 from incident_commander.doctor.inputs import DoctorOptions, find_env_value, read
 from incident_commander.doctor.login import cluster_labels, read_prometheus_access
@@ -36,7 +35,6 @@ QUESTIONS: Mapping[str, str] = {
     **series.QUERIES,
 }
 """PromQL queries that each return at most one sample."""
-_TOKEN_FILE = "INCIDENT_COMMANDER_PROMETHEUS_TOKEN_FILE"
 _URL = "INCIDENT_COMMANDER_PROMETHEUS_URL"
 _CLIENT_SELECTOR = (
     "app.kubernetes.io/name=incident-commander,app.kubernetes.io/component notin (executor,gateway,setup,test)"
@@ -55,13 +53,8 @@ async def add_monitoring_facts(facts: Facts, cluster: Cluster, web: ServiceClien
     url = (wanted.prometheus_url or configured).rstrip("/") or None
     if url is not None:
         is_operator_url = url == configured
-        secret = url.startswith("https:")
-        login = wanted.access or (
-            await read_prometheus_access(cluster, deployments, wanted.namespace, secret=secret)
-            if is_operator_url
-            else None
-        )
-        labels = cluster_labels(deployments)
+        login = await choose_prometheus_access(cluster, facts, wanted, url)
+        labels = facts.cluster_labels or cluster_labels(deployments)
         results: dict[str, float | Unread | None] = {}
         for name, query in QUESTIONS.items():
             results[name] = await read(partial(_query_scalar, web, url, inject_label_matchers(query, labels), login))
@@ -97,23 +90,18 @@ async def add_monitoring_facts(facts: Facts, cluster: Cluster, web: ServiceClien
     return facts
 
 
-async def _get_json(web: ServiceClient, url: str, login: PrometheusAccess | None = None) -> Any:
-    hint = f": set {_TOKEN_FILE}" if "/api/v1/" in url else ""
-    if login is not None and login.sigv4_region:
-        url, signature = await asyncio.to_thread(sign_request, login.sigv4_region, url)
-        login = replace(login, headers={**login.headers, **signature})
-        hint = ": your AWS credentials need aps:QueryMetrics on the workspace"
-    response = await web.get(url, login)
-    if response.status in (401, 403):
-        raise IncidentCommanderError(f"{url.partition('/api/')[0]} requires authentication ({response.status}){hint}")
-    try:
-        return json.loads(response.body)
-    except ValueError:
-        raise IncidentCommanderError(f"{url} returned {response.status} without a JSON body") from None
+async def choose_prometheus_access(
+    cluster: Cluster, facts: Facts, wanted: DoctorOptions, url: str
+) -> PrometheusAccess | None:
+    """Return the caller's credentials, or else the operator's if it uses this URL."""
+    deployments = facts.list_objects(kinds.DEPLOYMENT)
+    if wanted.access or url != (find_env_value(deployments, _URL) or "").rstrip("/"):
+        return wanted.access
+    return await read_prometheus_access(cluster, deployments, wanted.namespace, secret=url.startswith("https:"))
 
 
 async def _query_scalar(web: ServiceClient, base: str, query: str, login: PrometheusAccess | None) -> float | None:
-    response = await _get_json(web, f"{base}/api/v1/query?query={quote(query)}", login)
+    response = await get_json(web, f"{base}/api/v1/query?query={quote(query)}", login)
     if not isinstance(response, dict) or response.get("status") != "success":
         raise IncidentCommanderError(f"{base} is not Prometheus or rejected the query: {str(response)[:200]}")
     if gap := explain_partial_response(response):
@@ -153,15 +141,15 @@ async def _read_network_policies(cluster: Cluster, url: str) -> PrometheusNetwor
 
 async def _discover_alertmanager(web: ServiceClient, prometheus: str, login: PrometheusAccess | None) -> str | None:
     """Return the URL of the first active Alertmanager that Prometheus reports."""
-    response = await _get_json(web, f"{prometheus}/api/v1/alertmanagers", login)
-    active = ((response or {}).get("data") or {}).get("activeAlertmanagers") or []
+    response = await get_json(web, f"{prometheus}/api/v1/alertmanagers", login)
+    active = fields.items(response, "data", "activeAlertmanagers")
     urls = [str(alertmanager.get("url", "")).partition("/api/")[0] for alertmanager in active]
     return next((url for url in urls if url), None)
 
 
 async def _read_alertmanager_config(web: ServiceClient, base: str) -> Mapping[str, Any]:
-    status = await _get_json(web, f"{base}/api/v2/status")
-    original = str(((status or {}).get("config") or {}).get("original"))
+    status = await get_json(web, f"{base}/api/v2/status")
+    original = fields.text(status, "config", "original")
     try:
         config = yaml.load(original, Loader=yaml.CSafeLoader)
     except yaml.YAMLError:

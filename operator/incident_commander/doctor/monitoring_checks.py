@@ -135,12 +135,8 @@ def _check_network_policies(facts: Facts) -> Iterator[Finding]:
     if facts.prometheus_network is None or (isinstance(facts.queries, Queries) and facts.queries.succeeded):
         return
     caller = {"app.kubernetes.io/name": "incident-commander", "app.kubernetes.io/component": "coordinator"}
-    namespaces = facts.list_objects(kinds.NAMESPACE)
-    known = () if isinstance(namespaces, Unread) else namespaces
-    fallback = {"metadata": {"name": facts.namespace, "labels": {"kubernetes.io/metadata.name": facts.namespace}}}
-    operator_namespace = next((namespace for namespace in known if fields.name(namespace) == facts.namespace), fallback)
     if policy := find_blocking_policy(
-        facts.prometheus_network.policies, facts.prometheus_network.pod, caller, operator_namespace
+        facts.prometheus_network.policies, facts.prometheus_network.pod, caller, facts.get_operator_namespace()
     ):
         prometheus_namespace = fields.namespace(facts.prometheus_network.pod)
         yield warn(

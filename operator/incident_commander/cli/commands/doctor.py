@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.api.names import DNS_LABEL, OPERATOR_NAMESPACE
 from incident_commander.cli.options import (
     ContextOption,
     KubeconfigOption,
@@ -19,9 +20,17 @@ from incident_commander.cli.options import (
 
 app = group()
 
+_IMAGE = r"\w[-\w.]*(:\d+)?(/[-\w.]+)*(:\w[-\w.]*)?(@sha256:[0-9a-f]{64})?", "REGISTRY/NAME:TAG or NAME@sha256:DIGEST"
+_NAMESPACE = DNS_LABEL, "the name of a namespace"
+_URL = (
+    r"(?i)https?://([^\s/\[\]]+|\[[0-9a-f]*:[0-9a-f:]+\](:\d+)?)(/\S*)?",
+    "a URL such as http://NAME.NAMESPACE.svc:PORT",
+)
+
 
 @command(
     app,
+    "incident-commander doctor --image REGISTRY/incident-commander:0.1.0 --write-values values.yaml",
     "incident-commander doctor --prometheus-url http://prometheus.monitoring.svc:9090",
     "incident-commander doctor --token-file alertmanager.token -o json",
     name="doctor",
@@ -35,10 +44,10 @@ def examine_cluster(
         str, typer.Option(help="Gateway URL; default: the gateway Service.", show_default=False)
     ] = "",
     prometheus_url: Annotated[
-        str | None, typer.Option(help="Prometheus URL; default: the one the operator uses.", show_default=False)
+        str | None, typer.Option(help="Prometheus URL; default: the operator's, or discovered.", show_default=False)
     ] = None,
     alertmanager_url: Annotated[
-        str | None, typer.Option(help="Alertmanager URL; default: discovered from Prometheus.", show_default=False)
+        str | None, typer.Option(help="Alertmanager URL; default: discovered.", show_default=False)
     ] = None,
     token_file: Annotated[
         Path | None, typer.Option(help="File with the token that Alertmanager sends.", exists=True, dir_okay=False)
@@ -46,8 +55,15 @@ def examine_cluster(
     output: PageOutputOption = PageOutput.TABLE,
     kubeconfig: KubeconfigOption = None,
     context: ContextOption = None,
+    image: Annotated[str, typer.Option(help="Operator image for the chart values.", show_default=False)] = "",
+    write_values: Annotated[
+        Path | None, typer.Option(help="Before installation: write the chart values to this file.", dir_okay=False)
+    ] = None,
 ) -> None:
     """Check a cluster before or after installation.
+
+    Before installation, finds Prometheus, Alertmanager, Grafana and Argo CD or Flux, and prints chart values and the
+    helm install command.
 
     Checks versions, CRDs, RBAC, admission policies, heartbeats, keys, clock skew, the gateway and its token,
     Prometheus, kube-state-metrics, the Alertmanager route, the console and language models, and suggests a fix for each
@@ -62,9 +78,19 @@ def examine_cluster(
     from incident_commander.doctor.inputs import DoctorOptions
     from incident_commander.doctor.login import access_from_environment
 
+    for option, value, (pattern, example) in (
+        ("--image", image, _IMAGE),
+        ("--namespace", namespace, _NAMESPACE),
+        ("--prometheus-url", prometheus_url, _URL),
+        ("--alertmanager-url", alertmanager_url, _URL),
+    ):
+        if value and not re.fullmatch(pattern, value, re.ASCII):
+            raise typer.BadParameter(f"expected {example}", param_hint=option)
     try:
         token = token_file.read_text().strip() if token_file is not None else None
     except (OSError, UnicodeDecodeError) as error:
         raise typer.BadParameter(f"{token_file} cannot be read: {error}", param_hint="--token-file") from None
-    options = DoctorOptions(namespace, gateway_url, prometheus_url, alertmanager_url, token, access_from_environment())
+    options = DoctorOptions(
+        namespace, gateway_url, prometheus_url, alertmanager_url, token, access_from_environment(), image, write_values
+    )
     raise typer.Exit(run_doctor(options, kubeconfig, context, output, get_session(ctx)))

@@ -13,15 +13,16 @@ from rich.text import Text
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
+from incident_commander.cli.doctor._setup import DEFAULT_VALUES_FILE, print_setup, write_values
 from incident_commander.cli.options import Output, PageOutput
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import ExitCode
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import Session, create_console, fail
 from incident_commander.doctor import cluster_checks, install_checks, monitoring_checks
+from incident_commander.doctor._examination import Examination, check_before_installation, examine
 from incident_commander.doctor.facts import Facts
 from incident_commander.doctor.finding import Finding, Verdict
-from incident_commander.doctor.gather import gather
 from incident_commander.doctor.inputs import DoctorOptions
 from incident_commander.errors import IncidentCommanderError
 
@@ -84,23 +85,34 @@ def run_doctor(
     """Connect to the cluster, run all checks and print the report."""
     try:
         with Console(stderr=True).status("querying the API server, Prometheus and Alertmanager"):
-            facts = asyncio.run(_collect_facts(kubeconfig, context, wanted, session.now))
+            result = asyncio.run(_examine(kubeconfig, context, wanted, session.now))
+        if wanted.values_file is not None:
+            write_values(result.setup, wanted.values_file)
     except IncidentCommanderError as error:
         return fail(error, "examine the cluster", session.program)
-    findings = run_checks(facts)
+    facts, setup, console = result.facts, result.setup, create_console()
+    findings = check_before_installation(facts, setup, wanted) if setup else run_checks(facts)
+    command = setup.format_command(str(wanted.values_file or DEFAULT_VALUES_FILE), kubeconfig, context) if setup else ""
     if output in (PageOutput.TABLE, PageOutput.WIDE):
-        create_console().print(report(facts, findings, wide=output is PageOutput.WIDE))
+        console.print(report(facts, findings, wide=output is PageOutput.WIDE))
+        if setup:
+            print_setup(console, setup, command, wanted.values_file)
     else:
-        shown = [{"check": f.check, "verdict": f.verdict, "message": f.message, "advice": f.advice} for f in findings]
-        print_data(create_console(), {"healthy": is_healthy(findings), "checks": shown}, Output(output))
+        shown = [
+            {"check": f.check, "verdict": f.verdict.value, "message": f.message, "advice": f.advice} for f in findings
+        ]
+        data: dict[str, object] = {"healthy": is_healthy(findings), "checks": shown}
+        if setup:
+            data["install"] = {"components": setup.components, "values": setup.values, "command": command}
+        print_data(console, data, Output(output))
     return ExitCode.DONE if is_healthy(findings) else ExitCode.NO
 
 
-async def _collect_facts(kubeconfig: str | None, context: str | None, wanted: DoctorOptions, now: Any) -> Facts:
+async def _examine(kubeconfig: str | None, context: str | None, wanted: DoctorOptions, now: Any) -> Examination:
     agent = "incident-commander-doctor"
     transport = await Transport.connect(kubeconfig, context)
     try:
         cluster = KubernetesCluster(transport, Identity(user_agent=agent))
-        return await gather(cluster, ServiceClient(transport, agent), now, wanted)
+        return await examine(cluster, ServiceClient(transport, agent), now, wanted)
     finally:
         await transport.close()

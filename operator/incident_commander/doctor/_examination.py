@@ -1,0 +1,72 @@
+"""Run doctor's three parts: the checks, discovery before installation, and the outage preview of a namespace."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime
+
+from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
+from incident_commander.doctor import cluster_checks, inhibition, monitoring_checks, series
+from incident_commander.doctor._setup.discovery import discover_stack
+from incident_commander.doctor._setup.values import Setup, build_setup
+from incident_commander.doctor.facts import Facts, Unread
+from incident_commander.doctor.finding import Finding, Verdict, ok
+from incident_commander.doctor.gather import gather_cluster_facts
+from incident_commander.doctor.inputs import DoctorOptions
+from incident_commander.doctor.monitoring import add_monitoring_facts
+from incident_commander.ports import Cluster
+
+
+@dataclass(frozen=True, slots=True)
+class Examination:
+    """Everything that doctor read. ``setup`` is None if the operator is installed."""
+
+    facts: Facts
+    setup: Setup | None = None
+
+
+async def examine(
+    cluster: Cluster, web: ServiceClient, now: Callable[[], datetime], wanted: DoctorOptions
+) -> Examination:
+    """Read the cluster. Raises ``ClusterError`` if the API server is unavailable."""
+    facts, setup = await gather_cluster_facts(cluster, web, now, wanted), None
+    if not facts.installed:
+        stack = await discover_stack(cluster, web, wanted)
+        setup = build_setup(stack, facts.get_operator_namespace(), wanted.image)
+        facts = replace(facts, cluster_labels=stack.cluster_labels)
+        if stack.prometheus is not None and not wanted.prometheus_url:
+            wanted = replace(wanted, prometheus_url=stack.prometheus.url, access=None)
+        if stack.alertmanager is not None and not wanted.alertmanager_url:
+            wanted = replace(wanted, alertmanager_url=stack.alertmanager.url)
+    facts = await add_monitoring_facts(facts, cluster, web, wanted)
+    return Examination(facts, setup)
+
+
+def check_before_installation(facts: Facts, setup: Setup, wanted: DoctorOptions) -> list[Finding]:
+    """Check the prerequisites, omitting what the values take care of. Only servers that the user named can fail."""
+    if "prometheusIngress" in setup.values.get("networkPolicies", {}):
+        facts = replace(facts, prometheus_network=None)
+    prometheus = [*monitoring_checks.check_prometheus(facts), *series.check_series(facts)]
+    alertmanager = list(_check_alertmanager(facts, setup))
+    return [
+        *(finding for check in (*cluster_checks.CHECKS, monitoring_checks.check_token) for finding in check(facts)),
+        *setup.findings,
+        *(prometheus if wanted.prometheus_url else _downgrade(prometheus)),
+        *(alertmanager if wanted.alertmanager_url else _downgrade(alertmanager)),
+        *inhibition.check_inhibition(facts),
+    ]
+
+
+def _check_alertmanager(facts: Facts, setup: Setup) -> Iterator[Finding]:
+    if "alertPolling" not in setup.values:
+        yield from monitoring_checks.check_alertmanager(facts)
+    elif isinstance(facts.alertmanager, Unread):
+        advice = "pods may still reach it: run doctor again after installation"
+        yield Finding(Verdict.UNKNOWN, "Alertmanager", f"unreachable from here: {facts.alertmanager.message}", advice)
+    else:
+        yield ok("Alertmanager", "is reachable; polling needs no route")
+
+
+def _downgrade(findings: Sequence[Finding]) -> list[Finding]:
+    return [replace(f, verdict=Verdict.WARN) if f.verdict in (Verdict.FAIL, Verdict.UNKNOWN) else f for f in findings]

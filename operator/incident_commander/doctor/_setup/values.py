@@ -1,0 +1,187 @@
+"""Derive chart values and the ``helm install`` command from a discovered stack. Pure."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from incident_commander.api import kinds
+from incident_commander.doctor._setup.discovery import GRAFANA_KIND, Stack
+from incident_commander.doctor._setup.endpoints import Endpoint, list_containers, runs_binary
+from incident_commander.doctor.finding import Finding, skipped, warn
+from incident_commander.doctor.network_policies import find_blocking_policy
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.image_tags import split_image
+from incident_commander.evidence.kube.selectors import matches_expression, matches_selector
+from incident_commander.ports import Object
+
+_NAME_LABEL = "app.kubernetes.io/name"
+_CHART_LABELS = {
+    **{f"app.kubernetes.io/{key}": "incident-commander" for key in ("name", "instance", "part-of")},
+    "app.kubernetes.io/managed-by": "Helm",
+}
+_LABEL_KEY = re.compile(r"([a-z0-9][-a-z0-9.]*/)?[A-Za-z0-9][-\w.]{0,62}", re.ASCII)
+
+
+@dataclass(slots=True)
+class Setup:
+    """How to install the chart. ``components`` describes each product that was found."""
+
+    namespace: str
+    values: dict[str, Any] = field(default_factory=dict)
+    components: dict[str, str] = field(default_factory=dict)
+    findings: list[Finding] = field(default_factory=list)
+
+    def set_value(self, path: str, value: object) -> None:
+        """Set a chart value by its dotted path."""
+        *parents, key = path.split(".")
+        values = self.values
+        for parent in parents:
+            values = values.setdefault(parent, {})
+        values[key] = value
+
+    def format_command(self, values_file: str, kubeconfig: str | None, context: str | None) -> str:
+        """Return the command that installs the chart in the examined cluster."""
+        words = ["helm", "install", "incident-commander", "charts/incident-commander", "-n", self.namespace]
+        words += ["--create-namespace", "--wait", "-f", values_file]
+        words += ["--kubeconfig", kubeconfig] if kubeconfig else []
+        words += ["--kube-context", context] if context else []
+        words += [] if "image" in self.values else ["--set", "image.repository=REGISTRY/incident-commander"]
+        return shlex.join(words)
+
+
+def build_setup(stack: Stack, namespace: Object, image: str = "") -> Setup:
+    """Return the values for installing into ``namespace``. None of them enables remediation."""
+    setup = Setup(fields.name(namespace), findings=[*stack.findings])
+    if image:
+        repository, tag = split_image(image)
+        parts = {"repository": repository, "tag": tag, "digest": image.partition("@")[2]}
+        setup.set_value("image", {key: value for key, value in parts.items() if value})
+    if stack.cluster_labels:
+        setup.set_value("clusterLabels", stack.cluster_labels)
+    if stack.prometheus is not None:
+        setup.set_value("prometheus.url", stack.prometheus.url)
+        _add_server(setup, stack, stack.prometheus, "prometheus", namespace)
+        _add_monitors(setup, stack, namespace)
+    if stack.alertmanager is not None:
+        setup.set_value("alertPolling.url", stack.alertmanager.url)
+        setup.set_value("notifications.alertmanagerUrl", stack.alertmanager.url)
+        _add_server(setup, stack, stack.alertmanager, "alertmanager", namespace)
+    else:
+        advice = "pass --alertmanager-url with a URL that pods can reach, or use the webhook (docs/alertmanager.md)"
+        setup.findings.append(warn("Discovery", "found no Alertmanager, so these values receive no alerts", advice))
+    _add_grafana(setup, stack)
+    _add_gitops(setup, stack)
+    return setup
+
+
+def _add_server(setup: Setup, stack: Stack, endpoint: Endpoint, name: str, namespace: Object) -> None:
+    """Record a server, and open the NetworkPolicies at both ends."""
+    setup.components[endpoint.product.name] = endpoint.url
+    if endpoint.pod_port and f":{endpoint.pod_port}/" not in f"{endpoint.url}/":
+        setup.set_value(f"networkPolicies.{name}Ports", [endpoint.pod_port])
+    policies = [p for p in stack.objects[kinds.NETWORK_POLICY] if fields.namespace(p) == endpoint.namespace]
+    pod = {"metadata": {"labels": endpoint.pod_labels}}
+    if endpoint.pod_labels and find_blocking_policy(policies, pod, _CHART_LABELS, namespace):
+        # A wider selector would isolate pods that no policy selects yet.
+        labels = fields.strings(endpoint.workload, "spec", "selector", "matchLabels") or endpoint.pod_labels
+        ingress = {"namespace": endpoint.namespace, "podLabels": _replace_default(_NAME_LABEL, labels)}
+        setup.set_value(f"networkPolicies.{name}Ingress", ingress)
+    if endpoint.service and endpoint.url.startswith("https:"):
+        advice = "add its CA and any token to the values (charts/incident-commander/README.md)"
+        setup.findings.append(warn("Discovery", f"{endpoint.url} uses TLS", advice))
+
+
+def _replace_default(default_key: str, labels: Mapping[str, str]) -> dict[str, str | None]:
+    """Return labels that replace the chart's default. Helm merges maps, and removes a key that is null."""
+    return {default_key: None, **labels}
+
+
+def _add_monitors(setup: Setup, stack: Stack, namespace: Object) -> None:
+    resource, ignored = stack.find_prometheus_resource(), []
+    for prefix, path in (("serviceMonitor", "metrics.serviceMonitor"), ("rule", "prometheusRule")) if resource else ():
+        labels = _satisfy_selector(fields.value(resource, "spec", f"{prefix}Selector"))
+        scope = fields.value(resource, "spec", f"{prefix}NamespaceSelector")
+        is_own = scope is None and fields.namespace(resource) == setup.namespace
+        if labels is None:
+            ignored.append(f"spec.{prefix}Selector")
+        elif not is_own and not matches_selector(fields.strings(namespace, "metadata", "labels"), scope):
+            ignored.append(f"spec.{prefix}NamespaceSelector")
+        else:
+            setup.set_value(path, {"enabled": True, **({"additionalLabels": labels} if labels else {})})
+    if ignored:
+        name = f"Prometheus {fields.namespace(resource)}/{fields.name(resource)}"
+        message = f"{name} would ignore the chart's ServiceMonitor or rules in namespace {setup.namespace}"
+        setup.findings.append(skipped("Own metrics", message, f"optional: widen its {' and '.join(ignored)}"))
+    if "metrics" not in setup.values:
+        setup.set_value("metrics.scrapeAnnotations", True)
+    if stack.lacks_alert_rules:
+        advice = "load charts/incident-commander/rules/workloads.yaml into Prometheus"
+        if "prometheusRule" in setup.values:
+            setup.set_value("prometheusRule.workloads.enabled", True)
+            advice = "the values add the chart's workload alerts, which also reach your Alertmanager receivers"
+        setup.findings.append(warn("Alert rules", "Prometheus has no alerting rules", advice))
+
+
+def _satisfy_selector(selector: Object | None) -> dict[str, str] | None:
+    """Return the labels that the chart's objects need to match a selector, or None if they cannot match."""
+    labels = fields.strings(selector, "matchLabels") | _CHART_LABELS
+    for expression in fields.items(selector, "matchExpressions"):
+        if not matches_expression(expression, labels):
+            labels.setdefault(fields.text(expression, "key"), fields.text(expression, "values", 0) or "true")
+    added = {key: value for key, value in labels.items() if key not in _CHART_LABELS}
+    return added if matches_selector(labels, selector) else None
+
+
+def _add_grafana(setup: Setup, stack: Stack) -> None:
+    home = stack.prometheus.namespace if stack.prometheus else ""
+    servers = [
+        w for w in stack.workloads if any(runs_binary(c, "grafana(-oss|-enterprise)?") for c in list_containers(w))
+    ]
+    for grafana in sorted([*servers, *stack.objects[GRAFANA_KIND]], key=lambda obj: fields.namespace(obj) != home):
+        name, labels = (
+            f"{fields.namespace(grafana)}/{fields.name(grafana)}",
+            fields.strings(grafana, "metadata", "labels"),
+        )
+        values = _read_sidecar(grafana, setup.namespace)
+        if grafana.get("kind") == GRAFANA_KIND.kind and labels:
+            stable = {key: value for key, value in labels.items() if not key.endswith(("/version", "/chart"))}
+            values = {"grafanaOperator": {"enabled": True, "matchLabels": _replace_default("dashboards", stable)}}
+        if values:
+            setup.set_value("grafanaDashboard", {"enabled": True, **values})
+            setup.components["Grafana"] = name
+            return
+        setup.components.setdefault("Grafana", f"{name}; import charts/incident-commander/dashboards/ yourself")
+
+
+def _read_sidecar(grafana: Object, namespace: str) -> dict[str, Any]:
+    """Return the values that match the settings of Grafana's dashboard sidecar (kiwigrid/k8s-sidecar), if any."""
+    for container in list_containers(grafana):
+        env = {fields.text(entry, "name"): fields.text(entry, "value") for entry in fields.items(container, "env")}
+        is_for_dashboards = "dashboard" in f"{container.get('name')} {env.get('FOLDER')}"
+        if not is_for_dashboards or not _LABEL_KEY.fullmatch(env.get("LABEL", "")) or env.get("RESOURCE") == "secret":
+            continue
+        values: dict[str, Any] = {"label": {"key": env["LABEL"], "value": env.get("LABEL_VALUE") or "1"}}
+        watched = re.findall(r"ALL|[a-z0-9][-a-z0-9]*", env.get("NAMESPACE", "")) or [fields.namespace(grafana)]
+        if not {"ALL", namespace} & set(watched):
+            values["namespace"] = fields.namespace(grafana) if fields.namespace(grafana) in watched else watched[0]
+        if _LABEL_KEY.fullmatch(env.get("FOLDER_ANNOTATION", "")):
+            values["folder"] = {"annotation": env["FOLDER_ANNOTATION"]}
+        return values
+    return {}
+
+
+def _add_gitops(setup: Setup, stack: Stack) -> None:
+    for workload in stack.workloads:
+        namespace = fields.namespace(workload)
+        description = f"in {namespace}; for fixes as pull requests, see docs/gitops.md"
+        for container in list_containers(workload):
+            words = fields.get_strings(container, "command") + fields.get_strings(container, "args")
+            if "Argo CD" not in setup.components and any(w.endswith("argocd-application-controller") for w in words):
+                setup.components["Argo CD"] = description
+                setup.set_value("gitOps.argoNamespace", namespace)
+            elif runs_binary(container, "source-controller"):
+                setup.components["Flux"] = description
