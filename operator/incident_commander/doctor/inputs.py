@@ -8,8 +8,9 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from incident_commander.adapters.prometheus.access import PrometheusAccess
+from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.doctor.facts import Unread
+from incident_commander.doctor.facts import Facts, Unread
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
@@ -43,6 +44,12 @@ async def read(call: Callable[[], Awaitable[_Result]]) -> _Result | Unread:
 def find_env_value(deployments: Sequence[Object] | Unread, setting: str) -> str | None:
     """Return the first value of an environment variable in the operator's Deployments."""
     return next((value for _, value in iter_env_values(deployments, setting)), None)
+
+
+def find_polled_url(facts: Facts) -> str:
+    """Return the first Alertmanager that the gateway polls, or an empty string."""
+    urls = find_env_value(facts.list_objects(kinds.DEPLOYMENT), "INCIDENT_COMMANDER_ALERT_POLLING_URL") or ""
+    return urls.partition(",")[0].strip()
 
 
 def iter_env_values(deployments: Sequence[Object] | Unread, setting: str) -> Iterator[tuple[dict[str, Any], str]]:

@@ -19,7 +19,7 @@ from incident_commander.api import kinds
 from incident_commander.doctor import series
 from incident_commander.doctor._prometheus import get_json
 from incident_commander.doctor.facts import Facts, PrometheusNetwork, Queries, Unread
-from incident_commander.doctor.inputs import DoctorOptions, find_env_value, read
+from incident_commander.doctor.inputs import DoctorOptions, find_env_value, find_polled_url, read
 from incident_commander.doctor.login import cluster_labels, read_prometheus_access
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence.kube import fields
@@ -71,6 +71,8 @@ async def add_monitoring_facts(facts: Facts, cluster: Cluster, web: ServiceClien
             facts = replace(facts, queries=await read(partial(_count_operator_queries, cluster, web, wanted.namespace)))
     alertmanager_url: str | Unread | None = wanted.alertmanager_url
     source = "from --alertmanager-url"
+    if alertmanager_url is None and (polled := find_polled_url(facts)):
+        alertmanager_url, source = polled, "from alertPolling.url"
     # Amazon Managed Prometheus does not serve the discovery API.
     if alertmanager_url is None and url is not None and not (login and login.sigv4_region):
         source = "discovered from Prometheus"

@@ -10,6 +10,7 @@ from incident_commander.doctor import detection, egress, inhibition, routes, ser
 from incident_commander.doctor._polling import check_polling
 from incident_commander.doctor.facts import Facts, Queries, Unread
 from incident_commander.doctor.finding import Finding, fail, ok, skipped, unknown, warn
+from incident_commander.doctor.inputs import find_polled_url
 from incident_commander.doctor.network_policies import find_blocking_policy
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
@@ -39,7 +40,7 @@ def check_gateway(facts: Facts) -> Iterator[Finding]:
 def check_token(facts: Facts) -> Iterator[Finding]:
     """Check that Alertmanager's token is valid and can create Incidents."""
     if facts.token is None:
-        if facts.installed:
+        if facts.installed and not find_polled_url(facts):
             yield skipped("Alert token", "not checked", "pass --token-file FILE with the token that Alertmanager sends")
         return
     if isinstance(facts.token, Unread):
@@ -159,7 +160,7 @@ def check_alertmanager(facts: Facts) -> Iterator[Finding]:
         )
         return
     if isinstance(facts.alertmanager, Unread):
-        yield unknown(
+        yield (skipped if find_polled_url(facts) else unknown)(
             "Alertmanager",
             f"cannot read the routes ({facts.alertmanager_found}): {facts.alertmanager.message}",
             "pass its Service URL, which is proxied through the API server: "
@@ -168,11 +169,14 @@ def check_alertmanager(facts: Facts) -> Iterator[Finding]:
         )
         return
     receivers = dict(_find_gateway_receivers(facts.alertmanager))
+    if not receivers and find_polled_url(facts):
+        yield ok("Alertmanager", "is polled, so it needs no route")
+        return
     if not receivers:
         yield fail(
             "Alertmanager",
             f"no receiver sends to a URL that ends in {ALERTS_PATH}",
-            "add the receiver and route from docs/alertmanager.md",
+            "set the chart value alertPolling.url, or add the receiver and route from docs/alertmanager.md",
         )
         return
     yield from _check_receiver_tokens(receivers, facts.alertmanager_pods)

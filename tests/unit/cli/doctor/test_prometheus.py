@@ -224,3 +224,14 @@ def test_a_pod_is_reached_through_the_api_server() -> None:
     assert proxy_path("http://prometheus.monitoring:9090/-/ready") == (
         "/api/v1/namespaces/monitoring/services/http:prometheus:9090/proxy/-/ready"
     )
+
+
+@pytest.mark.parametrize(("page", "verdict"), [('{"config": {"original": "route: {}"}}', "OK"), ("[]", "SKIPPED")])
+async def test_a_polled_alertmanager_needs_no_route_or_token(page: str, verdict: str) -> None:
+    operator = deployment("")
+    variable = {"name": "INCIDENT_COMMANDER_ALERT_POLLING_URL", "value": "http://first,http://second"}
+    operator["spec"]["template"]["spec"]["containers"][0]["env"].append(variable)
+    facts = installation(objects={kinds.DEPLOYMENT: [operator]}, token=None)
+    facts = await monitoring.add_monitoring_facts(facts, Stored(), Pages(first=page), DoctorOptions())  # type: ignore[arg-type]
+    findings = [*monitoring_checks.check_token(facts), *monitoring_checks.check_alertmanager(facts)]
+    assert [finding.verdict for finding in findings] == [verdict]
