@@ -22,7 +22,7 @@ from incident_commander.actions.action import Situation
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import ActionName, Plan, Verb
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook
@@ -109,30 +109,33 @@ class Rulebook:
         for step in plan.steps:
             if step.verb is Verb.NONE:
                 continue
-            situation = self.situations.get(str(step.target))
-            if situation is None:
+            if str(step.target) not in self.situations:
                 return [deny(Reason.TARGET_DELETED, f"step {step.name}: {step.target} does not exist", guard="scope")]
-            guard_input = GuardInput(
-                now=self.now,
-                incident=self.incident,
-                plan=plan,
-                step=step,
-                target=situation.target,
-                policy=self._policy_for(step.target, situation.target),
-                namespace=self.namespaces.get(step.target.namespace or ""),
-                related=situation.related,
-                impact=compute_impact(plan, step, situation),
-                policies=self.policies,
-                history=self.history,
-                breaker=self.breaker,
-                operator_namespace=self.operator_namespace,
-                disabled_actions=self.disabled_actions,
-            )
-            for verdict in evaluate(guard_input, BEFORE_APPROVAL):
-                if not verdict.allowed:
-                    objection = replace(verdict, message=f"step {step.name}: {verdict.message}")
-                    denials.setdefault((verdict.guard, verdict.reason), objection)
+            for verdict in self.list_denials(plan, step):
+                objection = replace(verdict, message=f"step {step.name}: {verdict.message}")
+                denials.setdefault((verdict.guard, verdict.reason), objection)
         return list(denials.values())
+
+    def list_denials(self, plan: Plan, step: Step) -> list[GuardVerdict]:
+        """Return the guards' denials of a step whose target exists, whatever the mode."""
+        situation = self.situations[str(step.target)]
+        guard_input = GuardInput(
+            now=self.now,
+            incident=self.incident,
+            plan=plan,
+            step=step,
+            target=situation.target,
+            policy=self._policy_for(step.target, situation.target),
+            namespace=self.namespaces.get(step.target.namespace or ""),
+            related=situation.related,
+            impact=compute_impact(plan, step, situation),
+            policies=self.policies,
+            history=self.history,
+            breaker=self.breaker,
+            operator_namespace=self.operator_namespace,
+            disabled_actions=self.disabled_actions,
+        )
+        return [verdict for verdict in evaluate(guard_input, BEFORE_APPROVAL) if not verdict.allowed]
 
     def refuse(self, plan: Plan) -> None:
         """Raise ``Refusal`` with the guard's reason if a denial will not clear with time."""

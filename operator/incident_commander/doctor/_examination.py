@@ -5,17 +5,25 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import partial
 
 from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
+from incident_commander.api import kinds
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.doctor import cluster_checks, inhibition, monitoring_checks, series
+from incident_commander.doctor._preview.gather import WORKLOAD_KINDS, Preview, preview_namespace
+from incident_commander.doctor._prometheus import PrometheusReader
 from incident_commander.doctor._setup.discovery import discover_stack
 from incident_commander.doctor._setup.values import Setup, build_setup
 from incident_commander.doctor.facts import Facts, Unread
 from incident_commander.doctor.finding import Finding, Verdict, ok
 from incident_commander.doctor.gather import gather_cluster_facts
-from incident_commander.doctor.inputs import DoctorOptions
-from incident_commander.doctor.monitoring import add_monitoring_facts
-from incident_commander.ports import Cluster
+from incident_commander.doctor.inputs import DoctorOptions, read
+from incident_commander.doctor.monitoring import add_monitoring_facts, choose_prometheus_access
+from incident_commander.evidence.kube import fields
+from incident_commander.ports import Cluster, Object
+
+_OPERATOR_LABEL = "app.kubernetes.io/name=incident-commander"
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,12 +32,14 @@ class Examination:
 
     facts: Facts
     setup: Setup | None = None
+    preview: Preview | Unread | None = None
 
 
 async def examine(
     cluster: Cluster, web: ServiceClient, now: Callable[[], datetime], wanted: DoctorOptions
 ) -> Examination:
     """Read the cluster. Raises ``ClusterError`` if the API server is unavailable."""
+    wanted = await _interpret_namespace(cluster, wanted)
     facts, setup = await gather_cluster_facts(cluster, web, now, wanted), None
     if not facts.installed:
         stack = await discover_stack(cluster, web, wanted)
@@ -40,7 +50,35 @@ async def examine(
         if stack.alertmanager is not None and not wanted.alertmanager_url:
             wanted = replace(wanted, alertmanager_url=stack.alertmanager.url)
     facts = await add_monitoring_facts(facts, cluster, web, wanted)
-    return Examination(facts, setup)
+    if not wanted.workload_namespace:
+        return Examination(facts, setup)
+    prometheus: PrometheusReader | Unread = Unread("no Prometheus is reachable; pass --prometheus-url")
+    if facts.prometheus and not isinstance(facts.metrics.get("reachable"), Unread):
+        access = await choose_prometheus_access(cluster, facts, wanted, facts.prometheus)
+        prometheus = PrometheusReader(web, facts.prometheus, access, facts.cluster_labels)
+    return Examination(
+        facts, setup, await read(partial(preview_namespace, cluster, facts, wanted.workload_namespace, prometheus))
+    )
+
+
+async def _interpret_namespace(cluster: Cluster, wanted: DoctorOptions) -> DoctorOptions:
+    """Treat ``-n`` as the operator's namespace, unless it has workloads and the operator does not run there."""
+
+    async def list_objects(kind: kinds.Kind, namespace: str | None, labels: str | None = None) -> list[Object]:
+        objects = await read(partial(cluster.list, kind, namespace, labels=labels))
+        return [] if isinstance(objects, Unread) else objects
+
+    if wanted.workload_namespace is not None or wanted.namespace == OPERATOR_NAMESPACE or wanted.values_file:
+        return wanted
+    leases = set(map(fields.name, await list_objects(kinds.LEASE, wanted.namespace)))
+    if leases >= {"coordinator", "executor"} or await list_objects(kinds.DEPLOYMENT, wanted.namespace, _OPERATOR_LABEL):
+        return wanted
+    for kind in WORKLOAD_KINDS:
+        if await list_objects(kind, wanted.namespace):
+            homes = set(map(fields.namespace, await list_objects(kinds.DEPLOYMENT, None, _OPERATOR_LABEL)))
+            home = homes.pop() if len(homes) == 1 else OPERATOR_NAMESPACE
+            return replace(wanted, namespace=home, workload_namespace=wanted.namespace)
+    return wanted
 
 
 def check_before_installation(facts: Facts, setup: Setup, wanted: DoctorOptions) -> list[Finding]:

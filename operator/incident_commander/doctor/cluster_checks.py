@@ -144,7 +144,8 @@ def check_installation(facts: Facts) -> Iterator[Finding]:
         yield fail(
             "Installation",
             f"the admission policies are installed, but the operator has never run in namespace {facts.namespace}",
-            "pass the operator's namespace with -n NAMESPACE (see `helm list -A`), or start its processes",
+            "pass the operator's namespace with -n NAMESPACE (see `helm list -A`), or start its processes. "
+            "To preview outages, -n must name a namespace with workloads",
         )
 
 

@@ -31,6 +31,8 @@ class DoctorOptions:
     """The caller's Prometheus credentials, if set in the environment."""
     image: str = ""
     values_file: Path | None = None
+    workload_namespace: str | None = None
+    """The namespace to preview; empty for none. With None, it may turn out to be ``namespace``."""
 
 
 async def read(call: Callable[[], Awaitable[_Result]]) -> _Result | Unread:

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import subprocess
+from pathlib import Path
+
 import pytest
+import yaml
 
 from tests.controlplane import ControlPlane
-from tests.functional.cli.test_doctor import doctor
+from tests.functional.cli.test_doctor import COMMAND, doctor
 from tests.functional.installed import established, manifests, wait
+from tests.unit.cli.doctor.test_preview import workload
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 
@@ -21,6 +26,20 @@ def test_it_asks_for_what_an_installation_needs(control_plane: ControlPlane) -> 
     assert checks["Resources"]["verdict"] == "SKIPPED"
     assert "docs/install.md" in checks["Resources"]["advice"]
     assert not {"RBAC", "Heartbeats", "Quorum", "Gateway"} & set(checks)
+
+
+def test_values_and_the_preview_need_no_operator(control_plane: ControlPlane, tmp_path: Path) -> None:
+    def run(*arguments: str) -> str:
+        command = [str(COMMAND), "doctor", "--kubeconfig", str(control_plane.kubeconfig), *arguments]
+        return subprocess.run(command, capture_output=True, text=True, timeout=120, check=True).stdout
+
+    values = tmp_path / "values.yaml"
+    assert f"-f {values} --kubeconfig" in run("--image", "example.com/ic:1.0", "--write-values", str(values))
+    assert yaml.safe_load(values.read_text()) == {"image": {"repository": "example.com/ic", "tag": "1.0"}}
+    control_plane.request("POST", "/api/v1/namespaces", {"metadata": {"name": "shop"}})
+    control_plane.request("POST", "/apis/apps/v1/namespaces/shop/deployments", workload())
+    (web,) = yaml.safe_load(run("-n", "shop", "-o", "yaml"))["preview"]["workloads"]
+    assert (web["mode"], web["alerts"], web["outages"]["oomKill"]["response"]) == ("Observe", None, "recommend")
 
 
 def test_crds_alone_are_told_from_an_installation(control_plane: ControlPlane) -> None:

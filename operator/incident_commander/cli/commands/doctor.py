@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
@@ -31,6 +32,7 @@ _URL = (
 @command(
     app,
     "incident-commander doctor --image REGISTRY/incident-commander:0.1.0 --write-values values.yaml",
+    "incident-commander doctor -n shop",
     "incident-commander doctor --prometheus-url http://prometheus.monitoring.svc:9090",
     "incident-commander doctor --token-file alertmanager.token -o json",
     name="doctor",
@@ -38,7 +40,7 @@ _URL = (
 def examine_cluster(
     ctx: typer.Context,
     namespace: Annotated[
-        str, typer.Option("--namespace", "-n", help="Namespace of the operator.")
+        str, typer.Option("--namespace", "-n", help="Namespace whose outages to preview, or the operator's own.")
     ] = OPERATOR_NAMESPACE,
     gateway_url: Annotated[
         str, typer.Option(help="Gateway URL; default: the gateway Service.", show_default=False)
@@ -59,11 +61,16 @@ def examine_cluster(
     write_values: Annotated[
         Path | None, typer.Option(help="Before installation: write the chart values to this file.", dir_okay=False)
     ] = None,
+    operator_namespace: Annotated[
+        str, typer.Option(help="Namespace of the operator, if -n is ambiguous.", show_default=False)
+    ] = "",
 ) -> None:
     """Check a cluster before or after installation.
 
     Before installation, finds Prometheus, Alertmanager, Grafana and Argo CD or Flux, and prints chart values and the
     helm install command.
+
+    With -n and an application's namespace, shows each workload's policy, its alerts and what would block a fix.
 
     Checks versions, CRDs, RBAC, admission policies, heartbeats, keys, clock skew, the gateway and its token,
     Prometheus, kube-state-metrics, the Alertmanager route, the console and language models, and suggests a fix for each
@@ -81,6 +88,7 @@ def examine_cluster(
     for option, value, (pattern, example) in (
         ("--image", image, _IMAGE),
         ("--namespace", namespace, _NAMESPACE),
+        ("--operator-namespace", operator_namespace, _NAMESPACE),
         ("--prometheus-url", prometheus_url, _URL),
         ("--alertmanager-url", alertmanager_url, _URL),
     ):
@@ -93,4 +101,7 @@ def examine_cluster(
     options = DoctorOptions(
         namespace, gateway_url, prometheus_url, alertmanager_url, token, access_from_environment(), image, write_values
     )
+    if operator_namespace:
+        previewed = "" if namespace in (OPERATOR_NAMESPACE, operator_namespace) else namespace
+        options = replace(options, namespace=operator_namespace, workload_namespace=previewed)
     raise typer.Exit(run_doctor(options, kubeconfig, context, output, get_session(ctx)))

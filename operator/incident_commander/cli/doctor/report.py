@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from collections.abc import Sequence
+from dataclasses import asdict
 from typing import Any
 
 from rich.console import Console, Group, RenderableType
@@ -13,6 +15,7 @@ from rich.text import Text
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
+from incident_commander.cli.doctor._preview import PreviewPrinter
 from incident_commander.cli.doctor._setup import DEFAULT_VALUES_FILE, print_setup, write_values
 from incident_commander.cli.options import Output, PageOutput
 from incident_commander.cli.render.text import styled
@@ -21,8 +24,8 @@ from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import Session, create_console, fail
 from incident_commander.doctor import cluster_checks, install_checks, monitoring_checks
 from incident_commander.doctor._examination import Examination, check_before_installation, examine
-from incident_commander.doctor.facts import Facts
-from incident_commander.doctor.finding import Finding, Verdict
+from incident_commander.doctor.facts import Facts, Unread
+from incident_commander.doctor.finding import Finding, Verdict, unknown
 from incident_commander.doctor.inputs import DoctorOptions
 from incident_commander.errors import IncidentCommanderError
 
@@ -92,10 +95,18 @@ def run_doctor(
         return fail(error, "examine the cluster", session.program)
     facts, setup, console = result.facts, result.setup, create_console()
     findings = check_before_installation(facts, setup, wanted) if setup else run_checks(facts)
+    preview = result.preview
+    if isinstance(preview, Unread):
+        findings.append(
+            unknown("Workloads", preview.message, "check the namespace, and your read access to it and to policies")
+        )
+        preview = None
     command = setup.format_command(str(wanted.values_file or DEFAULT_VALUES_FILE), kubeconfig, context) if setup else ""
     if output in (PageOutput.TABLE, PageOutput.WIDE):
         console.print(report(facts, findings, wide=output is PageOutput.WIDE))
-        if setup:
+        if preview:
+            PreviewPrinter(console, preview, wide=output is PageOutput.WIDE).print()
+        if setup and (wanted.values_file or wanted.image or not preview):
             print_setup(console, setup, command, wanted.values_file)
     else:
         shown = [
@@ -104,6 +115,8 @@ def run_doctor(
         data: dict[str, object] = {"healthy": is_healthy(findings), "checks": shown}
         if setup:
             data["install"] = {"components": setup.components, "values": setup.values, "command": command}
+        if preview:
+            data["preview"] = json.loads(json.dumps(asdict(preview)))  # YAML cannot represent enums.
         print_data(console, data, Output(output))
     return ExitCode.DONE if is_healthy(findings) else ExitCode.NO
 

@@ -1,0 +1,79 @@
+"""Describe what blocks a fix and which setting to change, for both ``doctor`` and ``rehearse``."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+SOURCES = {
+    "ActionDisabled": ("enabled", ""),
+    "OptedOut": ("opt-in", ""),
+    "NotOptedIn": ("opt-in", ""),
+    "OwnObject": ("deny-list", ""),
+    "SystemNamespace": ("deny-list", "spec.match.namespaces"),
+    "NoPolicy": ("policy", "spec.match"),
+    "ObserveMode": ("policy", "spec.mode"),
+    "ActionNotAllowed": ("policy", "spec.actions"),
+    "PreventionDisabled": ("prevention", "spec.prevention"),
+    "DependantRestricted": ("blast-radius", ""),
+    "OthersRelyOnIt": ("blast-radius", ""),
+    "LocalData": ("blast-radius", "spec.limits.deleteEmptyDirData"),
+    "NotSureEnough": ("confidence", ""),
+    "OtherNamespace": ("scope", ""),
+    "UndoneByPerson": ("undone", ""),
+    "DisruptionBudgetSpent": ("disruption-budget", ""),
+    "TargetLocked": ("target-lock", ""),
+    "Cooldown": ("cooldown", "spec.limits.cooldownSeconds"),
+    "ReleaseGracePeriod": ("release-grace", "spec.releaseGraceSeconds"),
+    "AttemptsExhausted": ("attempts", "spec.limits.maxAttempts"),
+    "TooManyAtOnce": ("concurrency", "spec.limits.maxConcurrent"),
+    "HourlyBudgetSpent": ("hourly-budget", "spec.limits.maxPerHour"),
+    "BelowHealthyFloor": ("min-healthy", "spec.limits.minHealthyPercent"),
+    "FreezeWindow": ("freeze", "spec.freezeWindows"),
+    "BreakerTripped": ("circuit-breaker", ""),
+    "NamespaceBreakerTripped": ("circuit-breaker", ""),
+    "LoopDetected": ("loop", ""),
+    "GitOpsProposal": ("gitops", "spec.gitOps"),
+    "TakenOver": ("claim", ""),
+    "RejectedByPerson": ("approval", ""),
+    "ApprovalExpired": ("approval", "spec.approval.expiresAfterSeconds"),
+}
+"""The guard and policy field behind each reason. Other reasons mean that a Runbook did not fit."""
+_ADVICE = {
+    "NoIncident": "add an alerting rule, or set the chart value prometheusRule.workloads.enabled=true",
+    "NoPolicy": "create a RemediationPolicy whose spec.match selects the workload (docs/policies.md)",
+    "ObserveMode": "set spec.mode to Approve or Auto in the RemediationPolicy",
+    "ActionNotAllowed": "add the action to spec.actions in the RemediationPolicy",
+    "NoPreviousRevision": "set the workload's spec.revisionHistoryLimit to at least 1",
+    "OnDeleteStrategy": "set the workload's spec.updateStrategy.type to RollingUpdate",
+    "GitOpsProposal": "for Argo CD or Flux, set the policy's spec.gitOps to PullRequest or Mitigate (docs/gitops.md)",
+}
+_APPROVAL_REASONS = {
+    "which has no digest": ("MutableImage", "pin a digest, or a version tag with imagePullPolicy: IfNotPresent"),
+    "the data on its volume": ("DataOnVolume", "no setting skips this approval"),
+    "deletes emptyDir data": ("LocalData", "if the data is disposable, set spec.limits.deleteEmptyDirData"),
+    "spec.limits.minHealthyPercent": ("BelowHealthyFloor", "add replicas, or use a rolling update with surge pods"),
+}
+"""A plan stores its approval reasons only as text, which its digest covers."""
+
+
+@dataclass(frozen=True, slots=True)
+class Blocker:
+    """A reason against an automatic fix. ``advice`` is empty if the message has the next step."""
+
+    reason: str
+    message: str
+    advice: str = ""
+
+
+def describe_blocker(reason: str, message: str) -> Blocker:
+    """Describe a refusal of the planner or a guard."""
+    _, setting = SOURCES.get(reason, ("", ""))
+    default = f"see {setting} in the RemediationPolicy" if setting not in message else ""
+    return Blocker(str(reason), message, _ADVICE.get(reason, default))
+
+
+def describe_approval(approval_reason: str) -> Blocker:
+    """Describe why a plan needs approval even in mode Auto."""
+    known = (entry for fragment, entry in _APPROVAL_REASONS.items() if fragment in approval_reason)
+    reason, advice = next(known, ("ApprovalRequired", ""))
+    return Blocker(reason, f"needs approval: {approval_reason}", advice)

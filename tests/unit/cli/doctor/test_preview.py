@@ -1,0 +1,113 @@
+"""`doctor -n`: the planner and the guards on hypothetical outages of a simulated namespace."""
+
+import io
+
+import pytest
+from rich.console import Console
+
+from incident_commander.api import kinds
+from incident_commander.api.names import LABEL_MANAGED
+from incident_commander.cli.doctor._preview import PreviewPrinter
+from incident_commander.doctor._examination import _interpret_namespace
+from incident_commander.doctor._preview.gather import preview_namespace
+from incident_commander.doctor._prometheus import PrometheusReader
+from incident_commander.doctor.facts import Facts
+from incident_commander.doctor.inputs import DoctorOptions
+from incident_rehearsal.campaign.manifests import describe_workload
+from incident_rehearsal.campaign.site import Site
+from tests.unit.cli.doctor.stacks import Servers
+
+ACTIONS = ["RollbackRollout", "SetResources", "RestartRollout", "DeletePod"]
+FLUX = {"kustomize.toolkit.fluxcd.io/name": "apps"}
+MOUNT = {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+CLAIM = {
+    "metadata": {"name": "data"},
+    "spec": {"resources": {"requests": {"storage": "1Gi"}}, "storageClassName": "ssd"},
+}
+
+
+def workload(name="web", kind=kinds.DEPLOYMENT, labels=None, container=None, **spec):
+    main = {"name": "app", "image": "example.com/app:1.0", "resources": {"limits": {"memory": "256Mi"}}}
+    template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [main | (container or {})]}}
+    spec = {"replicas": 3, "selector": {"matchLabels": {"app": name}}, "template": template, **spec}
+    return kind.body(metadata={"name": name, "namespace": "shop", "labels": labels or {}}, spec=spec)
+
+
+def deploy(*workloads, managed="true", **policy):
+    namespace = kinds.NAMESPACE.body(metadata={"name": "shop", "labels": {LABEL_MANAGED: managed}})
+    objects = [namespace, kinds.STORAGE_CLASS.body(metadata={"name": "ssd"}, provisioner="example.com/ssd"), *workloads]
+    world = Site(0, [describe_workload(obj, objects) for obj in workloads], objects).world
+    world.prometheus.exporters.clear()
+    world.clock.advance(180)
+    spec = {"mode": "Auto", "actions": ACTIONS, **policy}
+    world.apply(kinds.REMEDIATION_POLICY, None, kinds.REMEDIATION_POLICY.body(metadata={"name": "shop"}, spec=spec))
+    return world
+
+
+async def preview(world, web=None, url="", **facts):
+    facts = Facts(world.clock.now(), "incident-commander", "jane", **facts)
+    return await preview_namespace(world.cluster(), facts, "shop", PrometheusReader(web or Servers(rules=[]), url))
+
+
+def summarize(entry):
+    return [" ".join([p.response, *(blocker.reason for blocker in p.blockers)]) for p in entry.outages.values()]
+
+
+@pytest.mark.parametrize(
+    ("spec", "policy", "expected"),
+    [
+        ({}, {}, ["auto"] * 3),
+        ({"kind": kinds.DAEMON_SET}, {}, ["auto"] * 3),
+        ({"kind": kinds.STATEFUL_SET}, {}, ["auto"] * 3),
+        ({"container": {"resources": {}}}, {"mode": "Approve"}, ["approval"] * 2),
+        ({}, {"mode": "Observe", "managed": ""}, ["recommend NotOptedIn ObserveMode"] * 3),
+        ({"labels": {LABEL_MANAGED: "false"}}, {}, ["blocked OptedOut"] * 3),
+        ({"container": {"image": "app:latest"}}, {}, ["approval MutableImage", "auto", "approval MutableImage"]),
+        ({"revisionHistoryLimit": 0}, {}, ["blocked NoPreviousRevision", "auto", "auto"]),
+        ({"strategy": {"type": "Recreate"}}, {}, ["auto", "auto", "approval BelowHealthyFloor"]),
+        ({"labels": FLUX}, {}, ["recommend GitOpsProposal"] * 2 + ["auto"]),
+        ({"labels": FLUX}, {"gitOps": "PullRequest"}, ["pull request"] * 2 + ["auto"]),
+        ({}, {"actions": ACTIONS[:1]}, ["auto"] + ["blocked ActionNotAllowed"] * 2),
+        (
+            {},
+            {"freezeWindows": [{"name": "sale", "from": "2020-01-01T00:00:00Z", "until": "2099-01-01T00:00:00Z"}]},
+            ["wait FreezeWindow"] * 3,
+        ),
+        ({"kind": kinds.STATEFUL_SET}, {"actions": ACTIONS[:3]}, ["blocked ActionNotAllowed"] * 2 + ["auto"]),
+        (
+            {"kind": kinds.STATEFUL_SET, "container": MOUNT, "volumeClaimTemplates": [CLAIM]},
+            {},
+            ["approval DataOnVolume", "auto", "auto"],
+        ),
+    ],
+)
+async def test_response_to_each_outage(spec, policy, expected):
+    (entry,) = (await preview(deploy(workload(**spec), **policy))).workloads
+    assert summarize(entry) == expected, entry.outages
+
+
+async def test_an_emergency_stop_and_a_policy_for_one_severity():
+    result = await preview(deploy(workload(), match={"severities": ["Critical"]}), breaker={"state": "Tripped"})
+    responses = {entry.severities == ["Critical"]: summarize(entry)[0] for entry in result.workloads}
+    assert responses == {True: "blocked BreakerTripped", False: "recommend NoPolicy BreakerTripped"}
+
+
+async def test_equal_workloads_share_their_lines():
+    world = deploy(*(workload(f"web{index}", replicas=1) for index in range(12)), managed="")
+    console = Console(file=io.StringIO(), width=160)
+    PreviewPrinter(console, await preview(world), wide=False).print()
+    assert "all workloads: neither the workload nor its namespace" in console.file.getvalue()
+    assert console.file.getvalue().count("\n") < 15
+
+
+@pytest.mark.parametrize(
+    ("namespace", "labels", "expected"),
+    [
+        ("shop", {}, ("incident-commander", "shop")),
+        ("shop", {"app.kubernetes.io/name": "incident-commander"}, ("shop", None)),
+        ("new", {}, ("new", None)),
+    ],
+)
+async def test_the_namespace_option_still_names_the_operator(namespace, labels, expected):
+    options = await _interpret_namespace(deploy(workload(labels=labels)).cluster(), DoctorOptions(namespace))
+    assert (options.namespace, options.workload_namespace) == expected
