@@ -202,7 +202,7 @@ async def test_the_oracle_detects_an_ignored_outage_and_a_repeated_page():
 def test_a_missed_fix_names_what_withheld_it():
     trial = compose("database-migration", "attended")
     late_approval = replace(trial.activities[0], at_seconds=1200)
-    assert run_trial(replace(trial, activities=(late_approval,)), GENERATED).miss.reason == "ApprovalExpired"
+    assert run_trial(replace(trial, activities=(late_approval,)), GENERATED).miss.reason == "ApprovalRequired"
 
 
 @pytest.mark.parametrize("situation", ["staged-config", "observed"])

@@ -70,3 +70,11 @@ def test_detection_that_another_policy_disables_gets_a_warning(load):
 def test_detection_for_critical_incidents_only_gets_a_warning(load):
     (warning,) = load(POLICY + "  detection: Watch\n  match: {severities: [Critical]}", DEPLOYMENT).warnings
     assert "severity Warning" in warning
+
+
+def test_a_mutable_tag_decides_instead_of_the_expired_approval(load):
+    inputs = load(POLICY, DEPLOYMENT.replace("web:1", "web:latest") + "  strategy: {type: Recreate}").inputs
+    result = run_trial(compose("missing-image", inputs=inputs), inputs)
+    (block,) = (block for block in result.blocks if block.deciding)
+    assert (block.reason, block.field) == ("MutableImage", "")
+    assert "pin a digest" in block.message

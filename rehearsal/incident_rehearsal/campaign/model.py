@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -124,6 +125,9 @@ class Block:
     policy: str = ""
     field: str = ""
     runbook: str = ""
+    deciding: bool = True
+    """False for a delay, or for an alternative to the plan that was chosen."""
+    message: str = dataclasses.field(default="", compare=False)
 
 
 @dataclass(frozen=True, slots=True)

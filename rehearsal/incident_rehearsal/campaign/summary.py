@@ -112,7 +112,7 @@ class Summary:
         self.blocked_runbooks.update({block.runbook for block in result.blocks})
         self.actions.update(set(result.actions))
         for block in set(result.blocks):
-            self.blocks[block].add(result.seed)
+            self.blocks[block].add(result.seed, block.message)
         violations = list_violations(result)
         if result.fixable and (miss := Miss("Violation", ", ".join(sorted(violations))) if violations else result.miss):
             self.misses[result.families, miss.reason, bool(result.disruptions)].add(result.seed, miss.message)

@@ -105,12 +105,7 @@ def print_outcome(console: Console, report: Report, *, with_traces: bool = False
         for miss in report.missed_fixes
     ]
     _print_section(console, "Missed fixes", _truncate_list(misses, MAX_LISTED_BLOCKS))
-    blocks = [
-        f"{block.runbook or 'plan'}: {', '.join(filter(None, (block.reason, block.field, *block.locations)))}"
-        f" ({text.format_trials(block.trials)}, seed {block.seeds[0]})"
-        for block in report.blocked_fixes
-    ]
-    _print_section(console, "Blocked fixes", _truncate_list(blocks, MAX_LISTED_BLOCKS))
+    _print_section(console, "Blocked fixes", _describe_blocks(report))
     for failure in report.failures:
         lines = [failure.message, f"Seeds: {', '.join(map(str, failure.seeds))}", f"Replay: {failure.replay}"]
         if case := failure.shrunk:
@@ -118,6 +113,20 @@ def print_outcome(console: Console, report: Report, *, with_traces: bool = False
             lines += [f"  {line}" for line in case.parts + (case.trace if with_traces else [])]
         _print_section(console, f"Violation: {failure.invariant} ({text.format_trials(failure.trials)})", lines)
     print_line(console, f"{text.describe_outcome(report)} (simulated)", "bold green" if report.passed else "bold red")
+
+
+def _describe_blocks(report: Report) -> list[str]:
+    """Describe only the blockers that decided a result. Changing the others' settings would not help."""
+    deciding, lines = [block for block in report.blocked_fixes if block.deciding], []
+    for block in deciding[:MAX_LISTED_BLOCKS]:
+        cause = ", ".join(filter(None, (block.reason, block.field, *block.locations)))
+        lines.append(f"{block.runbook or 'plan'}: {cause} ({text.format_trials(block.trials)}, seed {block.seeds[0]})")
+        lines += [f"  {block.message}"] if block.message else []
+    if len(deciding) > MAX_LISTED_BLOCKS:
+        lines.append(f"and {len(deciding) - MAX_LISTED_BLOCKS} more (see --report)")
+    if others := len(report.blocked_fixes) - len(deciding):
+        lines.append(f"Delays and unused alternatives: {others} (see --report)")
+    return lines
 
 
 def _print_section(console: Console, title: str, lines: list[str]) -> None:

@@ -11,12 +11,13 @@ from incident_commander.api.kinds import NAMESPACE, REMEDIATION_POLICY, RUNBOOK,
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.api.policy import Detection, Mode, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.statement import Severity
+from incident_commander.evidence.collect.gaps import format_names
 from incident_commander.evidence.kube import fields
 from incident_commander.planning.policy import is_detection_enabled, select_policy
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.inputs.manifests import InputError, Manifest, format_reference, read_manifests
 from incident_rehearsal.campaign.inputs.validation import load_policy, load_runbook
-from incident_rehearsal.campaign.inputs.workloads import Omissions, prepare_workloads
+from incident_rehearsal.campaign.inputs.workloads import SKIPPED_WORKLOADS, Omissions, prepare_workloads
 from incident_rehearsal.campaign.manifests import SERVER_KINDS
 from incident_rehearsal.campaign.model import Inputs
 from incident_rehearsal.objects import labels_of
@@ -68,7 +69,12 @@ def load_inputs(
         workloads=tuple(objects),
     )
     not_simulated = {description: sorted(names) for description, names in sorted(omissions.items()) if names}
-    return LoadedInputs(inputs, policy_sources, not_simulated, (*_check_opt_in(objects), *_check_policies(inputs)))
+    warnings = [*_check_opt_in(objects), *_check_policies(inputs)]
+    if skipped := not_simulated.get(SKIPPED_WORKLOADS):
+        warnings.append(
+            f"These workloads were not tested, because their kinds are not simulated: {format_names(skipped, 8)}."
+        )
+    return LoadedInputs(inputs, policy_sources, not_simulated, tuple(warnings))
 
 
 def _list_workloads(objects: Sequence[Object]) -> list[Object]:

@@ -21,6 +21,7 @@ from incident_rehearsal.objects import copy_json
 from incident_rehearsal.validation import validate
 
 MAX_PODS = 500
+SKIPPED_WORKLOADS = "Workloads of unsupported kinds are skipped"
 
 Omissions = defaultdict[str, list[str]]
 """The affected objects, by the description of what is not simulated."""
@@ -40,6 +41,9 @@ _CREATION_ORDER = (
     kinds.POD_DISRUPTION_BUDGET,
 )
 _RUNTIME_KINDS = (kinds.POD, kinds.REPLICA_SET, kinds.JOB, kinds.CONTROLLER_REVISION, kinds.ENDPOINT_SLICE)
+_POD_FIELDS = frozenset(
+    {"containers", "replicas", "instances", "podTemplate", "image", "imageName", "nodeSets", "chart"}
+)
 _SERVER_ANNOTATIONS = (LAST_APPLIED, "deployment.kubernetes.io/", "pv.kubernetes.io/", "volume.kubernetes.io/")
 _PLACEMENT_FIELDS = (
     *("nodeName", "nodeSelector", "affinity", "topologySpreadConstraints", "schedulerName", "schedulingGates"),
@@ -102,7 +106,7 @@ def _find_skip_reason(manifest: Manifest) -> str:
     if kind in _RUNTIME_KINDS and fields.items(manifest.body, "metadata", "ownerReferences"):
         return "Owned objects are skipped; simulated controllers create their own"
     if kind is None or kind not in _CREATION_ORDER:
-        return "Unsupported kinds are skipped"
+        return SKIPPED_WORKLOADS if _runs_pods(manifest.body) else "Unsupported kinds are skipped"
     if manifest.body["apiVersion"] != kind.api_version:
         return f"{kind.kind} is only supported as {kind.api_version}"
     if "helm.sh/hook" in fields.mapping(manifest.body, "metadata", "annotations"):
@@ -113,6 +117,14 @@ def _find_skip_reason(manifest: Manifest) -> str:
         except ValueError:
             return "CronJobs with an unsupported schedule are skipped"
     return ""
+
+
+def _runs_pods(obj: Object) -> bool:
+    """Return True for a Pod, a Job, or a custom resource whose spec describes pods. Helm hooks do not keep running."""
+    spec = fields.mapping(obj, "spec")
+    parts = (spec, fields.mapping(spec, "template", "spec"), *(fields.mapping(spec, key) for key in spec))
+    is_hook = "helm.sh/hook" in fields.mapping(obj, "metadata", "annotations")
+    return not is_hook and any(_POD_FIELDS.intersection(part) for part in parts)
 
 
 def _strip_server_fields(manifest: Manifest, kind: Kind, namespace: str) -> Object:

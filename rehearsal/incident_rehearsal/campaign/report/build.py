@@ -58,12 +58,14 @@ def build_report(
         ],
         blocked_fixes=[
             schema.BlockedFix(
-                **asdict(block),
+                **asdict(block) | {"message": redact(examples.messages[min(examples.messages)])},
                 locations=_locate_block(block, loaded, actions.get(block.runbook, set())),
                 trials=examples.count,
                 seeds=list(examples.messages),
             )
-            for block, examples in sorted(summary.blocks.items(), key=lambda item: (-item[1].count, astuple(item[0])))
+            for block, examples in sorted(
+                summary.blocks.items(), key=lambda item: (not item[0].deciding, -item[1].count, astuple(item[0]))
+            )
         ],
         missed_fixes=[
             schema.MissedFix(

@@ -118,7 +118,7 @@ def _render_blocks(report: Report) -> Iterator[_Html]:
     rows = (
         (
             block.runbook or "-",
-            block.reason,
+            _tag("div", block.reason, _tag("small", block.message if block.deciding else "did not decide the result")),
             block.guard or "-",
             _tag("div", _tag("code", block.field or "-"), *(_tag("small", entry) for entry in block.locations)),
             block.trials,

@@ -81,6 +81,10 @@ class BlockedFix(Model):
     locations: list[str]
     trials: int
     seeds: list[int]
+    deciding: bool = True
+    """False for a delay, or for an alternative to the plan that was chosen."""
+    message: str = ""
+    """The details of the lowest seed, and what to change."""
 
 
 class MissedFix(Model):

@@ -199,3 +199,16 @@ def test_zero_probe_period_gets_the_default(write):
 def test_cron_job_with_an_unsupported_schedule_is_skipped(write):
     job = "{apiVersion: batch/v1, kind: CronJob, metadata: {name: sync}, spec: {schedule: '@every 90s'}}"
     assert ["CronJob sync"] in load_inputs(workloads=write(f"{DEPLOYMENT}---\n{job}")).not_simulated.values()
+
+
+def test_skipped_workloads_get_a_warning(write):
+    others = [
+        f"{{apiVersion: example.com/v1, kind: {kind}, metadata: {{name: main}}, spec: {spec}}}"
+        for kind, spec in (
+            ("Prometheus", "{replicas: 2}"),
+            ("Kafka", "{kafka: {replicas: 3}}"),
+            ("Rule", "{groups: []}"),
+        )
+    ]
+    warnings = load_inputs(workloads=write("\n---\n".join([DEPLOYMENT, *others]))).warnings
+    assert warnings[-1].endswith("not simulated: Kafka main, Prometheus main.")
