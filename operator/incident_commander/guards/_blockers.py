@@ -17,6 +17,8 @@ SOURCES = {
     "DependantRestricted": ("blast-radius", ""),
     "OthersRelyOnIt": ("blast-radius", ""),
     "LocalData": ("blast-radius", "spec.limits.deleteEmptyDirData"),
+    "NoPreviousRevision": ("", ""),
+    "OnDeleteStrategy": ("", ""),
     "NotSureEnough": ("confidence", ""),
     "OtherNamespace": ("scope", ""),
     "UndoneByPerson": ("undone", ""),

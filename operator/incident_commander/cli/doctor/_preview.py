@@ -75,18 +75,18 @@ class PreviewPrinter:
         self._console.print(table)
 
     def _print_blockers(self) -> None:
-        groups: dict[tuple[str, str], dict[str, list[str]]] = defaultdict(lambda: defaultdict(list))
+        groups: dict[tuple[str, str], dict[tuple[str, str], list[str]]] = defaultdict(lambda: defaultdict(list))
         for workload in self._preview.workloads:
             for blocker, titles in self._list_blockers(workload).items():
                 scope = f" ({', '.join(titles)})" if len(titles) < len(workload.outages) else ""
-                groups[blocker.reason, blocker.advice][blocker.message + scope].append(self._get_name(workload))
+                groups[blocker.reason, blocker.advice][scope, blocker.message].append(self._get_name(workload))
         if groups:
             self._print_heading("What keeps a fix from being automatic")
         for (reason, advice), variants in groups.items():
             self._print_line(reason, 2, "bold")
             shown = list(variants)[: None if self._wide else _MAX_VARIANTS]
-            for message in shown:
-                self._print_line(f"{self._join_workloads(variants.pop(message))}: {message}", 4)
+            for scope, message in shown:
+                self._print_line(f"{self._join_workloads(variants.pop((scope, message)))}{scope}: {message}", 4)
             if variants:
                 self._print_line(f"also {self._join(name for names in variants.values() for name in names)}", 4)
             if advice:
