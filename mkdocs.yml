@@ -21,8 +21,6 @@ nav:
       - Install it:
           - install.md
           - alertmanager.md
-          - kube-prometheus-stack.md
-          - install-methods.md
           - install-special-cases.md
           - aws.md
           - network-policies.md

@@ -1,4 +1,4 @@
-# Installs the chart with Argo CD: docs/install-methods.md. Replace repoURL, the image and the Prometheus URL.
+# Installs the chart with Argo CD: docs/install.md. Replace repoURL, the image and the Prometheus URL.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:

@@ -3,8 +3,9 @@
 README.md:
   "make demo    # two incidents on a simulated cluster":
     runs: tests/unit/cli/test_demo.py
-  "make image IMAGE=REGISTRY/incident-commander:0.1.0 && docker push REGISTRY/incident-commander:0.1.0":
-    runs: e2e/lifecycle/installation.py
+  "make venv image IMAGE=REGISTRY/incident-commander:0.1.0 && docker push REGISTRY/incident-commander:0.1.0":
+    runs: tests/chart/test_doctor_values.py
+    reason: pushing needs a registry; e2e/lifecycle builds and installs the image
   "export PATH=$PWD/.venv/bin:$PATH":
     runs: tests/functional/docs/test_first_hour.py
     reason: a selection of commands that are tested on their own pages
@@ -46,19 +47,16 @@ docs/developing.md:
   "make test                 # unit and simulation tests":
     runs: .ci/run
 docs/install.md:
-  "make image IMAGE=REGISTRY/incident-commander:0.1.0     # uses Docker, or buildah on Debian":
-    runs: e2e/lifecycle/installation.py
-    reason: by buildah, from the same Dockerfile; there is no Docker where the maintainers work
-  "make venv && export PATH=$PWD/.venv/bin:$PATH":
-    runs: .ci/run
-docs/install-special-cases.md:
-  "kubectl create serviceaccount metrics-reader -n incident-commander":
-    reason: only OpenShift has the ClusterRole and the ConfigMap
-docs/install-methods.md:
+  "make venv image IMAGE=REGISTRY/incident-commander:0.1.0 && docker push REGISTRY/incident-commander:0.1.0":
+    runs: tests/chart/test_doctor_values.py
+    reason: pushing needs a registry; e2e/lifecycle builds and installs the image
   "helm template incident-commander charts/incident-commander -n incident-commander --include-crds --no-hooks \\":
     runs: tests/chart/test_release.py
   "incident-commander run --all --impersonate --keys-dir keys --prometheus-url http://localhost:9090 --health-bind 127.0.0.1:8081":
     runs: e2e/harness/operator.py
+docs/install-special-cases.md:
+  "kubectl create serviceaccount metrics-reader -n incident-commander":
+    reason: only OpenShift has the ClusterRole and the ConfigMap
 docs/language-models.md:
   "kubectl incident show web-5f2c81a90d -n shop --why":
     runs: tests/unit/cli/test_why.py
