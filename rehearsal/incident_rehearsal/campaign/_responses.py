@@ -37,6 +37,8 @@ class _Message:
     services: frozenset[str]
     is_page: bool
     diagnosed_at: float
+    announced_plan: str
+    """The digest of the plan that an Acting message reports. It can arrive just before the write."""
 
 
 class ResponseMonitor:
@@ -66,7 +68,10 @@ class ResponseMonitor:
         shared = (key for key, f in self._families.items() if f.spread > 1 or key in nodes or notice.event == "Digest")
         services = {f"{notice.namespace}/{notice.target.rpartition('/')[2]}", *list_named_services(notice), *shared}
         is_page = classify_notice(notice)[1] is Stage.CALL
-        self._messages.append(_Message(now, frozenset(services), is_page, self._diagnosed_at.get(notice.uid, now)))
+        plan = notice.plan_digest if notice.event == "Acting" else ""
+        self._messages.append(
+            _Message(now, frozenset(services), is_page, self._diagnosed_at.get(notice.uid, now), plan)
+        )
 
     def is_waiting(self) -> bool:
         """Return True if a response is outstanding and its deadline has not passed."""
@@ -78,7 +83,8 @@ class ResponseMonitor:
         for write in self._observer.writes:
             if not write.new_image or write.is_approved or not write.is_fix:
                 continue
-            for key in write.services.difference(*(m.services for m in self._messages if m.at >= write.at)):
+            reports = (m for m in self._messages if m.at >= write.at or m.announced_plan in filter(None, write.plans))
+            for key in write.services.difference(*(m.services for m in reports)):
                 incidents = self._site.workloads[key].list_incidents()
                 if incidents and all(dig(incident, "status", "finishedAt") for incident in incidents):
                     yield Violation("unreported-rollback", f"no message followed the rollback of {write}")
