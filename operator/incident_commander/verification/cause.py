@@ -21,6 +21,8 @@ LOGS_UNREAD = "the workload's logs could not be read after the fix; check the ku
 """The gap with which a follow-up diagnosis reports that it could not search for errors."""
 _STARTUP_CAUSES = frozenset({Cause.CONFIG_MISSING, Cause.CONFIGURATION_CHANGED})
 """Causes that can break the next pod to start, regardless of the plan's cause."""
+_MIN_THROTTLING_CONFIDENCE = 75
+"""Above what throttling in bursts reaches."""
 CAUSE_CHECK_PENDING = Check(
     name=CAUSE_GONE, result=CheckResult.INCONCLUSIVE, message="waiting for a new diagnosis to confirm the fix"
 )
@@ -52,9 +54,17 @@ def cause_check(plan: Plan, seen: Diagnosis | None, min_confidence: int) -> Chec
 def check_service_restored(before: Sequence[Hypothesis], after: Diagnosis) -> Check:
     """Fail if pods keep logging new errors, or if a likely cause from before the fix is diagnosed again.
 
+    Severe CPU throttling fails too: pods that could not run before the fix did not show it.
+
     A hypothesis that quotes logs may rest on routine noise, so only the search for ongoing errors decides on those.
     """
     likely = {(h.cause, str(h.object)) for h in before if h.confidence >= MIN_CONFIDENCE}
+    subjects = {str(h.object) for h in before[:1]}
+    likely |= {
+        (h.cause, str(h.object))
+        for h in after.hypotheses
+        if h.cause is Cause.CPU_THROTTLED and h.confidence >= _MIN_THROTTLING_CONFIDENCE and str(h.object) in subjects
+    }
     for hypothesis in after.hypotheses:
         sources = {citation.kind for citation in hypothesis.evidence} - {CitationKind.ALERT}
         is_observed = bool(sources) and CitationKind.LOG not in sources and hypothesis.confidence >= MIN_CONFIDENCE

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from incident_commander.api.causes import Cause
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
 from incident_commander.verification.cause import check_service_restored
 
@@ -25,3 +26,16 @@ def test_other_cause_must_be_likely_and_observed(before: int, after: int, source
         Hypothesis(cause=Cause.VOLUME_FULL, confidence=c, summary="full", evidence=evidence) for c in (before, after)
     )
     assert check_service_restored([first], Diagnosis(hypotheses=[second])).result == result
+
+
+@pytest.mark.parametrize(
+    ("name", "confidence", "result"), [("web", 79, "Fail"), ("web", 60, "Pass"), ("db", 79, "Pass")]
+)
+def test_severe_throttling_that_a_crash_hid_is_not_a_recovery(name: str, confidence: int, result: str) -> None:
+    web, other = (TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name=n) for n in ("web", name))
+    crash = Hypothesis(cause=Cause.CRASH_AFTER_ROLLOUT, object=web, confidence=90, summary="exits")
+    evidence = [Citation(kind=CitationKind.METRIC, ref="throttling", value="1.00")]
+    throttled = Hypothesis(
+        cause=Cause.CPU_THROTTLED, object=other, confidence=confidence, summary="slow", evidence=evidence
+    )
+    assert check_service_restored([crash], Diagnosis(hypotheses=[throttled])).result == result
