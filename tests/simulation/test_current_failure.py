@@ -273,3 +273,13 @@ async def test_a_pull_request_that_is_closed_before_its_page_still_pages_once():
     team.system.engine.start(COORDINATOR)
     await team.run(seconds=90)
     assert (team.status.outcome, [page.event for page in team.pages]) == (Outcome.REJECTED, ["Escalated"])
+
+
+async def test_the_deadline_follows_an_extended_verification():
+    team = Team(Mode.AUTO, verification={"windowSeconds": 60})
+    await team.inject(Release(UNPUBLISHED_TAG))
+    await team.reach(Phase.VERIFYING)
+    await team.fire("warning")
+    await team.run(seconds=80)
+    assert team.status.phase is Phase.VERIFYING
+    assert team.status.verification.deadline < team.world.clock.now() < team.status.deadline

@@ -6,7 +6,7 @@ an alert can clear briefly before a new pod crashes again. Failure can be declar
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
 from incident_commander.api.incident import CheckResult
@@ -30,6 +30,8 @@ class Verdict:
     result: CheckResult | None
     message: str
     again_seconds: float = 0.0
+    remaining: timedelta = field(default=timedelta(), compare=False)
+    """The time until the current wait ends."""
 
 
 def decide_verdict(
@@ -93,7 +95,7 @@ def decide_verdict(
 
 
 def _poll_again(plan: VerificationPlan, remaining: timedelta, message: str) -> Verdict:
-    return Verdict(None, message, max(min(float(plan.poll_seconds), remaining.total_seconds()), 0.05))
+    return Verdict(None, message, max(min(float(plan.poll_seconds), remaining.total_seconds()), 0.05), remaining)
 
 
 def _may_recover(observation: Observation, helped: bool) -> bool:

@@ -61,6 +61,8 @@ def verify(view: View) -> Transition:
     helped = verification.well_since is not None and view.now - verification.well_since >= _MIN_HEALTHY_TIME
     verdict = decide_verdict(plan.verification, observation, started_at=started, now=view.now, helped=helped)
     if verdict.result is None:
+        if view.overdue and not is_cause_check_requested(verification):
+            draft.set(deadline=view.now + verdict.remaining)
         settled = view.now >= started + timedelta(seconds=plan.verification.settle_seconds)
         return _record_progress(draft, verification, observation, settled).build(verdict.again_seconds)
     return _conclude(view, verification, plan, verdict, helped)
