@@ -81,7 +81,8 @@ class _CachedReads:
     async def list(self, kind: Kind, namespace: str | None = None, **selectors: str | None) -> Any:
         if (key := (kind, namespace, tuple(filter(None, selectors.values())))) not in self._results:
             objects = await self._cluster.list(kind, namespace, **selectors) if await self.offers(kind) else []
-            self._results |= {key: objects, **{(kind, namespace, fields.name(obj)): obj for obj in objects}}
+            self._results[key] = objects
+            self._results.update(((kind, namespace, fields.name(obj)), obj) for obj in objects)
         return [*self._results[key]]
 
 

@@ -70,9 +70,9 @@ def load_inputs(
     )
     not_simulated = {description: sorted(names) for description, names in sorted(omissions.items()) if names}
     warnings = [*_check_opt_in(objects), *_check_policies(inputs)]
-    if skipped := not_simulated.get(SKIPPED_WORKLOADS):
+    if untested := not_simulated.get(SKIPPED_WORKLOADS):
         warnings.append(
-            f"These workloads were not tested, because their kinds are not simulated: {format_names(skipped, 8)}."
+            f"These workloads were not tested, because their kinds are not simulated: {format_names(untested, 8)}."
         )
     return LoadedInputs(inputs, policy_sources, not_simulated, tuple(warnings))
 

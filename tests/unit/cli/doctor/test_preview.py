@@ -1,14 +1,16 @@
 """`doctor -n`: the planner and the guards on hypothetical outages of a simulated namespace."""
 
 import io
+from unittest.mock import AsyncMock
 
 import pytest
 from rich.console import Console
 
+from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.cli.doctor._preview import PreviewPrinter
-from incident_commander.doctor._examination import _interpret_namespace
+from incident_commander.doctor._examination import _interpret_namespace, examine
 from incident_commander.doctor._preview.gather import preview_namespace
 from incident_commander.doctor._prometheus import PrometheusReader
 from incident_commander.doctor.facts import Facts
@@ -111,3 +113,16 @@ async def test_equal_workloads_share_their_lines():
 async def test_the_namespace_option_still_names_the_operator(namespace, labels, expected):
     options = await _interpret_namespace(deploy(workload(labels=labels)).cluster(), DoctorOptions(namespace))
     assert (options.namespace, options.workload_namespace) == expected
+
+
+async def test_discovered_servers_never_receive_the_callers_credentials(monkeypatch):
+    world, web = deploy(workload()), Servers()
+    world.apply(
+        kinds.SERVICE, "shop", kinds.SERVICE.body(metadata={"name": "prometheus"}, spec={"ports": [{"port": 9090}]})
+    )
+    facts = Facts(world.clock.now(), "incident-commander", "jane")
+    monkeypatch.setattr("incident_commander.doctor._examination.gather_cluster_facts", AsyncMock(return_value=facts))
+    options = DoctorOptions("shop", access=PrometheusAccess(headers={"X-Key": "secret"}))
+    result = await examine(world.cluster(), web, world.clock.now, options)
+    assert (result.facts.prometheus, result.preview.warnings) == ("http://prometheus.shop.svc:9090", [])
+    assert not any(web.credentials)
