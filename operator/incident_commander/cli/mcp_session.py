@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from incident_agents.diagnosis.report.document import build_document
+from incident_agents.diagnosis.report.document import DiagnosisReport, build_document
 from incident_agents.diagnosis.report.report import report_of
 from incident_agents.investigation.scope import Scope, Sources
 from incident_commander.adapters.options import NotInstalled, require_installed
@@ -46,7 +46,7 @@ async def serve_stdio(
     try:
         require_installed("mcp", "mcp")
     except NotInstalled:
-        advice = 'install the extra: pip install ".[mcp]" in a checkout'
+        advice = "install the extra: pip install 'incident-commander[mcp]'"
         raise CommandError("start the MCP server", "the MCP SDK is not installed", advice, ExitCode.USAGE) from None
     if bundle is not None:
         await create_bundle_server(bundle).run_stdio_async()
@@ -76,7 +76,8 @@ async def open_server(
     async with open_prometheus(addresses) as metrics, open_traces(addresses) as traces:
         reader = Reader(context.cluster, context.now, operator_namespace, metrics)
         sources = Sources(context.cluster, metrics, find_log_store(), operator_namespace, traces)
-        server = create_server(Tools(reader, diagnose, context.namespace, console_url), _describe_error)
+        tools = Tools(reader, diagnose, context.namespace, console_url)
+        server = create_server(tools, _describe_error, DiagnosisReport.model_json_schema())
         add_investigation_tools(server, open_scope, _describe_error, _SNAPSHOT_SECONDS)
         yield server
 
@@ -102,7 +103,7 @@ def create_bundle_server(path: Path) -> MCPServer:
             require_known_target(bundle, workup.case.evidence, ref, "diagnose")
         return present_diagnosis(build_document(report_of("bundle", workup)).to_json(), verbose=verbose)
 
-    server = build_server([diagnose], _describe_error)
+    server = build_server([diagnose], _describe_error, DiagnosisReport.model_json_schema())
     add_investigation_tools(server, partial(open_bundle_scope, bundle), _describe_error, math.inf)
     return server
 

@@ -16,7 +16,7 @@ from typing import Annotated, Any, Literal
 
 from mcp.server import MCPServer
 from mcp.server.mcpserver.exceptions import ToolError
-from mcp.types import CallToolResult, TextContent, ToolAnnotations
+from mcp.types import CallToolResult, TextContent, Tool, ToolAnnotations
 from pydantic import Field, ValidationError
 
 from incident_commander.api import kinds
@@ -150,7 +150,9 @@ class Tools:
         return {"url": f"{self.console_url.rstrip('/')}/incidents/{namespace}/{name}"} if self.console_url else {}
 
 
-def create_server(tools: Tools, describe_error: Callable[[IncidentCommanderError], str]) -> MCPServer:
+def create_server(
+    tools: Tools, describe_error: Callable[[IncidentCommanderError], str], diagnosis_schema: Json | None = None
+) -> MCPServer:
     """Create the server. ``describe_error`` returns an error's message with the next step."""
     functions: list[Callable[..., Awaitable[Json]]] = [
         tools.list_incidents,
@@ -162,7 +164,7 @@ def create_server(tools: Tools, describe_error: Callable[[IncidentCommanderError
         tools.verify_certificate,
         tools.get_report,
     ]
-    return build_server(functions, describe_error)
+    return build_server(functions, describe_error, diagnosis_schema)
 
 
 def present_diagnosis(report: Json, *, verbose: bool) -> Json:
@@ -173,31 +175,62 @@ def present_diagnosis(report: Json, *, verbose: bool) -> Json:
     return redact(report)
 
 
+def _build_result_schema(report_schema: Json) -> Json:
+    """Adapt a report's schema to the tool's result, which is redacted and may be truncated to a bare marker."""
+    schema: Json = json.loads(
+        json.dumps(report_schema), object_hook=lambda node: {key: node[key] for key in node if key != "maxLength"}
+    )
+    schema.pop("required", None)
+    schema["properties"] |= {
+        "omitted": {"type": "object", "additionalProperties": {"type": "integer"}},
+        "truncated": {"type": "boolean"},
+    }
+    return schema
+
+
 class _StrictServer(MCPServer):
     """Rejects unknown arguments. The SDK ignores them, so a misspelt filter would return unfiltered data."""
 
     lenient_tools: frozenset[str] = frozenset()
     """Tools whose existing clients may send unknown arguments."""
+    diagnosis_schema: Json | None = None
+
+    async def list_tools(self) -> list[Tool]:
+        """See ``MCPServer``."""
+        typed = {"output_schema": self.diagnosis_schema} if self.diagnosis_schema else {}
+        return [
+            tool.model_copy(update=typed) if tool.name == "diagnose" else tool for tool in await super().list_tools()
+        ]
 
     async def call_tool(self, name: str, arguments: dict[str, Any], context: Any = None) -> Any:
         """See ``MCPServer``."""
-        for tool in await self.list_tools():
-            known = tool.input_schema["properties"]
-            if tool.name == name and name not in self.lenient_tools and arguments.keys() - known:
-                raise ToolError(f"unknown argument; {name} takes {', '.join(known)}")
-        return await super().call_tool(name, arguments, context)
+        known = {tool.name: tool.input_schema["properties"] for tool in await self.list_tools()}.get(name)
+        usage = f"{name} takes {', '.join(known or ())}"
+        if known is not None and name not in self.lenient_tools and arguments.keys() - known:
+            raise ToolError(f"unknown argument; {usage}")
+        try:
+            return await super().call_tool(name, arguments, context)
+        except ToolError as error:
+            # The SDK reports a crash, whose cause may also be a ValidationError, as a subclass.
+            if type(error) is not ToolError or not isinstance(error.__cause__, ValidationError):
+                raise
+            problems = (f"argument {'.'.join(map(str, e['loc']))}: {e['msg']}" for e in error.__cause__.errors())
+            raise ToolError(f"{'; '.join(problems)[:_MAX_ERROR_LENGTH]}; {usage}") from None
 
 
 def build_server(
-    functions: Sequence[Callable[..., Awaitable[Json]]], describe_error: Callable[[IncidentCommanderError], str]
+    functions: Sequence[Callable[..., Awaitable[Json]]],
+    describe_error: Callable[[IncidentCommanderError], str],
+    diagnosis_schema: Json | None = None,
 ) -> MCPServer:
-    """Create a server with one tool per function."""
+    """Create a server with one tool per function. ``diagnosis_schema`` is the JSON Schema of a diagnosis report."""
     name = "incident-commander"
     has_incidents = any(function.__name__ == "list_incidents" for function in functions)
     start = "list_incidents, or with diagnose if there is no Incident" if has_incidents else "diagnose"
     server = _StrictServer(
         name, instructions=_INSTRUCTIONS.format(start=start), version=version(name), log_level="WARNING"
     )
+    server.diagnosis_schema = _build_result_schema(diagnosis_schema) if diagnosis_schema else None
     server.lenient_tools = frozenset(function.__name__ for function in functions)
 
     def add_tool(tool: Callable[..., Awaitable[Json]]) -> None:

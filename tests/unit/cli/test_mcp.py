@@ -175,6 +175,11 @@ async def test_bundle_server_has_typed_tools_and_a_concise_diagnosis() -> None:
         concise, verbose = await call(client, "diagnose"), await call(client, "diagnose", verbose=True)
         assert "takes pod, container" in (await client.call_tool("read_logs", {"name": "checkout"})).content[0].text
         assert await call(client, "diagnose", unknown=1) == concise
+        invalid = await client.call_tool("query_metrics", {})
+    assert invalid.is_error
+    assert "Field required; query_metrics takes" in invalid.content[0].text
+    assert "pydantic" not in invalid.content[0].text
+    assert "$ref" in schemas["diagnose"]["properties"]["hypotheses"]["items"]
     assert set(schemas) == {"diagnose", *TOOLS}
     assert all("$ref" in schemas[name]["properties"]["rows"]["items"] for name in TOOLS)
     assert (workloads["rows"][0]["object"], logs["id"]) == ("Deployment/store/checkout", "R2")
