@@ -41,9 +41,12 @@ class PagesHook(BuildHookInterface):  # type: ignore[type-arg]
         return [] if has_current_pages(Path(self.root)) or has_supported_node() else [_NODE_REQUIREMENT]
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
-        """Include the pages. Without them, the operator, the CLI and the API still work."""
+        """Include the manual and the pages. Without them, the operator, the CLI and the API still work."""
         if version == "editable":
             return
+        for page in sorted(Path(self.root, "docs").rglob("*.md")):  # The image's build context has none.
+            prefix = "incident_commander/data/" if self.target_name == "wheel" else ""
+            build_data["force_include"][str(page)] = prefix + page.relative_to(self.root).as_posix()
         try:
             build_pages(Path(self.root))
         except PagesError as error:

@@ -9,6 +9,7 @@ import typer
 
 from incident_commander.cli._help import TaskGroup
 from incident_commander.cli.commands import (
+    _docs,
     _stop,
     audit,
     bundle,
@@ -52,6 +53,7 @@ _USER_COMMANDS = (
     scorecard.app,
     decisions.app,
     _stop.app,
+    _docs.app,
 )
 _GROUPS = {
     "audit": audit.app,

@@ -119,7 +119,10 @@ def _read_policies(file: Path) -> list[NotificationPolicy]:
     items = [item for item in read_objects(file) if item.get("kind") == "NotificationPolicy"]
     if not items:
         raise CommandError(
-            tried, "the file contains no NotificationPolicy", "see docs/notifications.md", ExitCode.USAGE
+            tried,
+            "the file contains no NotificationPolicy",
+            "see `incident-commander docs notifications`",
+            ExitCode.USAGE,
         )
     try:
         return [read_as(NotificationPolicy, item, tried) for item in items]

@@ -20,7 +20,13 @@ from release.source import ROOT
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     root = tmp_path / "project"
     copied = ("pyproject.toml", "README.md", "LICENSE", ".gitignore", "release/pages.py", "console/.npmrc")
-    empty = ("crds/a", "runbooks/a", "operator/incident_commander/__init__.py", "console/node_modules/eslint")
+    empty = (
+        "docs/reference/a.md",
+        "crds/a",
+        "runbooks/a",
+        "operator/incident_commander/__init__.py",
+        "console/node_modules/eslint",
+    )
     for name in (*copied, *empty):
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_bytes((ROOT / name).read_bytes() if name in copied else b"")
@@ -61,6 +67,8 @@ def test_sdist_installs_without_node(project: Path, tmp_path: Path) -> None:
     assert not (extracted / "console/node_modules").exists()
     assert WheelBuilder(str(extracted)).config.dependencies == []
     assert build_and_read_page(extracted) == "first"
+    with zipfile.ZipFile(next(extracted.glob("dist/*.whl"))) as wheel:
+        assert "incident_commander/data/docs/reference/a.md" in wheel.namelist()
 
 
 def test_npm_failure_omits_outdated_pages_and_fails_a_release(project: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -80,7 +80,7 @@ def diagnose(
     `bundle` also reads kubectl cluster-info dump, troubleshoot.sh support bundles and OpenShift must-gather.
 
     -o wide adds metrics, alerts, the timeline, ruled-out causes and missing evidence. For the -o json schema, see
-    docs/reference/diagnosisreport.md.
+    `incident-commander docs reference/diagnosisreport`.
 
     Exits with 0 if a cause is found or everything is healthy, and with 1 if the result is unknown or inconclusive.
     """

@@ -80,7 +80,7 @@ def investigate(
     """Let a language model investigate (read-only).
 
     The model reads one namespace with your permissions. Claims that the data does not support are dropped. Exits with 1
-    if none remains. See docs/investigation.md.
+    if none remains. See `incident-commander docs investigation`.
     """
     from incident_commander.cli.investigate import work
     from incident_commander.cli.work.gather import Addresses

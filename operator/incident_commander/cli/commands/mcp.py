@@ -45,7 +45,7 @@ def mcp(
     """Serve read-only tools to an AI assistant.
 
     Runs a Model Context Protocol server on standard input and output, with your kubeconfig's permissions. It cannot
-    approve, undo or change anything. Needs the `mcp` extra; see docs/mcp.md.
+    approve, undo or change anything. Needs the `mcp` extra; see `incident-commander docs mcp`.
     """
     from incident_commander.cli.mcp_session import serve_stdio
     from incident_commander.cli.work.gather import Addresses, validate_url

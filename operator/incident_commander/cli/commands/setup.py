@@ -10,7 +10,7 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import command, group
 
-keys = group("Manage the agents' signing keys. Each private key is in a Secret, and its public key in the Agent.")
+keys = group("Manage the agents' signing keys.\n\nEach private key is in a Secret, and its public key in the Agent.")
 crds = group("Install or check this version's CRDs.")
 
 NamespaceOption = Annotated[str, typer.Option("--namespace", "-n", help="Namespace of the operator.")]

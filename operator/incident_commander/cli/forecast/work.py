@@ -17,7 +17,9 @@ from incident_commander.forecasting.history import MIN_SAMPLES
 from incident_commander.forecasting.result import Exhaustion, Prediction, Status
 from incident_commander.forecasting.usage import Usage, forecast_resource
 
-_NO_DATA_ADVICE = "check the namespace, query or file; docs/forecasting.md lists the exporters that each resource needs"
+_NO_DATA_ADVICE = (
+    "check the namespace, query or file; `incident-commander docs forecasting` lists the required exporters"
+)
 
 
 def print_forecast(dataset: Dataset, horizon_seconds: int, output: PageOutput) -> ExitCode:

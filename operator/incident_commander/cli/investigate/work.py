@@ -84,7 +84,7 @@ def _load_models(path: Path | None) -> Configuration:
         return load_investigation_models(Settings(language_models_file=path))
     except ConfigurationError as error:
         step = f"correct {path}" if path else "pass --models FILE"
-        advice = f"{step} (see docs/investigation.md), or use `diagnose`, which needs no model"
+        advice = f"{step} (see `incident-commander docs investigation`), or use `diagnose`, which needs no model"
         raise CommandError("investigate", str(error), advice, ExitCode.USAGE) from None
 
 
@@ -103,7 +103,7 @@ def _show(transcript: Transcript, outputs: Outputs) -> ExitCode:
         _save(outputs.transcript, transcript.model_dump_json(by_alias=True, indent=1))
         if outputs.draft_rule and not (investigation.cause and transcript.draft_rule):
             problem = "the answer has no cause that a log line or an Event supports"
-            raise CommandError("draft a rule", problem, "write one as in docs/diagnosis-rules.md")
+            raise CommandError("draft a rule", problem, "write one as in `incident-commander docs diagnosis-rules`")
         _save(outputs.draft_rule, transcript.draft_rule, "; review its pattern and add a remedy before you apply it")
     except CommandError as error:
         return fail(error, "save the result", "")

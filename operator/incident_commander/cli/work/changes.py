@@ -76,7 +76,11 @@ def _filter_versions(ctx: CommandContext, versions: Sequence[Version], target: s
     matching = {kind for kind in known if kind_name.lower() in _list_aliases(kind)}
     if not matching:
         suggestions = get_close_matches(kind_name.lower(), [kind.kind.lower() for kind in known], n=1)
-        advice = f"did you mean {suggestions[0]}?" if suggestions else "docs/changes.md lists the recorded kinds"
+        advice = (
+            f"did you mean {suggestions[0]}?"
+            if suggestions
+            else "`incident-commander docs changes` lists the recorded kinds"
+        )
         raise CommandError(
             f"list changes to {target!r}", f"{kind_name!r} is not a recorded kind", advice, ExitCode.USAGE
         )

@@ -1,0 +1,42 @@
+"""docs: print a page of the manual, which ships with the package."""
+
+from __future__ import annotations
+
+from difflib import get_close_matches
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from incident_commander.cli.options import command, group
+
+_PACKAGE = Path(__file__).resolve().parents[2]
+
+app = group()
+
+
+@command(app, "incident-commander docs operations | less", "incident-commander docs docs/reference/guards.md")
+def docs(page: Annotated[str, typer.Argument(help="Name or path of the page.")] = "index") -> None:
+    """Print a page of the manual, such as docs/install.md."""
+    from incident_commander.cli.work.failure import CommandError, ExitCode
+
+    pages = find_pages()
+    name = page.partition("#")[0].removeprefix("docs/").removesuffix(".md")
+    if name in pages:
+        typer.echo(pages[name].read_text(encoding="utf-8"), nl=False)
+        return
+    from incident_commander.cli.work.session import create_console
+
+    matches = get_close_matches(name, pages, n=1)
+    problem, advice = "there is no such page", f"did you mean {matches[0]}?" if matches else "omit it to list all pages"
+    if not pages:
+        problem, advice = "this build has no manual", "run the command outside the container image"
+    CommandError(f"print {page}", problem, advice).show(create_console(stderr=True))
+    raise typer.Exit(ExitCode.NOT_FOUND)
+
+
+def find_pages() -> dict[str, Path]:
+    """Return the manual's pages by name, from the installed package or else from the checkout."""
+    shipped = _PACKAGE / "data" / "docs"
+    folder = shipped if shipped.is_dir() else _PACKAGE.parents[1] / "docs"
+    return {path.relative_to(folder).with_suffix("").as_posix(): path for path in folder.rglob("*.md")}
