@@ -83,6 +83,8 @@ test.describe("after a cascade", () => {
     await page.getByRole("searchbox").fill("reports");
     await expect(getRows(page)).toHaveText([/orders/]);
     await getRows(page).getByRole("link").click();
+    await expect(getRegion(page, "Timeline")).toContainText("contained but not fixed");
+    await expect(page.getByText("find where a connection is not closed")).toHaveCount(1);
     const cost =
       (await getRegion(page, "Estimated impact")
         .getByText(/^[\d,.]+ USD$/)

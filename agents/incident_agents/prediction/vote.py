@@ -69,12 +69,7 @@ def _weigh_waiting(plan: Plan, projection: Outlook | None, health: WorkloadHealt
         detail = "its resource usage is falling" if _is_usage_falling(projection) else "the plan is high risk"
         message = f"{health.target} is healthy and {detail}: acting would disrupt it needlessly"
         return Ballot(Decision.REJECT, VoteReason.WAITING_IS_BETTER, message)
-    low_risk = plan.risk is Risk.LOW
-    summary = (
-        "neither waiting nor acting appears harmful"
-        if low_risk
-        else "not enough evidence to compare acting with waiting"
-    )
+    summary = "pod health and resource usage alone do not show whether acting or waiting is worse"
     return Ballot(Decision.ABSTAIN, VoteReason.NOTHING_TO_COMPARE, f"{summary}: {_describe_health(health)}")
 
 

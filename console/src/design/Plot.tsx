@@ -1,7 +1,7 @@
 import { lazy, Suspense } from "react";
 import type { Schemas } from "../api/client";
 import { Badge } from "./Badge";
-import { formatTime } from "./format";
+import { AXIS_UNITS, formatTime } from "./format";
 import { Loading } from "./Loading";
 
 const PlotCanvas = lazy(() => import("./PlotCanvas"));
@@ -11,6 +11,9 @@ export function Plot({ plot }: { plot: Schemas["PlotBlock"] }) {
     <figure className="stack tight">
       <figcaption>
         <strong>{plot.title}</strong>
+        {!AXIS_UNITS.includes(plot.unit) && !plot.title.includes(plot.unit) && (
+          <span className="muted"> ({plot.unit})</span>
+        )}
       </figcaption>
       <Suspense fallback={<Loading />}>
         <PlotCanvas plot={plot} />

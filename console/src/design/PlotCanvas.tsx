@@ -2,7 +2,7 @@ import { useEffect, useRef } from "react";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import type { Schemas } from "../api/client";
-import { formatBytes, formatNumber, formatTime, NO_VALUE } from "./format";
+import { AXIS_UNITS, formatBytes, formatNumber, formatTime, NO_VALUE } from "./format";
 import { readToken, useTheme } from "./theme";
 
 type PlotBlock = Schemas["PlotBlock"];
@@ -15,6 +15,12 @@ function formatSample(value: number | null | undefined, unit: string): string {
   if (unit === "bytes") return formatBytes(value);
   if (unit === "ratio") return `${formatNumber(value * 100)}%`;
   return `${formatNumber(value)} ${unit === "seconds" ? "s" : unit}`;
+}
+
+const COMPACT_NUMBER = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
+
+function formatTick(value: number, unit: string): string {
+  return AXIS_UNITS.includes(unit) ? formatSample(value, unit) : COMPACT_NUMBER.format(value);
 }
 
 function describePlot({ series, unit }: PlotBlock): string {
@@ -64,7 +70,7 @@ function buildOptions({ series, unit, markers }: PlotBlock, width: number): uPlo
         ...axis,
         size: 68,
         incrs: unit === "bytes" ? Array.from({ length: 50 }, (_, power) => 2 ** power) : undefined,
-        values: (_, ticks) => ticks.map((tick) => formatSample(tick, unit)),
+        values: (_, ticks) => ticks.map((tick) => formatTick(tick, unit)),
       },
     ],
     series: [

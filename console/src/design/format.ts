@@ -50,3 +50,6 @@ export function humanize(constant: string): string {
       .replace(/([a-z])([A-Z])/g, "$1 $2"),
   );
 }
+
+/** The units whose symbol fits on a plot's axis. Any other unit goes in the title. */
+export const AXIS_UNITS = ["bytes", "ratio", "seconds"];

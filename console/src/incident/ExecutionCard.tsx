@@ -2,6 +2,7 @@ import type { Schemas } from "../api/client";
 import { Card } from "../design/Card";
 import { formatTime, humanize } from "../design/format";
 import { StatusItem } from "../design/StatusItem";
+import { omitAdvice } from "./advice";
 
 const TONES = {
   Intended: "info",
@@ -14,7 +15,7 @@ const TONES = {
   UndoFailed: "bad",
 } as const;
 
-export function ExecutionCard({ incident: { attempts, guards } }: { incident: Schemas["IncidentDetail"] }) {
+export function ExecutionCard({ incident: { attempts, guards, plan } }: { incident: Schemas["IncidentDetail"] }) {
   if (!attempts.length && !guards.length) return null;
   const passed = guards.filter(({ allowed }) => allowed);
   return (
@@ -23,7 +24,7 @@ export function ExecutionCard({ incident: { attempts, guards } }: { incident: Sc
         {attempts.length === 0 && <li className="muted">No change has been attempted.</li>}
         {attempts.map(({ id, runbook, outcome, startedAt, message }) => (
           <StatusItem key={id} name={runbook} status={humanize(outcome)} tone={TONES[outcome]}>
-            {formatTime(startedAt)} · {message}
+            {formatTime(startedAt)} · {omitAdvice(message, plan)}
           </StatusItem>
         ))}
         {guards

@@ -88,7 +88,7 @@ export default function IncidentPage() {
             </div>
             <div className="grid">
               <ChangesCard incident={incident.summary} />
-              <TimelineCard incident={incident.summary} />
+              <TimelineCard incident={incident} />
             </div>
           </>
         )}

@@ -8,7 +8,15 @@ import { StatusItem } from "../design/StatusItem";
 import { PlanSteps } from "./PlanSteps";
 import { RepositoryChange } from "./RepositoryChange";
 
-export function PlanCard({ incident: { plan, rejectedPlans } }: { incident: Schemas["IncidentDetail"] }) {
+export function PlanCard({
+  incident: { plan, rejectedPlans, nextSteps, summary },
+}: {
+  incident: Schemas["IncidentResponse"];
+}) {
+  const shortenAdvice = (step: Schemas["StepView"]) =>
+    step.verb === "None" && summary.outcome && nextSteps.some((text) => text.includes(step.summary))
+      ? { ...step, summary: "escalate to on-call with the advice above" }
+      : step;
   return (
     <Card title="Plan" actions={plan && <Badge>{plan.risk} risk</Badge>}>
       {plan ? (
@@ -18,7 +26,7 @@ export function PlanCard({ incident: { plan, rejectedPlans } }: { incident: Sche
               <strong>Proposal only.</strong> {plan.proposalReason}
             </Notice>
           )}
-          <PlanSteps steps={plan.steps} />
+          <PlanSteps steps={plan.steps.map(shortenAdvice)} />
           {plan.repository && <RepositoryChange change={plan.repository} />}
           <Facts
             items={{

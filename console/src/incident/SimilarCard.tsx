@@ -16,7 +16,11 @@ export function SimilarCard({ incident }: { incident: IncidentRef }) {
             {summary ? (
               <p>{summary}</p>
             ) : (
-              items.length + gaps.length === 0 && <p className="muted">No similar Incident is on record.</p>
+              items.length + gaps.length === 0 && (
+                <p className="muted">
+                  No similar Incident is on record in namespace {incident.namespace}. Other namespaces are not searched.
+                </p>
+              )
             )}
             {items.length > 0 && (
               <ul className="divided">

@@ -1,18 +1,19 @@
 import { useState } from "react";
-import type { IncidentRef } from "../api/client";
+import type { Schemas } from "../api/client";
 import { useIncidentPart } from "../api/queries";
 import { Async } from "../design/Async";
 import { Button } from "../design/Button";
 import { Card } from "../design/Card";
 import { formatDateTime, formatTime, humanize } from "../design/format";
 import { Gaps } from "../design/Gaps";
+import { omitAdvice } from "./advice";
 import { findPhaseChanges } from "./PhaseTrail";
 
 const USER_EVENTS = ["NoteAdded", "ClosedByUser", "TakenOver"];
 
-export function TimelineCard({ incident }: { incident: IncidentRef }) {
+export function TimelineCard({ incident: { summary, plan } }: { incident: Schemas["IncidentDetail"] }) {
   const [showsAll, setShowsAll] = useState(false);
-  const query = useIncidentPart(incident, "timeline");
+  const query = useIncidentPart(summary, "timeline");
   const entries = query.data?.items ?? [];
   const keyMoments = new Set([
     entries[0],
@@ -44,7 +45,7 @@ export function TimelineCard({ incident }: { incident: IncidentRef }) {
                       </time>
                       <div>
                         <strong>{humanize(entry.reason)}</strong> <span className="muted small">{entry.actor}</span>
-                        <p className="muted">{entry.message}</p>
+                        <p className="muted">{showsAll ? entry.message : omitAdvice(entry.message, plan)}</p>
                       </div>
                     </li>
                   ),

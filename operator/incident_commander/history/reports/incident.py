@@ -179,7 +179,8 @@ def list_markers(incident: Incident, context: ReportContext) -> list[Marker]:
     ]
     if incident.status.finished_at is not None:
         points.append(Marker(incident.status.finished_at, "end"))
-    return sorted(points, key=lambda marker: marker.at)
+    # An undo that closes the Incident has two timeline entries.
+    return sorted(dict.fromkeys(points), key=lambda marker: marker.at)
 
 
 def _build_summary(incident: Incident, past: Sequence[Similar]) -> Iterator[tuple[str, str]]:
