@@ -63,7 +63,7 @@ def test_console_accepts_the_rendered_settings(full: Manifests) -> None:
     assert read_env(full["Deployment/coordinator"])["INCIDENT_COMMANDER_CONSOLE_URL"] == URL
 
 
-def test_constrained_impersonation_writes_only_incidents(full: Manifests) -> None:
+def test_constrained_impersonation_writes_only_incidents_and_the_breaker(full: Manifests) -> None:
     grants = {
         (verb, resource): rule.get("resourceNames")
         for kind in ("ClusterRole", "Role")
@@ -79,6 +79,7 @@ def test_constrained_impersonation_writes_only_incidents(full: Manifests) -> Non
         ("impersonate:user-info", "groups"): ["sre"],
         ("impersonate-on:user-info:create", "incidents"): None,
         ("impersonate-on:user-info:patch", "incidents"): None,
+        ("impersonate-on:user-info:patch", "configmaps"): ["incident-commander-circuit-breaker"],
     }
     assert "incident-commander-changes-detection-0" in grants["impersonate-on:user-info:get", "configmaps"]
 

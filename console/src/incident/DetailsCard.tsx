@@ -1,13 +1,15 @@
 import { BASE_PATH, incidentPath, type Schemas } from "../api/client";
+import { useMe } from "../api/queries";
 import { Card } from "../design/Card";
 import { Facts } from "../design/Facts";
 import { capitalize, formatDateTime, formatDuration } from "../design/format";
 import { SeverityBadge } from "./badges";
 
-const REPORT_FORMATS = ["PDF", "HTML", "Markdown", "JSON"];
+const REPORT_FORMATS = ["HTML", "Markdown", "JSON"];
 
 export function DetailsCard({ incident }: { incident: Schemas["IncidentDetail"] }) {
   const { summary, snooze, policy, mode, description, recovery } = incident;
+  const formats = useMe().data?.supportsPdf ? ["PDF", ...REPORT_FORMATS] : REPORT_FORMATS;
   return (
     <Card title="Details">
       {description && <p>{capitalize(description)}</p>}
@@ -27,7 +29,7 @@ export function DetailsCard({ incident }: { incident: Schemas["IncidentDetail"] 
           Mode: mode,
           Report: (
             <span className="row">
-              {REPORT_FORMATS.map((format) => (
+              {formats.map((format) => (
                 <a
                   key={format}
                   download

@@ -5,7 +5,6 @@ import { useStream } from "../live/useStream";
 import { AgentNotice } from "./AgentNotice";
 import { AgentsCard } from "./AgentsCard";
 import { Attention } from "./Attention";
-import { BreakerNotice } from "./BreakerNotice";
 import { DeliveryCard } from "./DeliveryCard";
 import { IncidentsCard } from "./IncidentsCard";
 import { LearningCard } from "./LearningCard";
@@ -26,7 +25,6 @@ export default function OpsPage() {
         <TriggerButton />
       </PageHeader>
       <ConnectionNotice connection={connection} />
-      <BreakerNotice />
       <PauseNotice />
       <AgentNotice />
       <Attention />

@@ -6,6 +6,8 @@ import { DemoBar } from "../demo/DemoBar";
 import { Empty } from "../design/Empty";
 import { Loading } from "../design/Loading";
 import { PageHeader } from "../design/PageHeader";
+import { StopBanner } from "../stop/StopBanner";
+import { StopButton } from "../stop/StopButton";
 import { Account } from "./Account";
 import { Brand } from "./Brand";
 import { ErrorBoundary } from "./ErrorBoundary";
@@ -32,11 +34,13 @@ export function Shell({ me }: { me: Schemas["Me"] }) {
         </a>
         <Brand />
         <Navigation />
+        <StopButton />
         <Account me={me} />
       </header>
       <div>
         {me.simulated && <DemoBar />}
         <main id="main" className="stack" ref={main} tabIndex={-1}>
+          <StopBanner />
           <ErrorBoundary key={location}>
             <Suspense fallback={<Loading />}>
               <Switch>

@@ -76,7 +76,9 @@ class EmergencyStop:
         if not breaker.tripped:
             return False
         if breaker.tripped_at != stopped_at:
-            raise StaleRequest("fixes were stopped again in the meantime", "read the new reason, then retry", "")
+            raise StaleRequest(
+                "the stop in effect is not the one that you saw", "read its time and reason, then retry", ""
+            )
         data: dict[str, str | None] = {
             "state": "Closed",
             "reason": "",

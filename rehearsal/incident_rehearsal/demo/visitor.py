@@ -10,12 +10,13 @@ from typing import TypeVar
 
 from starlette.requests import HTTPConnection
 
-from incident_commander.api.kinds import INCIDENT
+from incident_commander.api.kinds import CONFIG_MAP, INCIDENT
 from incident_commander.errors import Forbidden
 from incident_commander.gateway.identity.origin import check_origin
 from incident_commander.gateway.rest.backend import Caller
 from incident_commander.gateway.rest.models import AuthMode
 from incident_commander.gateway.settings import is_loopback
+from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.ports import Query, Series
 from incident_rehearsal.clock import VirtualClock
 from incident_rehearsal.cluster import RehearsedCluster
@@ -29,14 +30,19 @@ _T = TypeVar("_T")
 
 
 class VisitorCluster(RehearsedCluster):
-    """A client that may read everything, and write Incidents outside the read-only namespace."""
+    """A client that may read everything, stop fixes, and write Incidents outside the read-only namespace."""
 
     def __init__(self, world: World) -> None:
         super().__init__(world.api, world.kubelet, world.audit, world.faults, random.Random(0), VISITOR)
 
     def _send_request(self, call: Call, handle: Callable[[], _T]) -> _T:
         """Enforce the demo user's permissions and run the request without latency, faults or auditing."""
-        if call.writes and (call.resource != INCIDENT.resource or call.namespace == READ_ONLY_NAMESPACE):
+        is_stop = (call.resource, call.name) == (CONFIG_MAP.resource, BREAKER_CONFIG_MAP)
+        if (
+            call.writes
+            and not is_stop
+            and (call.resource != INCIDENT.resource or call.namespace == READ_ONLY_NAMESPACE)
+        ):
             raise Forbidden(f'User "{VISITOR}" cannot {call.verb} {call.resource} in the namespace "{call.namespace}"')
         return handle()
 

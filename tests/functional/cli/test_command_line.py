@@ -16,6 +16,7 @@ import pytest
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import ApprovalState, Consensus, Phase, RoundDecision
 from incident_commander.api.meta import format_time
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Statement, Vote
@@ -25,6 +26,11 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.consensus.envelope import sign
 from incident_commander.consensus.keys import SigningKey
 from incident_commander.consensus.membership import list_members, quorum, tolerated_faults
+from incident_commander.decisions._emergency_stop import STOP_ROLE
+from incident_commander.guards.breaker import parse_breaker
+from incident_commander.guards.gather import BREAKER_CONFIG_MAP
+from tests.functional.console.accounts import read_token
+from tests.functional.console.server import run_console
 from tests.functional.installed import GROUP_PATH, INCIDENTS, MERGE_PATCH, Installed, wait
 from tests.unit.consensus.council import plan
 from tests.unit.gateway.rest.harness import VIEWS
@@ -268,3 +274,39 @@ def test_the_console_works_with_permissions_in_one_namespace(
     assert process.returncode == 0
     stored = installed_cluster.plane.request("GET", f"{INCIDENTS.format(installed_namespace)}/{waiting}")
     assert stored["spec"]["approval"]["approver"] == user.name
+
+
+async def test_the_emergency_stop_needs_only_its_role_in_the_cli_and_the_console(
+    installed_cluster: Installed, installed_namespace: str
+) -> None:
+    user = Person(installed_cluster, installed_namespace)
+    assert STOP_ROLE in user.run("stop", expect=4).stderr
+    async with run_console(installed_cluster.plane.kubeconfig, auth="token") as console:
+        console.headers["Authorization"] = f"Bearer {read_token(user.kubeconfig)}"
+        assert (await console.post("/api/v1/stop", json={})).status_code == 403
+        installed_cluster.kubectl(
+            "create", "rolebinding", "stop", f"--role={STOP_ROLE}", f"--user={user.name}", "-n", OPERATOR_NAMESPACE
+        ).check_returncode()
+        client = installed_cluster.service_account("person", installed_namespace)
+        wait(
+            "the binding is not effective",
+            lambda: client.may("get", "configmaps", OPERATOR_NAMESPACE, BREAKER_CONFIG_MAP),
+        )
+        assert not client.may("create", "configmaps", OPERATOR_NAMESPACE)
+
+        user.run("stop", "--reason", "failover")
+        (stop,) = (await console.post("/api/v1/stop", json={"reason": "repeated"})).json()["items"]
+        assert (stop["stoppedBy"], stop["reason"]) == (user.name, "failover")
+        path = f"/api/v1/namespaces/{OPERATOR_NAMESPACE}/configmaps/{BREAKER_CONFIG_MAP}"
+        stored = installed_cluster.service_account("executor").request("GET", path)
+        assert parse_breaker(stored["data"]).tripped
+        # Helm, Argo CD and Flux revert or prune only objects that they render or that have their metadata.
+        assert not stored["metadata"].keys() & {"labels", "annotations", "ownerReferences"}
+
+        seen = {"stoppedAt": stop["stoppedAt"]}
+        for _ in range(2):
+            assert (await console.post("/api/v1/resume", json=seen)).json()["items"] == []
+        assert (await console.post("/api/v1/stop", json={})).json()["items"]
+        assert (await console.post("/api/v1/resume", json=seen)).status_code == 409
+        user.run("resume", "--yes")
+        assert (await console.get("/api/v1/stops")).json()["items"] == []

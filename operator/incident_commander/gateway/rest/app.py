@@ -21,14 +21,23 @@ from incident_commander.gateway.rest.middleware import BasePath, RequestGuard
 from incident_commander.gateway.rest.openapi import build_openapi
 from incident_commander.gateway.rest.pages import STATIC_DIRECTORY, Pages
 from incident_commander.gateway.rest.problems import build_problem_response
-from incident_commander.gateway.rest.routes import ask, decisions, demo, incidents, installation, public, scorecard
+from incident_commander.gateway.rest.routes import (
+    _emergency_stop,
+    ask,
+    decisions,
+    demo,
+    incidents,
+    installation,
+    public,
+    scorecard,
+)
 
 
 def create_api(routers: Sequence[APIRouter] = ()) -> FastAPI:
     """Create the API routes without a backend. The additional ``routers`` authenticate their own requests."""
     app = FastAPI(openapi_url=None, redirect_slashes=False, generate_unique_id_function=lambda route: route.name)
-    for router in (incidents.router, decisions.router, ask.router, installation.router, scorecard.router, demo.router):
-        app.include_router(router, prefix="/api/v1", dependencies=[Depends(authenticate)])
+    for module in (incidents, decisions, _emergency_stop, ask, installation, scorecard, demo):
+        app.include_router(module.router, prefix="/api/v1", dependencies=[Depends(authenticate)])
     for router in routers:
         app.include_router(router)
     return app

@@ -33,12 +33,17 @@ async def build_download(document: Document, file_format: ReportFormat, stem: st
     return Response(content, 200, {"Content-Disposition": f'attachment; filename="{stem}.{suffix}"'}, media_type)
 
 
+def is_pdf_supported() -> bool:
+    """Return True if the ``pdf`` extra is installed."""
+    return find_spec("reportlab") is not None
+
+
 def _render(document: Document, file_format: ReportFormat) -> str | bytes:
     if file_format == "json":
         return build_document_view(document).model_dump_json(by_alias=True)
     if file_format != "pdf":
         return render_page(document) if file_format == "html" else render_markdown(document)
-    if find_spec("reportlab") is None:
+    if not is_pdf_supported():
         raise ApiError(
             406, "FormatUnavailable", "PDF support is not installed", "pip install 'incident-commander[pdf]'"
         )

@@ -215,6 +215,8 @@ class Me(View):
     """Whether all data comes from the simulator."""
     version: str
     now: Timestamp
+    supports_pdf: bool = False
+    """Whether reports can be downloaded as PDF, which needs the `pdf` extra."""
 
 
 class HealthSummary(View):

@@ -152,3 +152,16 @@ async def test_statistics_are_incomplete_while_an_ended_incident_has_no_record()
     assert not (await fetch(client, "/api/v1/statistics"))["isIncomplete"]
     cluster.put(kinds.INCIDENT, incident().to_json() | {"status": {"finishedAt": format_time(NOW)}})
     assert (await fetch(client, "/api/v1/statistics"))["isIncomplete"]
+
+
+async def test_stops_hide_other_namespaces_and_their_incidents() -> None:
+    cluster = store(incident())
+    data = dict.fromkeys(("state", "shop.state", "bank.state"), "Tripped")
+    data["reason"] = "3 of the last 5 attempts failed or were undone: bank/web (Failed)"
+    cluster.put(
+        kinds.CONFIG_MAP, {"metadata": {"namespace": OPERATOR_NAMESPACE, "name": BREAKER_CONFIG_MAP}, "data": data}
+    )
+    async with connect(Identity(cluster, namespaces=["shop"])) as client:
+        stops = (await fetch(client, "/api/v1/stops"))["items"]
+    assert [stop["namespace"] for stop in stops] == [None, "shop"]
+    assert "bank" not in str(stops)

@@ -11,7 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.gateway.rest.dependencies import BackendDep, CallerDep, ReaderDep
-from incident_commander.gateway.rest.downloads import DOWNLOAD_RESPONSES, build_download
+from incident_commander.gateway.rest.downloads import DOWNLOAD_RESPONSES, build_download, is_pdf_supported
 from incident_commander.gateway.rest.listing import summarize_health
 from incident_commander.gateway.rest.models import (
     HealthSummary,
@@ -40,6 +40,7 @@ async def get_me(backend: BackendDep, caller: CallerDep) -> Me:
         simulated=backend.demo is not None,
         version=version("incident-commander"),
         now=backend.now(),
+        supports_pdf=is_pdf_supported(),
     )
 
 

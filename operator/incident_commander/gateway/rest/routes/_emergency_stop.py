@@ -1,0 +1,98 @@
+"""Routes that show, start and end an emergency stop, always as the caller."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from fastapi import APIRouter
+from pydantic import Field
+
+from incident_commander.api.meta import Timestamp
+from incident_commander.api.stored_text import strip_incident_names
+from incident_commander.decisions._emergency_stop import (
+    MAX_REASON_LENGTH,
+    RESUME_EFFECTS,
+    STOP_EFFECTS,
+    STOP_ROLE,
+    EmergencyStop,
+    StopRequest,
+)
+from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.gateway.rest.deciding import FIELD_MANAGER
+from incident_commander.gateway.rest.dependencies import BackendDep, CallerDep
+from incident_commander.gateway.rest.models import Input, Namespace
+from incident_commander.gateway.rest.reader import require_role
+from incident_commander.guards.gather import read_breaker
+from incident_commander.views.base import View
+
+router = APIRouter(tags=["Decisions"])
+
+
+class StopBody(Input):
+    """A request to stop all fixes."""
+
+    reason: Annotated[str, Field(max_length=MAX_REASON_LENGTH)] = ""
+
+
+class ResumeBody(StopBody):
+    """A request to end one stop."""
+
+    namespace: Namespace | None = None
+    """Omit it for the cluster-wide stop."""
+    stopped_at: Timestamp | None = None
+    """The `stoppedAt` of the stop that the user saw."""
+
+
+class Stop(View):
+    """A tripped circuit breaker."""
+
+    namespace: str | None
+    """Null for the whole cluster."""
+    stopped_by: str
+    """Empty unless a user requested an emergency stop."""
+    stopped_at: Timestamp | None
+    reason: str
+
+
+class StopList(View):
+    """The stops in effect, and the consequences of stopping and resuming."""
+
+    items: list[Stop]
+    stop_effects: list[str]
+    resume_effects: list[str]
+
+
+@router.get("/stops")
+async def list_stops(backend: BackendDep, caller: CallerDep) -> StopList:
+    """List where fixes are stopped. Requires Role incident-commander-status-reader."""
+    with require_role(f"Role incident-commander-status-reader in namespace {backend.operator_namespace}"):
+        breaker, _ = await read_breaker(caller.cluster, backend.operator_namespace)
+    items = [
+        Stop(
+            namespace=scope,
+            stopped_by=state.tripped_by,
+            stopped_at=state.tripped_at,
+            reason=redact(strip_incident_names(state.reason)),
+        )
+        for scope, state in [(None, breaker), *sorted(breaker.namespaces.items())]
+        if state.tripped and (scope is None or await backend.access.is_allowed(caller, "list", scope))
+    ]
+    return StopList(items=items, stop_effects=list(STOP_EFFECTS), resume_effects=list(RESUME_EFFECTS))
+
+
+@router.post("/stop")
+async def stop_fixes(body: StopBody, backend: BackendDep, caller: CallerDep) -> StopList:
+    """Stop fixes in all namespaces. Idempotent. Requires Role incident-commander-emergency-stop."""
+    request = StopRequest(caller.name, body.reason, None, backend.now())
+    with require_role(f"Role {STOP_ROLE} in namespace {backend.operator_namespace}"):
+        await EmergencyStop(caller.cluster, backend.operator_namespace, FIELD_MANAGER).stop(request)
+    return await list_stops(backend, caller)
+
+
+@router.post("/resume")
+async def resume_fixes(body: ResumeBody, backend: BackendDep, caller: CallerDep) -> StopList:
+    """End a stop. Idempotent; 409 if a later stop replaced it. Requires Role incident-commander-emergency-stop."""
+    request = StopRequest(caller.name, body.reason, body.namespace, backend.now())
+    with require_role(f"Role {STOP_ROLE} in namespace {backend.operator_namespace}"):
+        await EmergencyStop(caller.cluster, backend.operator_namespace, FIELD_MANAGER).resume(request, body.stopped_at)
+    return await list_stops(backend, caller)
