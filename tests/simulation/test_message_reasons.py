@@ -35,7 +35,7 @@ async def test_approval_request_gives_its_reason() -> None:
     assert "UTC ()" not in await run_command(shop, "report")
 
 
-@pytest.mark.parametrize(("key", "command"), [("state", "reset --reason"), ("shop.state", "reset -n shop --reason")])
+@pytest.mark.parametrize(("key", "command"), [("state", "incident resume"), ("shop.state", "resume -n shop")])
 async def test_escalation_names_the_tripped_breaker(key: str, command: str) -> None:
     shop = Shop()
     breaker = {"metadata": {"name": "incident-commander-circuit-breaker"}, "data": {key: "Tripped"}}

@@ -227,7 +227,7 @@ groups:
           runbook_url: docs/runbooks/alerts/IncidentCommanderCircuitBreakerTripped.md
           summary: The circuit breaker has tripped; remediation is stopped.
           description: >-
-            Too many recent attempts failed or were undone. The circuit breaker must be reset manually.
+            A user ran the emergency stop, or too many recent fixes failed. See kubectl incident breaker status.
       - alert: IncidentCommanderNamespaceBreakerTripped
         expr: max(incident_commander_namespace_circuit_breakers{state="Tripped"}) > 0
         labels: {severity: warning}

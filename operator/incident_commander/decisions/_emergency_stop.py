@@ -27,11 +27,11 @@ STOP_EFFECTS = (
     "No fix starts, even an approved one. Its Incident escalates to on-call.",
     "A running fix stops before its next step, and a partly applied fix is undone.",
     "Applied fixes stay. They are still verified, and undone if they fail.",
-    "Diagnosis, paging and manual undo continue. Open pull requests can still be merged.",
+    "Diagnosis, paging and manual undo continue. Pull requests stay open.",
 )
 RESUME_EFFECTS = (
     "Plans that were queued before the stop are planned and voted on again.",
-    "Plans that were refused during the stop do not run. For a new plan, trigger an Incident.",
+    "Plans that were refused during the stop do not run. A new Incident gets a new plan.",
     "Earlier failed fixes no longer count towards the circuit breaker.",
 )
 _MAX_CONFLICT_RETRIES = 4

@@ -37,16 +37,18 @@ def describe_blocker(incident: Incident, program: str = "kubectl incident") -> s
     ref, reasons = incident.spec.target_ref, list_blocking_reasons(incident)
     if "NamespaceBreakerTripped" in reasons:
         resume = f"{program} resume -n {incident.metadata.namespace}"
-        return f"an emergency stop or the circuit breaker blocked the fix: `{resume}` allows fixes in this namespace"
+        return (
+            f"an emergency stop or the circuit breaker blocked the fix; to resume fixes in this namespace: `{resume}`"
+        )
     if "BreakerTripped" in reasons:
-        return f"an emergency stop or the circuit breaker blocked the fix: `{program} resume` allows future fixes"
+        return f"an emergency stop or the circuit breaker blocked the fix; to resume fixes: `{program} resume`"
     if get_user_undo(incident) is not None and (steps := incident.status.execution.attempts[-1].steps):
-        return f"the undo blocks further fixes: `{format_allow_command(steps[0].target)}` re-enables remediation"
+        return f"the undo blocks further fixes; to re-enable them: `{format_allow_command(steps[0].target)}`"
     if UNDONE_BY_PERSON in reasons and ref is not None:
         subject = next((top.object for top in incident.status.hypotheses[:1] if top.object), ref)
-        return f"a user reverted an earlier fix: `{format_allow_command(subject)}` re-enables remediation"
+        return f"a user reverted an earlier fix; to re-enable fixes: `{format_allow_command(subject)}`"
     if "NotOptedIn" in reasons and ref is not None:
         where = f" -n {ref.namespace}" if ref.namespace else ""
         label = f"kubectl label {ref.kind.lower()} {ref.name}{where} {LABEL_MANAGED}=true"
-        return f"its target is not opted in: `{label}` allows future fixes"
+        return f"its target is not opted in; to allow future fixes: `{label}`"
     return ""

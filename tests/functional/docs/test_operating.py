@@ -60,7 +60,7 @@ def test_a_bundle_is_written_diagnosed_and_verified(incident: Shell) -> None:
 
 
 def test_an_operator_at_work_is_looked_at_backed_up_and_stopped(incident: Shell) -> None:
-    run(incident, "operations", "backup", "breaker", "breaker-reset")
+    run(incident, "operations", "backup", "breaker", "breaker-reset", "emergency-stop")
     saved = {name: (incident.folder / name).read_text() for name in ("rules.yaml", "keys.yaml", "incidents.yaml")}
     assert "kind: Agent" in saved["rules.yaml"]
     assert len(yaml.safe_load(saved["incidents.yaml"])["items"]) >= 1

@@ -25,8 +25,11 @@ _TITLES = {"cpu_usage": "CPU usage", "request_latency_milliseconds": "Request la
 def build_plots(context: ReportContext, markers: Sequence[Marker]) -> list[Plot]:
     """Return plots of the series that vary or have a limit, starting with those that the diagnosis cites."""
     plots = []
+    named = [_merge_pods(result.series) for result in context.measured if result.query.name and result.is_evidence]
     for result in sorted(context.measured, key=lambda result: not result.is_evidence):
         merged = _merge_pods(result.series, is_additive=result.query.name == "request_rate")
+        if not result.query.name and merged in named:
+            continue  # The same data is plotted with a title and a unit.
         limits = _label_series(_merge_pods(result.limits)[:_MAX_SERIES])
         if (
             series := merged[:_MAX_SERIES]
