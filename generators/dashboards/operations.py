@@ -79,6 +79,7 @@ OPERATIONS = Dashboard(
                     Unit.SHORT,
                     [
                         Target(recent(gateway.GATEWAY_POLLS, ("result",)), "{{result}}"),
+                        Target(most(gateway.GATEWAY_POLL_ERRORS), "errors in the latest poll"),
                         Target(most(gateway.GATEWAY_POLL_BACKLOG), "backlog"),
                     ],
                     width=24,
