@@ -6,6 +6,7 @@ import re
 import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from ipaddress import ip_network
 from typing import Any
 
 from incident_commander.api import kinds
@@ -73,6 +74,7 @@ def build_setup(stack: Stack, namespace: Object, image: str = "") -> Setup:
     else:
         advice = "pass --alertmanager-url with a URL that pods can reach, or use the webhook (docs/alertmanager.md)"
         setup.findings.append(warn("Discovery", "found no Alertmanager, so these values receive no alerts", advice))
+    _restrict_egress(setup, stack)
     _add_grafana(setup, stack)
     _add_gitops(setup, stack)
     return setup
@@ -93,6 +95,32 @@ def _add_server(setup: Setup, stack: Stack, endpoint: Endpoint, name: str, names
     if endpoint.service and endpoint.url.startswith("https:"):
         advice = "add its CA and any token to the values (charts/incident-commander/README.md)"
         setup.findings.append(warn("Discovery", f"{endpoint.url} uses TLS", advice))
+
+
+def _restrict_egress(setup: Setup, stack: Stack) -> None:
+    """Limit the API server's rule, unless it runs outside the nodes: a managed control plane changes its addresses."""
+    service, endpoints = (
+        next((o for o in stack.objects[kind] if (fields.namespace(o), fields.name(o)) == ("default", "kubernetes")), {})
+        for kind in (kinds.SERVICE, kinds.ENDPOINT_SLICE)
+    )
+    addresses = {a for entry in fields.items(endpoints, "endpoints") for a in fields.get_strings(entry, "addresses")}
+    if not addresses:
+        return
+    ports = {443, *(port["port"] for port in fields.items(endpoints, "ports"))}
+    setup.set_value("networkPolicies.apiServerPorts", sorted(ports))
+    nodes = {a.get("address") for node in stack.objects[kinds.NODE] for a in fields.items(node, "status", "addresses")}
+    if "cilium-operator" in map(fields.name, stack.workloads):
+        setup.set_value("networkPolicies.cilium", True)
+    elif addresses <= nodes:
+        addresses.update(fields.get_strings(service, "spec", "clusterIPs"))
+        peers = [{"ipBlock": {"cidr": str(ip_network(address))}} for address in sorted(addresses)]
+        setup.set_value("networkPolicies.apiServerTo", peers)
+        advice = "if those nodes can be replaced, put their subnets in networkPolicies.apiServerTo"
+        setup.findings.append(warn("Egress", "the values allow only the API server's current addresses", advice))
+    else:
+        message = "the API server's addresses may change, so its ports stay open to every host"
+        advice = "put the control plane's subnets in networkPolicies.apiServerTo (docs/network-policies.md)"
+        setup.findings.append(warn("Egress", message, advice))
 
 
 def _replace_default(default_key: str, labels: Mapping[str, str]) -> dict[str, str | None]:

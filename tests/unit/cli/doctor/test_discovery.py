@@ -11,7 +11,7 @@ from incident_commander.cli.work.failure import CommandError
 from incident_commander.doctor._examination import check_before_installation
 from incident_commander.doctor.facts import Unread
 from incident_commander.doctor.inputs import DoctorOptions
-from tests.unit.cli.doctor.stacks import Servers, discover, grafana, operator_stack, server, service
+from tests.unit.cli.doctor.stacks import Servers, build, discover, grafana, operator_stack, server, service
 from tests.unit.cli.doctor.test_checks import installation
 
 STACK_URL = "http://obs-kube-prometheus-stack-prometheus.monitoring.svc:9090"
@@ -122,3 +122,22 @@ async def test_edited_values_are_kept_and_the_command_targets_the_same_cluster(t
     path.write_text("edited: true")
     with pytest.raises(CommandError, match="other content"):
         write_values(setup, path)
+
+
+@pytest.mark.parametrize(
+    ("node_address", "workload", "expected"),
+    [
+        ("192.0.2.1", "web", {"apiServerTo": [{"ipBlock": {"cidr": c}} for c in ("192.0.2.1/32", "fd00::1/128")]}),
+        ("192.0.2.1", "cilium-operator", {"cilium": True}),
+        ("192.0.2.9", "web", {}),
+    ],
+)
+async def test_egress_is_restricted_unless_the_control_plane_is_managed(node_address, workload, expected):
+    endpoints = {"endpoints": [{"addresses": ["192.0.2.1"]}], "ports": [{"port": 16443}]}
+    objects = [
+        build("EndpointSlice", "kubernetes", {}, "default") | endpoints,
+        build("Service", "kubernetes", {"clusterIPs": ["fd00::1"]}, "default"),
+        build("Node", "a", {}) | {"status": {"addresses": [{"address": node_address}]}},
+        build("Deployment", workload, {}),
+    ]
+    assert (await discover(objects)).values["networkPolicies"] == {"apiServerPorts": [443, 16443], **expected}
