@@ -85,6 +85,8 @@ test.describe("after a cascade", () => {
     await getRows(page).getByRole("link").click();
     await expect(getRegion(page, "Timeline")).toContainText("contained but not fixed");
     await expect(page.getByText("find where a connection is not closed")).toHaveCount(1);
+    await expect(getPlot(page, "Request error ratio")).toBeVisible();
+    await expect(page.getByRole("figure", { name: "sum by" })).toHaveCount(0);
     const cost =
       (await getRegion(page, "Estimated impact")
         .getByText(/^[\d,.]+ USD$/)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import UTC, datetime
 from math import isfinite
 
@@ -25,11 +26,8 @@ _TITLES = {"cpu_usage": "CPU usage", "request_latency_milliseconds": "Request la
 def build_plots(context: ReportContext, markers: Sequence[Marker]) -> list[Plot]:
     """Return plots of the series that vary or have a limit, starting with those that the diagnosis cites."""
     plots = []
-    named = [_merge_pods(result.series) for result in context.measured if result.query.name and result.is_evidence]
-    for result in sorted(context.measured, key=lambda result: not result.is_evidence):
+    for result in sorted(_merge_duplicates(context.measured), key=lambda result: not result.is_evidence):
         merged = _merge_pods(result.series, is_additive=result.query.name == "request_rate")
-        if not result.query.name and merged in named:
-            continue  # The same data is plotted with a title and a unit.
         limits = _label_series(_merge_pods(result.limits)[:_MAX_SERIES])
         if (
             series := merged[:_MAX_SERIES]
@@ -42,6 +40,26 @@ def build_plots(context: ReportContext, markers: Sequence[Marker]) -> list[Plot]
                 Plot(_format_title(result), result.query.unit, lines, start, context.end, markers, len(limits))
             )
     return plots[:_MAX_PLOTS]
+
+
+def _merge_duplicates(results: Sequence[Measured]) -> list[Measured]:
+    """Replace a cited raw query by the named query that returned the same data, which has a title and a unit."""
+    remaining, merged = list(results), []
+    while remaining:
+        result = remaining.pop(0)
+        if not _get_name(result) and (points := _list_plotted_points(result)):
+            twin = next(
+                (other for other in remaining if _get_name(other) and _list_plotted_points(other) == points), None
+            )
+            if twin is not None:
+                remaining.remove(twin)
+                result = replace(result, query=twin.query)
+        merged.append(result)
+    return merged
+
+
+def _list_plotted_points(result: Measured) -> list[Sequence[tuple[float, float]]]:
+    return [line.points for line in _select_varying(_merge_pods(result.series), 0)]
 
 
 def _merge_pods(series: Sequence[Series], *, is_additive: bool = False) -> list[Series]:
@@ -74,8 +92,12 @@ def _select_varying(series: Sequence[Series], min_variation: float) -> list[Seri
     return [line for spread, line in ranges[:_MAX_SERIES] if spread > min_variation * abs(line.points[0][1])]
 
 
+def _get_name(measured: Measured) -> str:
+    return measured.query.name.removeprefix("expression:")
+
+
 def _format_title(measured: Measured) -> str:
-    name = measured.query.name.removeprefix("expression:")
+    name = _get_name(measured)
     return _TITLES.get(name) or name.replace("_", " ").capitalize() or measured.query.promql[:_MAX_TITLE_LENGTH]
 
 

@@ -163,5 +163,6 @@ async def test_stops_hide_other_namespaces_and_their_incidents() -> None:
     )
     async with connect(Identity(cluster, namespaces=["shop"])) as client:
         stops = (await fetch(client, "/api/v1/stops"))["items"]
+        assert (await client.post("/api/v1/resume", json={"stoppedAt": "0001-01-01T00:00:00+10:00"})).status_code == 422
     assert [stop["namespace"] for stop in stops] == [None, "shop"]
     assert "bank" not in str(stops)
