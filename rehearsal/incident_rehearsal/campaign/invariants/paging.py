@@ -115,6 +115,7 @@ def check_pages(system: RehearsedSystem, settled_at: datetime | None = None) -> 
             is_unfixed = status.phase is Phase.ESCALATED or status.outcome in (Outcome.RECOMMENDED, Outcome.REJECTED)
             if status.phase is Phase.AWAITING_MERGE:
                 is_unfixed = settled_at is None or status.timeline[-1].at <= settled_at
+            is_unfixed = is_unfixed and not _is_silenced(system, incident)
             if _has_recovered(incident):
                 if is_open:
                     yield Violation("paging", f"{incident.key} has recovered, but its page is open")
@@ -135,6 +136,12 @@ def measure_stale_pages(system: RehearsedSystem) -> Iterator[tuple[str, timedelt
         if alerts and all(times) and not is_alerting and stage.healthy() and (pods := stage.pods()):
             times += [dig(find_condition(pod, "Ready"), "lastTransitionTime") for pod in pods]
             yield f"{stage.namespace}/{name_of(stored)}", world.clock.now() - max(map(datetime.fromisoformat, times))
+
+
+def _is_silenced(system: RehearsedSystem, incident: Incident) -> bool:
+    """Return True if Alertmanager has a silence for every alert of the Incident."""
+    silences, alerts = system.world.alertmanager.silences, incident.spec.alerts
+    return bool(alerts) and all(any(s.items() <= alert.labels.items() for s in silences) for alert in alerts)
 
 
 def _has_recovered(incident: Incident) -> bool:
