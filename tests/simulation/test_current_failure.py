@@ -238,6 +238,15 @@ async def test_a_hotfix_that_is_blocked_after_a_rejection_is_reported():
     assert "delete" in team.pages[-1].plan
 
 
+async def test_a_release_that_hung_members_block_is_reported():
+    team = Team(Mode.OBSERVE, "StatefulSet")
+    await team.inject(HANG)
+    await team.run(seconds=240)
+    await team.inject(Release())
+    await team.run(seconds=300)
+    assert len(team.pages) == 2
+
+
 async def test_an_outage_behind_a_pause_is_paged_and_leaves_the_pause_in_effect():
     team = Team(Mode.AUTO, gitOps="Mitigate", verification={"windowSeconds": 120})
     await team.commit(UNPUBLISHED_TAG)

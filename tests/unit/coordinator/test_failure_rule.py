@@ -99,6 +99,11 @@ def test_a_rejection_does_not_cover_a_wider_outage(after):
     assert is_new(board, after) is (after is DOWN)
 
 
+@pytest.mark.parametrize(("at", "cause", "expected"), [(500, OTHER, True), (500, SAME, False), (-10, OTHER, False)])
+def test_a_stall_after_a_brief_recovery_is_diagnosed(at, cause, expected):
+    assert is_new(wait_in(Phase.AWAITING_APPROVAL, DOWN), DOWN, cause, stalled_at=later(at)) is expected
+
+
 def test_harm_after_a_fix_is_left_to_verification():
     board = wait_in(Phase.VERIFYING, ALERT_ONLY)
     fire(board, "Errors", **CRITICAL)

@@ -17,7 +17,7 @@ from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.health.crashing import describe_blocked_rollout
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, list_pods
-from incident_commander.evidence.kube.pod_history import has_crashed_recently, may_have_served
+from incident_commander.evidence.kube.pod_history import has_crashed_recently, has_lost_readiness, may_have_served
 from incident_commander.evidence.kube.revisions import list_revisions, normalise_template, pods_of_revision
 from incident_commander.intake.naming import short_hash
 from incident_commander.intake.revision import revision_digest
@@ -44,6 +44,8 @@ class Symptoms:
     """Whether pods of an earlier revision remain."""
     relapsed_at: datetime | None = None
     """The latest time at which a failing pod of the newest revision stopped being ready."""
+    stalled_at: datetime | None = None
+    """The latest time at which any failing pod stopped being ready without exiting."""
 
 
 def list_firing(incident: Incident) -> list[Alert]:
@@ -74,8 +76,17 @@ def observe_symptoms(incident: Incident, target: Object, related: Objects, now: 
     failing = [pod for pod in updated if _is_failing(pod, now)]
     relapsed_at = max(filter(None, map(readiness_changed_at, filter(may_have_served, failing))), default=None)
     is_blocked = bool(describe_blocked_rollout(target, related, newest.since, now))
+    stalled = [p for p in members if _is_failing(p, now) and any(has_lost_readiness(p, c) for c in pods.containers(p))]
+    stalled_at = max(filter(None, map(readiness_changed_at, stalled)), default=None)
+    is_blocked |= bool(stalled) and not updated and fields.text(target, "kind") == "StatefulSet"
     return Symptoms(
-        identity, newest.since, bool(failing) or is_blocked, is_ready, len(updated) < len(members), relapsed_at
+        identity,
+        newest.since,
+        bool(failing) or is_blocked,
+        is_ready,
+        len(updated) < len(members),
+        relapsed_at,
+        stalled_at,
     )
 
 

@@ -116,6 +116,8 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
         return True
     if has_recurred(incident) and not _is_acknowledged(view):
         return False  # The recurrence is diagnosed anyway.
+    if (symptoms.stalled_at or known.observed_at) > known.observed_at:
+        return True  # The pods served in between, so the earlier cause may be gone.
     return is_due and (known.mode is not OutageMode.DOWN or symptoms.is_ready)
 
 
