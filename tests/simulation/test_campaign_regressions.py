@@ -119,3 +119,7 @@ def test_members_that_are_ready_between_crashes_do_not_outdate_the_plan():
     trace = run_without_violations(generate_trial(1670, Inputs()))
     assert "delete Pod" in trace
     assert "PlanStale" not in trace
+
+
+def test_a_hang_is_not_attributed_to_crashes_that_the_pods_outlived():
+    assert "AppNotAnswering" in run_without_violations(generate_trial(3000996, Inputs()))

@@ -37,8 +37,10 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence import citing
+from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import list_claims
+from incident_commander.evidence.kube.pod_history import has_lost_readiness
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.levels import Level
@@ -116,6 +118,8 @@ def _detect_crash(case: Case, workload: Workload, pod: Object, container: pods.C
         return None
     if not looping and (code == 0 or not case.fresh(fields.moment(state, "finishedAt"))):
         return None
+    if _has_served_since(pod, container, state):
+        return None
     if code in _TERMINATION_EXIT_CODES and probe_kills(case, pod, container.name):
         return None
     if code == _SIGKILL_EXIT_CODE and find_system_oom_events(case, fields.text(pod, "spec", "nodeName")):
@@ -127,6 +131,15 @@ def _detect_crash(case: Case, workload: Workload, pod: Object, container: pods.C
     if workload.kind in ("Job", "CronJob") and not unfinished_job and not _cannot_start(code, reason, message):
         return None
     return _Crash(pod, container, path, reason, message, code)
+
+
+def _has_served_since(pod: Object, container: pods.Container, crash: Object) -> bool:
+    """Return True if the container far outlived its crashed run before it became unready, which is another failure."""
+    started, finished = fields.moment(crash, "startedAt"), fields.moment(crash, "finishedAt")
+    restarted, unready_at = fields.moment(container.status, "state", "running", "startedAt"), readiness_changed_at(pod)
+    if not (started and finished and restarted and unready_at and has_lost_readiness(pod, container)):
+        return False
+    return unready_at - restarted > 3 * (finished - started)
 
 
 def _explain_missing_files(
