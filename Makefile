@@ -43,6 +43,15 @@ demo: $(STAMP) ## simulate two incidents without a cluster (SEED=7 makes the run
 console: console-pages ## serve the web console on a simulated cluster (PORT=8090)
 	@$(BIN)/incident-commander console --demo $(if $(PORT),--port $(PORT))
 
+try: $(STAMP) ## watch a real fix on a new kind cluster (needs Docker or Podman)
+	@$(BIN)/python -m e2e.trial up
+
+try-open: $(STAMP) ## forward ports to the trial's console, Grafana and Prometheus
+	@$(BIN)/python -m e2e.trial open
+
+try-down: $(STAMP) ## remove the trial
+	@$(BIN)/python -m e2e.trial down
+
 ##@ Tests
 
 test: $(STAMP) ## run the quick unit tests and a sample of the simulations; needs only Python (ARGS goes to pytest)
@@ -178,6 +187,9 @@ test-controllers: $(STAMP) ## compare the simulator's controllers with a real ku
 e2e: $(STAMP) ## run the core scenarios on the cluster in KUBECONFIG, or on the local cluster
 	@$(BIN)/python -m e2e
 
+e2e-kind: $(STAMP) ## run `make try`, then the tutorial and the core scenarios on its installation (ARGS=--help)
+	@$(BIN)/python -m e2e.trial test $(ARGS)
+
 e2e-failed: $(STAMP) ## rerun the scenarios that failed in the last run
 	@$(BIN)/python -m e2e --failed
 
@@ -266,6 +278,7 @@ release-notes: $(STAMP) ## write release notes from the commits since the last t
 	@$(BIN)/python -m release notes
 
 .PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
+.PHONY: try try-open try-down e2e-kind
 .PHONY: test-simulation test-integration e2e-failed bench-reliability
 .PHONY: console console-pages console-lint test-browser test-login node browser
 .PHONY: bench-recovery e2e-churn test-jaeger bench-investigation test-log-store

@@ -28,7 +28,11 @@ jobs:
           path: ~/.cache/incident-commander
           key: go-programs-${{ hashFiles('e2e/cluster/modules/*/go.sum') }}
       - run: make lint
-      - run: sudo apt-get update && sudo apt-get install --yes prometheus && sudo systemctl disable --now prometheus
+      - name: Install the packages that the tests cannot install without root
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes --no-install-recommends pgbouncer postgresql prometheus prometheus-alertmanager
+          sudo systemctl disable --now pgbouncer postgresql prometheus prometheus-alertmanager
       - run: make test-all
       - run: make test-campaign
   console:
@@ -70,24 +74,9 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
         with: {python-version: "3.11"}
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version: "1.26", cache: false}
-      - name: Cache the cluster binaries
-        uses: actions/cache@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
-        with:
-          path: ~/.cache/incident-commander
-          key: go-programs-${{ hashFiles('e2e/cluster/modules/*/go.sum') }}
-      - run: sudo apt-get update && sudo apt-get install --yes prometheus-alertmanager && sudo systemctl disable --now prometheus-alertmanager
-      - run: mkdir -p out/kind/audit && touch out/kind/audit/audit.log
-      - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
-        with:
-          version: v0.31.0
-          config: e2e/kind/cluster.yaml
-          cluster_name: incident-commander
-      - name: Check that the audit log is written and readable
-        run: grep -q audit.k8s.io out/kind/audit/audit.log
-      - run: make e2e
-        env: {KUBECONFIG: /home/runner/.kube/config, E2E_AUDIT_LOG: out/kind/audit/audit.log}
+      - run: make e2e-kind
+      - run: out/try/bin/kind export logs out/e2e/kind --name incident-commander-trial
+        if: failure()
       - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         if: always()
         with: {name: e2e, path: out/e2e}

@@ -29,7 +29,7 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 
 _ACCOUNT = "e2e-monitoring"
 _BUILD_SECONDS = 20 * 60
-_RESOURCES = "deployments,horizontalpodautoscalers,jobs,namespaces,nodes,pods,replicasets,statefulsets"
+_RESOURCES = "configmaps,deployments,horizontalpodautoscalers,jobs,namespaces,nodes,pods,replicasets,statefulsets"
 _TIMEOUT = aiohttp.ClientTimeout(total=10)
 
 

@@ -30,7 +30,7 @@ _SETTINGS = (
     "metrics.scrapeAnnotations=true",
 )
 _BUILD_SECONDS = 20 * 60
-_HELM_SECONDS = 300
+_HELM_SECONDS = 600
 _READY_SECONDS = 120
 _CRD = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/incidents.incidentcommander.io"
 _PODS = f"/api/v1/namespaces/{OPERATOR_NAMESPACE}/pods"
@@ -46,8 +46,10 @@ async def have_image(say: Teller, name: str = IMAGE) -> None:
 
 async def helm(*arguments: str, check: bool = True) -> str:
     """Run Helm against the current cluster and return its output."""
-    binaries = await run(str(layout.HERE / "binaries"), "helm", seconds=_BUILD_SECONDS)
-    ran = await run(f"{binaries.out.strip()}/helm", *arguments, seconds=_HELM_SECONDS + 30, check=check)
+    if not (binary := os.environ.get("HELM")):
+        folder = await run(str(layout.HERE / "binaries"), "helm", seconds=_BUILD_SECONDS)
+        binary = f"{folder.out.strip()}/helm"
+    ran = await run(binary, *arguments, seconds=_HELM_SECONDS + 30, check=check)
     return ran.out
 
 
@@ -170,6 +172,21 @@ class Release:
         waiting += [name for name, count in self.killed.items() if restarts.get(name, 0) < count]
         if waiting or len(pods) < len(COMPONENTS):
             raise NotYet(f"{len(pods)} pods, not ready: {', '.join(waiting) or 'none'}")
+
+
+class ExistingRelease(Release):
+    """A release that was running before the suite started, on nodes whose processes the suite cannot signal."""
+
+    async def ignore_earlier_restarts(self) -> None:
+        """Exclude the restarts so far, such as those of a host's reboot, from ``alive``."""
+        self.killed = _restarts(await self._pods())
+
+    async def kill(self, say: Teller) -> None:
+        """Force-delete the pods. Unlike SIGKILL, this can leave a process a moment to shut down."""
+        await self.alive()
+        await self.api.delete(f"{_PODS}?gracePeriodSeconds=0&labelSelector=app.kubernetes.io/instance%3D{RELEASE}")
+        self.killed.clear()
+        say("force-deleted the operator's pods")
 
 
 def _restarts(pods: Sequence[Json]) -> dict[str, int]:

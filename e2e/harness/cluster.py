@@ -15,6 +15,7 @@ from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
 
 MONITORING = Path(__file__).resolve().parents[1] / "monitoring"
 OUTAGE_IMAGE = "docker.io/local/outage:1"
+WORKLOAD_IMAGE = "docker.io/library/busybox:1.37"
 _COMMANDS = layout.HERE
 _ADDONS = ("prometheus", "alertmanager", "kube-state-metrics", "metrics-server", "fake-nodes")
 _UP_SECONDS = 45 * 60
@@ -54,9 +55,9 @@ async def bring_up(say: Teller, *more: str, addons: Sequence[str] = _ADDONS) -> 
             kubeconfig=Path(named.split(os.pathsep)[0]),
             local=False,
             ours=False,
-            image=os.environ.get("E2E_IMAGE", "docker.io/library/busybox:1.37"),
+            image=os.environ.get("E2E_IMAGE", WORKLOAD_IMAGE),
             outage_image=os.environ.get("E2E_OUTAGE_IMAGE", OUTAGE_IMAGE),
-            missing_image=os.environ.get("E2E_MISSING_IMAGE", "docker.io/library/busybox:no-such-tag"),
+            missing_image=os.environ.get("E2E_MISSING_IMAGE", "docker.io/library/busybox:no-such-tag") or None,
             audit_log=Path(audit) if audit else None,
         )
     if is_abandoned():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import shutil
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
@@ -44,6 +45,11 @@ class Monitoring:
     async def has_series(self, query: str) -> bool:
         """Return True if an instant query has a result."""
         return bool((await self._ask("query", query=query))["data"]["result"])
+
+    async def read_value(self, query: str) -> float | None:
+        """Return the first value of an instant query, or None if it has none or is NaN."""
+        values = (float(series["value"][1]) for series in (await self._ask("query", query=query))["data"]["result"])
+        return next((value for value in values if not math.isnan(value)), None)
 
     @asynccontextmanager
     async def silence(self, **labels: str) -> AsyncIterator[None]:

@@ -19,7 +19,7 @@ from e2e.harness.cluster import MONITORING
 from e2e.harness.commands import run
 from e2e.harness.manifests import ROOT
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
-from tests.functional.docs.blocks import Block, of_scene
+from tests.functional.docs.blocks import MODES, Block, blocks, of_scene
 from tests.functional.docs.shell import Shell, checkout
 
 REGISTRY = "docker.io/local"
@@ -69,9 +69,10 @@ class Desk:
         """Install and test the chart."""
         await self.paste("chart-install")
 
-    async def has_its_first_hour(self) -> None:
-        """Follow the tutorial through the Observe, Approve and Auto modes."""
-        await self.paste("first-hour")
+    async def try_modes(self) -> None:
+        """Fix a release in the Observe, Approve and Auto modes."""
+        for block in blocks(MODES):
+            await self._paste(block)
 
     async def sends_its_alerts(self) -> None:
         """Send a manual alert, then a real one through the documented Alertmanager configuration."""
@@ -79,8 +80,8 @@ class Desk:
         (forwarding,) = of_scene("port-forward")
         for block in making_a_token:
             await self._paste(block)
-        makes_the_shop, breaks_it, *_ = of_scene("first-hour")
-        await wait_for("the shop of the first hour to be gone", self._closed, seconds=120, say=self.say)
+        makes_the_shop, breaks_it, *_ = blocks(MODES)
+        await wait_for("the previous shop to be deleted", self._closed, seconds=120, say=self.say)
         await self._paste(makes_the_shop)
         together = f"{forwarding.text}trap 'kill $!' EXIT\n{_LISTENING}{trying.text}"
         said = await self._paste(replace(trying, text=together))
@@ -159,6 +160,21 @@ class Desk:
         alerts = [alert["labels"]["alertname"] for alert in found]
         if not set(alerts) - {"Try"}:
             raise NotYet(f"alerts of Incidents: {', '.join(alerts) or 'none'}")
+
+
+async def follow_tutorial(kubeconfig: Path, say: Teller) -> None:
+    """Run the tutorial's blocks verbatim after `make try`. Its first block sets up the shell for the others."""
+    setup, *steps = of_scene("first-hour")
+    profile = kubeconfig.with_name("tutorial.sh")
+    profile.write_text(setup.text)
+    shell = Shell(kubeconfig, ROOT, environment={"BASH_ENV": str(profile)})
+    for block in steps:
+        say(f"{block}: {block.first}")
+        try:
+            print(await asyncio.to_thread(shell.run, block), flush=True)
+        except (AssertionError, subprocess.TimeoutExpired) as error:
+            raise Failure(str(error)) from error
+    say(f"✓ {len(steps)} command blocks behave as documented")
 
 
 async def _reload(folder: Path) -> None:

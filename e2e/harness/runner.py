@@ -11,20 +11,29 @@ from pathlib import Path
 from e2e.harness import examination, report
 from e2e.harness.cluster import bring_up, take_down
 from e2e.harness.manifests import OUT, ROOT
+from e2e.harness.monitoring import Monitoring
 from e2e.harness.result import Result, exit_code
 from e2e.harness.scenario import Scenario, find
-from e2e.harness.suite import prepare
+from e2e.harness.suite import attach, prepare
 from e2e.harness.waiting import Teller
 
 TOGETHER = 4 * (os.cpu_count() or 1)
 """The maximum number of concurrent scenarios. With more, slow pod starts cause unrelated timeouts."""
 
 
-async def run(scenarios: Sequence[Scenario], *, by_chart: bool, whole: bool, bundles: Path | None = None) -> int:
+async def run(
+    scenarios: Sequence[Scenario],
+    *,
+    by_chart: bool,
+    whole: bool,
+    bundles: Path | None = None,
+    installed: Monitoring | None = None,
+) -> int:
     """Run the scenarios against the chart or local processes, and return the exit code.
 
     ``whole`` means that no scenario was filtered out, so unused permissions are an error. With ``bundles``, only inject
-    the faults and record their evidence in that directory.
+    the faults and record their evidence in that directory. ``installed`` is the monitoring stack of an existing chart
+    installation, which is then tested as it is.
     """
     say = Teller()
     results: list[Result] = []
@@ -40,7 +49,10 @@ async def run(scenarios: Sequence[Scenario], *, by_chart: bool, whole: bool, bun
         if cluster.local and not cluster.ours:
             say("unused RBAC permissions are not checked: the cluster may have roles and Leases from earlier runs")
             whole = False
-        suite = await prepare(stack, cluster, scenarios, say, by_chart=by_chart, bundles=bundles)
+        if installed is not None:
+            suite = await attach(stack, cluster, scenarios, say, installed)
+        else:
+            suite = await prepare(stack, cluster, scenarios, say, by_chart=by_chart, bundles=bundles)
         together = [scenario for scenario in scenarios if not scenario.alone]
         say(f"running concurrently: {', '.join(s.name for s in together) or 'none'}")
         slots = asyncio.Semaphore(TOGETHER)

@@ -183,14 +183,7 @@ async def prepare(
     bundles: Path | None = None,
 ) -> Suite:
     """Set up the environment and register its clean-up on the stack."""
-    shutil.rmtree(OUT, ignore_errors=True)
-    (OUT / "logs").mkdir(parents=True)
-    private = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="incident-commander-e2e-")))
-    api = await stack.enter_async_context(Api(private))
-    missing = cluster.missing_image
-    if missing is None:
-        registry = await stack.enter_async_context(EmptyRegistry())
-        missing = f"{registry.address}/shop/web:2.0.0"
+    private, api, missing = await _connect(stack, cluster)
     await take_possession(api, OPERATOR_NAMESPACE, say)
     if not cluster.ours:
         stack.push_async_callback(_leave, api, say)
@@ -220,7 +213,7 @@ async def prepare(
             else {}
         )
         running = await operator(identities, installation, OUT / "logs", monitoring.prometheus, settings)
-    run = f"{int(time.time()) % 36**4:04x}"
+    run = _create_run_id()
     recorder = Recorder(bundles, monitoring) if bundles is not None else None
     suite = Suite(cluster, api, running, users, monitoring, audit, missing, destinations, recorder, run, say)
     if any(scenario.outage_image for scenario in scenarios):
@@ -240,13 +233,51 @@ async def prepare(
     return suite
 
 
+async def attach(
+    stack: AsyncExitStack, cluster: Cluster, scenarios: Sequence[Scenario], say: Teller, monitoring: Monitoring
+) -> Suite:
+    """Use an installed chart to which ``monitoring`` already sends the scenarios' alerts, and leave it installed."""
+    private, api, missing = await _connect(stack, cluster)
+    await delete_leftovers(api, say)
+    if not os.environ.get("KEEP"):
+        stack.push_async_callback(delete_leftovers, api, say)
+    audit = AuditLog(cluster.audit_log) if cluster.audit_log is not None else None
+    users = await people(await Identities.of_current_cluster(api, private), cluster.kubeconfig, say)
+    release = chart.ExistingRelease(api)
+    await release.ignore_earlier_restarts()
+    suite = Suite(cluster, api, release, users, monitoring, audit, missing, None, None, _create_run_id(), say)
+    namespaces = [suite.namespace(scenario) for scenario in scenarios]
+    await api.apply([build_namespace(name) for name in namespaces])
+    await grant(api, namespaces)
+    await release.start(say)
+    await monitoring.ready(say)
+    return suite
+
+
+async def _connect(stack: AsyncExitStack, cluster: Cluster) -> tuple[Path, Api, str]:
+    """Clear the reports, and return a private directory, an API client and the name of a missing image."""
+    shutil.rmtree(OUT, ignore_errors=True)
+    (OUT / "logs").mkdir(parents=True)
+    private = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="incident-commander-e2e-")))
+    api = await stack.enter_async_context(Api(private))
+    missing = cluster.missing_image
+    if missing is None:
+        registry = await stack.enter_async_context(EmptyRegistry())
+        missing = f"{registry.address}/shop/web:2.0.0"
+    return private, api, missing
+
+
+def _create_run_id() -> str:
+    return f"{int(time.time()) % 36**4:04x}"
+
+
 async def _remove_remains(api: Api, cluster: Cluster, say: Teller, *, by_chart: bool) -> None:
     """Remove earlier installations. Without the chart, plain manifests are kept and reapplied."""
     if not by_chart:
         await chart.remove_release(api, say)
         return
     if not cluster.local:
-        raise Failure("--chart requires the local cluster; unset KUBECONFIG")
+        raise Failure("--chart requires the local cluster; unset KUBECONFIG, or use `make e2e-kind`")
     await chart.have_image(say)
     await chart.make_room(api, say)
     await take_possession(api, OPERATOR_NAMESPACE, say)

@@ -1,11 +1,11 @@
-# kind create cluster --config e2e/kind/cluster.yaml --name incident-commander   (from the project's root)
+# The cluster of `make try` and `make e2e-kind`. Host paths are relative to the project's root.
 # The audit log is written to out/kind/audit on this machine, so that the suite can count what an incident costs.
-# Create audit.log there first. Otherwise the API server creates it, readable only by root.
+# The trial creates audit.log first. Otherwise the API server creates it, readable only by root.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 nodes:
   - role: control-plane
-    image: kindest/node:v1.35.0
+    image: kindest/node:v1.35.0@sha256:452d707d4862f52530247495d180205e029056831160e22870e37e3f6c1ac31f
     extraMounts:
       - hostPath: e2e/kind/audit-policy.yaml
         containerPath: /etc/kubernetes/audit/policy.yaml
@@ -22,6 +22,7 @@ nodes:
             audit-policy-file: /etc/kubernetes/audit/policy.yaml
             audit-log-path: /var/log/kubernetes/audit/audit.log
             audit-log-maxsize: "2048"
+            audit-log-maxbackup: "1"
           extraVolumes:
             - name: audit-policy
               hostPath: /etc/kubernetes/audit/policy.yaml

@@ -68,11 +68,11 @@ async def check_reinstall(context: Context) -> None:
 
 
 async def check_docs(context: Context) -> None:
-    """Run the documented installation, tutorial and removal on a clean cluster."""
+    """Run the documented installation, operations and removal on a clean cluster."""
     await run("buildah", "tag", chart.IMAGE, IMAGE)
     await context.load_image(IMAGE)
     await context.docs.installs()
-    await context.docs.has_its_first_hour()
+    await context.docs.try_modes()
     await context.docs.sends_its_alerts()
     await context.docs.operates()
     await context.docs.uninstalls()

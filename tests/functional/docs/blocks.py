@@ -1,6 +1,6 @@
 """The shell blocks of the documentation: where they are, who runs them, and what is said to be seen.
 
-A block is fenced and says who runs it: `sh first-hour` is run by the scene of that name in tests/functional/docs, or,
+A block is fenced and says who runs it: `sh operations` is run by the scene of that name in tests/functional/docs, or,
 where it needs more than an API server, in e2e/harness/pages.py.
 `sh` alone is run by neither, and listed in `elsewhere.yaml` with what does run it, or why nothing can.
 A `text` block right after it is what is seen: each of its lines must come in the output, in that order; `…` stands
@@ -17,6 +17,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 _FOLDERS = ("docs/*.md", "docs/runbooks/**/*.md", "README.md", "charts/*/README.md", "deploy/README.md")
 PAGES = sorted(page for folder in _FOLDERS for page in ROOT.glob(folder))
+MODES = Path(__file__).with_name("modes.md")
 _BLOCK = re.compile(
     r"^(?P<pad> *)```sh(?P<scene>[^\n]*)\n(?P<text>.*?)^ *```$(?:\n+^ *```text\n(?P<seen>.*?)^ *```$)?", re.M | re.S
 )

@@ -7,13 +7,16 @@ README.md:
     runs: tests/chart/test_doctor_values.py
     reason: pushing needs a registry; e2e/lifecycle builds and installs the image
   "export PATH=$PWD/.venv/bin:$PATH":
-    runs: tests/functional/docs/test_first_hour.py
+    runs: tests/functional/docs/test_modes.py
     reason: a selection of commands that are tested on their own pages
 charts/incident-commander/README.md:
   "helm install incident-commander charts/incident-commander --namespace incident-commander --create-namespace \\":
     runs: e2e/lifecycle/installation.py
   "helm uninstall incident-commander -n incident-commander":
     runs: e2e/lifecycle/installation.py
+docs/first-hour.md:
+  "make try":
+    runs: e2e/trial/__main__.py
 docs/gitops.md:
   "kubectl -n incident-commander create secret generic shop-forge --from-file=token":
     reason: the token comes from a git hosting service

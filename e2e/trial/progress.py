@@ -1,0 +1,61 @@
+"""Progress output: one line per step, with a spinner on a terminal and periodic updates in a log."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+from rich.console import Console
+from rich.status import Status
+from rich.text import Text
+
+from e2e.harness.waiting import Teller, meanwhile
+
+_LOG_INTERVAL_SECONDS = 30
+
+
+class Progress(Teller):
+    """Shows the harness's messages as the detail of the current step."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.console = Console(highlight=False, markup=False, emoji=False)
+        self._detail = ""
+
+    def __call__(self, text: str) -> None:
+        self._detail = text
+
+    def heading(self, title: str) -> None:
+        self.console.print()
+        self.console.rule(Text(title, style="bold"), align="left", style="dim")
+
+    @asynccontextmanager
+    async def step(self, title: str, *, transient: bool = False) -> AsyncIterator[None]:
+        """Show a step while it runs, and then its duration unless it is ``transient``."""
+        started, self._detail = self.elapsed(), ""
+        try:
+            with self.console.status(Text(title)) as status:
+                async with meanwhile(self._refresh(status, title, started)):
+                    yield
+        except BaseException:
+            self.console.print(Text(f"✗ {title}", style="bold red"))
+            raise
+        if not transient:
+            duration = format_duration(self.elapsed() - started)
+            self.console.print(Text.assemble(("✓ ", "bold green"), title, (f"  {duration}", "dim")))
+
+    async def _refresh(self, status: Status, title: str, started: float) -> None:
+        while True:
+            await asyncio.sleep(1 if self.console.is_terminal else _LOG_INTERVAL_SECONDS)
+            line = Text.assemble(title, (f"  {format_duration(self.elapsed() - started)}  {self._detail}", "dim"))
+            if self.console.is_terminal:
+                line.truncate(self.console.width - 3, overflow="ellipsis")
+                status.update(line)
+            else:
+                self.console.print("…", line, soft_wrap=True)
+
+
+def format_duration(seconds: float) -> str:
+    minutes, rest = divmod(round(seconds), 60)
+    return f"{minutes} min {rest:02d} s" if minutes else f"{rest} s"
