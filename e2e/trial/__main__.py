@@ -83,11 +83,14 @@ async def _run(command: str, only: str | None) -> int:
 
 async def _install_and_play(kind: Kind | None, access: Access) -> Monitoring:
     api, progress = access.api, access.progress
-    digests = {}
+    # The operator records its rollbacks, and would escalate the same release instead of rolling it back again.
+    if await installation.is_installed(api):
+        async with progress.step("Removing the previous trial's installation"):
+            await installation.uninstall(api, progress)
     if kind is not None:
         for build in images.BUILDS:
             async with progress.step(f"Image {build.name}"):
-                digests[build.name] = await kind.supply(build)
+                await kind.supply(build)
     async with progress.step("Prometheus, Alertmanager and kube-state-metrics"):
         await installation.install_monitoring(api, progress)
         monitoring = await access.forward_monitoring()
@@ -96,7 +99,7 @@ async def _install_and_play(kind: Kind | None, access: Access) -> Monitoring:
         await monitoring.ready(progress)
     healthy_since = time.time()
     async with progress.step("Incident Commander, with a policy that allows rollbacks in the shop"):
-        await installation.install_operator(api, digests.get(images.OPERATOR, "preloaded"), progress)
+        await installation.install_operator(api, progress)
     if kind is not None:
         async with progress.step("Grafana"):
             await installation.install_grafana(api, progress)

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-import hashlib
-import json
 from collections.abc import Sequence
-from datetime import UTC, datetime
 from pathlib import Path
 
 from e2e.cluster.parts.layout import MANIFESTS
@@ -41,8 +38,6 @@ def read_manifest(name: str) -> list[Json]:
         "ALERTMANAGER": images.ALERTMANAGER,
         "GRAFANA": images.GRAFANA,
         "SHOP": images.HEALTHY_SHOP,
-        "CHECKSUM": hashlib.sha256(json.dumps(read_config(), sort_keys=True).encode()).hexdigest(),
-        "NOW": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
     }
     return read(_HERE / "manifests" / f"{name}.yaml", variables)
 
@@ -78,22 +73,16 @@ async def install_grafana(api: Api, say: Teller) -> None:
 
 
 async def install_shop(api: Api, say: Teller) -> None:
-    """Recreate the shop, discarding an earlier run's releases and Incidents."""
-    await _delete(api, [f"/api/v1/namespaces/{SHOP}"], say)
     await _deploy(api, read_manifest("shop"), say)
 
 
-async def install_operator(api: Api, image_digest: str, say: Teller) -> None:
-    """Install or upgrade the chart and reset the shop's policy. A new ``image_digest`` replaces the pods."""
+async def install_operator(api: Api, say: Teller) -> None:
+    """Install the chart and the shop's policy."""
     await _deploy(api, read_manifest("operator"), say)
-    # Helm refuses to upgrade a release whose last operation was interrupted.
-    if await api.items(f"{_OPERATOR}/secrets", labelSelector="owner=helm,status notin (deployed,superseded,failed)"):
-        await chart.remove_release(api, say)
     repository, _, tag = images.OPERATOR.rpartition(":")
     settings = (
         f"image.repository={repository}",
         f"image.tag={tag}",
-        f"podAnnotations.checksum/image=layers-{image_digest}",
         "gateway.replicas=1",
         "console.enabled=true",
         "detector.enabled=true",
@@ -107,7 +96,10 @@ async def install_operator(api: Api, image_digest: str, say: Teller) -> None:
         pods = await run("kubectl", "get", "pods", f"--namespace={OPERATOR_NAMESPACE}", check=False)
         raise Failure(f"{error}\n{pods.said}") from error
     await _deploy(api, read_manifest("policy"), say)
-    await run("incident-commander", "resume", "--yes")  # An earlier session may have stopped all fixes.
+
+
+async def is_installed(api: Api) -> bool:
+    return any((await _read_ownership(api)).values())
 
 
 async def uninstall(api: Api, say: Teller) -> None:

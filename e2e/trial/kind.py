@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import hashlib
 import os
 import shutil
 import tempfile
@@ -74,8 +73,8 @@ class Kind:
         AUDIT_LOG.touch()
         await self._run("kind", "create", "cluster", *self._flags, f"--config={CONFIG}", "--wait=5m")
 
-    async def supply(self, build: Build) -> str:
-        """Build and load an image, and return a digest of its layers."""
+    async def supply(self, build: Build) -> None:
+        """Build an image and load it into the node."""
         arguments = [f"--build-arg={argument}" for argument in build.arguments]
         await self._run(self.engine, "build", f"--tag={build.name}", *arguments, str(build.context))
         # `kind load docker-image` always calls docker. Docker from a snap cannot write to /tmp.
@@ -84,8 +83,6 @@ class Kind:
             self.say("loading it into the node")
             await self._run(self.engine, "save", f"--output={archive}", build.name)
             await self._run("kind", "load", "image-archive", archive, f"--name={NAME}")
-        layers = await run(self.engine, "image", "inspect", "--format={{.RootFS.Layers}}", build.name)
-        return hashlib.sha256(layers.out.encode()).hexdigest()
 
     async def delete(self) -> None:
         await self._run("kind", "delete", "cluster", *self._flags)

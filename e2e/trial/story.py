@@ -111,8 +111,7 @@ def _iter_stages(incident: Incident) -> Iterator[Section]:
     for best in status.hypotheses[:1]:
         yield Section("Diagnosis", f"{best.cause}, {best.confidence}% confidence", Text(best.summary))
     if status.plan is not None:
-        (_, fix), *_ = plan_rows(status.plan)
-        yield Section("Plan", fix)
+        yield Section("Plan", next((text for _, text in plan_rows(status.plan)), "escalate to on-call"))
     if status.consensus.certificate is not None:
         votes = (_mark(v.decision is Decision.APPROVE, f"{v.agent}: {v.message}") for v in status.consensus.votes)
         yield Section("Votes", describe_votes(status.consensus, list_members(incident)), Group(*votes), Mood.GOOD)

@@ -10,12 +10,10 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: grafana, namespace: monitoring}
 spec:
-  strategy: {type: Recreate}
   selector: {matchLabels: {app.kubernetes.io/name: grafana}}
   template:
     metadata:
       labels: {app.kubernetes.io/name: grafana}
-      annotations: {checksum/config: "${CHECKSUM}"}
     spec:
       automountServiceAccountToken: false
       containers:

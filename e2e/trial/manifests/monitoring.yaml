@@ -37,12 +37,10 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: prometheus, namespace: monitoring}
 spec:
-  strategy: {type: Recreate}
   selector: {matchLabels: {app.kubernetes.io/name: prometheus}}
   template:
     metadata:
       labels: {app.kubernetes.io/name: prometheus}
-      annotations: {checksum/config: "${CHECKSUM}"}
     spec:
       serviceAccountName: prometheus
       containers:
@@ -66,12 +64,10 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: alertmanager, namespace: monitoring}
 spec:
-  strategy: {type: Recreate}
   selector: {matchLabels: {app.kubernetes.io/name: alertmanager}}
   template:
     metadata:
       labels: {app.kubernetes.io/name: alertmanager}
-      annotations: {checksum/config: "${CHECKSUM}"}
     spec:
       serviceAccountName: alertmanager
       containers:

@@ -17,8 +17,6 @@ metadata:
   name: web
   namespace: shop
   labels: {app: web}
-  # The operator's history outlives the namespace. Without this, a second run counts as re-applying a rolled-back release.
-  annotations: {incidentcommander.io/allowed-since: "${NOW}"}
 spec:
   replicas: 2
   selector: {matchLabels: {app: web}}
