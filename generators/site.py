@@ -5,7 +5,9 @@ from __future__ import annotations
 import re
 
 _TAGGED_FENCE = re.compile(r"^( *```\w+) [\w-]+$", re.MULTILINE)
-_SOURCE_LINK = re.compile(r"\[([^\]]+)\]\((?:\.\./)+((?:agents|bench|charts|deploy|e2e|tests)/[^)#]*|[^)]+\.yaml)[^)]*\)")
+_SOURCE_LINK = re.compile(
+    r"\[([^\]]+)\]\((?:\.\./)+((?:agents|bench|charts|deploy|e2e|tests)/[^)#]*|[^)]+\.yaml)[^)]*\)"
+)
 
 
 def on_page_markdown(markdown: str, **_: object) -> str:
