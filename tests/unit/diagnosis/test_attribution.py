@@ -298,3 +298,19 @@ async def test_a_restart_at_the_onset_is_named_but_one_in_response_to_it_is_not(
     top, *_ = await shop.diagnose()
     assert (summarise(top) == (Cause.HARMFUL_CHANGE, "api", False)) is not is_response
     assert ("Secret" in top.summary) is not is_response
+
+
+@pytest.mark.parametrize("seconds_since_gap", [15, 180])
+async def test_a_gap_in_the_scrapes_does_not_hide_a_new_client(seconds_since_gap):
+    shop = Shop()
+    shop.web.roll_out(tag="harmless")
+    shop.add("crawler", requests_per_second={"web": 2}, request_path="/export")
+    shop.wait(400)
+    evidence = await shop.gather()
+    start, end = evidence.symptoms[0].step.first_bad_at + 30, evidence.captured_at.timestamp() - seconds_since_gap
+
+    def drop(points):
+        return [point for point in points if not start < point[0] < end]
+
+    symptoms = [replace(s, points=drop(s.points), traffic=drop(s.traffic), splits={}) for s in evidence.symptoms]
+    assert not authorises_revert(diagnose(replace(evidence, symptoms=symptoms), None, evidence.captured_at).hypotheses)

@@ -10,7 +10,7 @@ from datetime import timedelta
 from incident_agents.diagnosis._attribution.caveats import iter_caveats, was_in_outage
 from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph
 from incident_agents.diagnosis._attribution.replicas import Replicas, iter_replicas
-from incident_agents.diagnosis._attribution.traffic import find_traffic_change, list_traffic
+from incident_agents.diagnosis._attribution.traffic import find_traffic_change, is_traffic_known
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
@@ -184,7 +184,9 @@ def _iter_doubts(case: Case, outage: Outage, change: Change) -> Iterator[str]:
     symptom, graph = outage.symptom, build_request_graph(case)
     if not symptom.quantity.is_service_level:
         yield "the value does not show that requests are served worse"
-    elif not list_traffic(outage) and not (symptom.quantity is Quantity.AVAILABILITY and symptom.points[-1][1] == 0):
+    elif not is_traffic_known(outage) and not (
+        symptom.quantity is Quantity.AVAILABILITY and symptom.points[-1][1] == 0
+    ):
         yield "no request rate shows whether the traffic changed"
     dependants = change.workloads.union(*(transitive_callers(graph, ref) for ref in change.workloads))
     for reading in outage.stepped:

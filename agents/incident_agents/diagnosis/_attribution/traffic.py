@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import pairwise
 
 from incident_agents.diagnosis._attribution.outages import Outage
 from incident_agents.diagnosis._attribution.replicas import AFFECTED, NORMAL
@@ -22,6 +23,11 @@ def list_traffic(outage: Outage) -> list[Symptom]:
         if reading.subject in outage.path and get_baseline(reading.symptom.traffic or (), outage.step)
     ]
     return [r.symptom for r in counted if r.subject == outage.workload.ref] or [r.symptom for r in counted]
+
+
+def is_traffic_known(outage: Outage) -> bool:
+    """Return True if the request rate was measured both before and after the step."""
+    return any(_compare(s, s.traffic or (), outage.step)[1] is not None for s in list_traffic(outage)[:1])
 
 
 def find_traffic_change(outage: Outage) -> str | None:
@@ -71,9 +77,18 @@ def _scale(outage: Outage, value: float | None) -> float | None:
 
 
 def _compare(symptom: Symptom, points: Points, step: Step) -> tuple[float | None, float | None]:
-    """Return a series' level before the step, and once its range covers only the outage."""
-    settled_at = min(step.first_bad_at + symptom.window_seconds, symptom.points[-1][0])
-    return get_baseline(points, step), average(points, settled_at, settled_at + 2 * symptom.window_seconds)
+    """Return a series' level before the step, and once its range covers only the outage.
+
+    Rates are too low around a gap in the scrapes, so the second level skips those samples.
+    """
+    window, times = symptom.window_seconds, [at for at, _ in symptom.traffic or ()]
+    interval = min((b - a for a, b in pairwise(times)), default=0)
+    gaps = [(a - window, b + window) for a, b in pairwise(times) if b - a > 2 * interval]
+    settled_at = min(step.first_bad_at + window, symptom.points[-1][0])
+    for start, end in gaps:
+        settled_at = end if start < settled_at < end else settled_at
+    until = min([settled_at + 2 * window, *(start for start, _ in gaps if start >= settled_at)])
+    return get_baseline(points, step), average(points, settled_at, until)
 
 
 def _format_label(label: str, value: str) -> str:
