@@ -35,7 +35,7 @@ class Examination:
     preview: Preview | Unread | None = None
 
 
-async def examine(
+async def examine_cluster(
     cluster: Cluster, web: ServiceClient, now: Callable[[], datetime], wanted: DoctorOptions
 ) -> Examination:
     """Read the cluster. Raises ``ClusterError`` if the API server is unavailable."""

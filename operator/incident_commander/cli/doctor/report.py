@@ -23,7 +23,7 @@ from incident_commander.cli.work.failure import ExitCode
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import Session, create_console, fail
 from incident_commander.doctor import cluster_checks, install_checks, monitoring_checks
-from incident_commander.doctor._examination import Examination, check_before_installation, examine
+from incident_commander.doctor._examination import Examination, check_before_installation, examine_cluster
 from incident_commander.doctor.facts import Facts, Unread
 from incident_commander.doctor.finding import Finding, Verdict, unknown
 from incident_commander.doctor.inputs import DoctorOptions
@@ -126,6 +126,6 @@ async def _examine(kubeconfig: str | None, context: str | None, wanted: DoctorOp
     transport = await Transport.connect(kubeconfig, context)
     try:
         cluster = KubernetesCluster(transport, Identity(user_agent=agent))
-        return await examine(cluster, ServiceClient(transport, agent), now, wanted)
+        return await examine_cluster(cluster, ServiceClient(transport, agent), now, wanted)
     finally:
         await transport.close()

@@ -10,7 +10,7 @@ from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.cli.doctor._preview import PreviewPrinter
-from incident_commander.doctor._examination import _interpret_namespace, examine
+from incident_commander.doctor._examination import _interpret_namespace, examine_cluster
 from incident_commander.doctor._preview.gather import preview_namespace
 from incident_commander.doctor._prometheus import PrometheusReader
 from incident_commander.doctor.facts import Facts
@@ -123,6 +123,6 @@ async def test_discovered_servers_never_receive_the_callers_credentials(monkeypa
     facts = Facts(world.clock.now(), "incident-commander", "jane")
     monkeypatch.setattr("incident_commander.doctor._examination.gather_cluster_facts", AsyncMock(return_value=facts))
     options = DoctorOptions("shop", access=PrometheusAccess(headers={"X-Key": "secret"}))
-    result = await examine(world.cluster(), web, world.clock.now, options)
+    result = await examine_cluster(world.cluster(), web, world.clock.now, options)
     assert (result.facts.prometheus, result.preview.warnings) == ("http://prometheus.shop.svc:9090", [])
     assert not any(web.credentials)
