@@ -276,6 +276,15 @@ def test_the_console_works_with_permissions_in_one_namespace(
     assert stored["spec"]["approval"]["approver"] == user.name
 
 
+@pytest.fixture
+def temporary_breaker(installed_cluster: Installed) -> Iterator[None]:
+    yield
+    installed_cluster.kubectl(
+        "delete", f"configmap/{BREAKER_CONFIG_MAP}", "rolebinding/stop", "--ignore-not-found", "-n", OPERATOR_NAMESPACE
+    ).check_returncode()
+
+
+@pytest.mark.usefixtures("temporary_breaker")
 async def test_the_emergency_stop_needs_only_its_role_in_the_cli_and_the_console(
     installed_cluster: Installed, installed_namespace: str
 ) -> None:
