@@ -96,7 +96,8 @@ def _claim(site: Site, workload: Workload) -> None:
 def _silence(site: Site, workload: Workload) -> None:
     """Silence the service's firing alerts by name."""
     names = sorted({alert["labels"]["alertname"] for alert in workload.list_firing_alerts()})
-    site.world.alertmanager.silences += [{"alertname": name, "namespace": workload.spec.namespace} for name in names]
+    for name in names:
+        site.world.alertmanager.add_silence({"alertname": name, "namespace": workload.spec.namespace})
 
 
 _FAILING_START = Behave(_LOCKED, scope="starting", seconds=60)

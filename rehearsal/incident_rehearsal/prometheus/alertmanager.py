@@ -46,6 +46,12 @@ class Alertmanager:
         self.outbox: deque[dict[str, Any]] = deque()
         self.silences: list[Mapping[str, str]] = []
         """Equality matchers. A silenced alert is left out of webhooks, also when it resolves."""
+        self.silenced_at: datetime | None = None
+
+    def add_silence(self, matchers: Mapping[str, str]) -> None:
+        """Add a silence, and record when the first one began."""
+        self.silences.append(matchers)
+        self.silenced_at = self.silenced_at or self._clock.now()
 
     def receive(self, alerts: list[ActiveAlert]) -> None:
         """Receive the firing and newly resolved alerts of one rule evaluation."""
