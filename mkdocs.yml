@@ -39,6 +39,7 @@ nav:
           - rehearse.md
           - runbooks.md
           - gitops.md
+          - gitops-layouts.md
       - Set up on-call:
           - notifications.md
           - destinations.md

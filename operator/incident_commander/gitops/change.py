@@ -42,6 +42,12 @@ class RepositoryChange:
     """The changed lines, with every value hidden that the plan itself would not show."""
     fixed_fields: tuple[str, ...] = ()
     """The IDs of the fields that the edits change."""
+    is_rendered: bool = False
+    """True if rendering showed that the edits yield the planned objects."""
+    other_changes: tuple[str, ...] = ()
+    """Each object that changes beyond the plan, with its fields. Objects in other namespaces are only counted."""
+    environments: tuple[str, ...] = ()
+    """The other environments that read an edited file."""
 
     @property
     def digest(self) -> str:
