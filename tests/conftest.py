@@ -5,7 +5,13 @@ import os
 import yaml
 from hypothesis import settings
 
-pytest_plugins = ["tests.python_only", "tests.units", "tests.controlplane.fixtures", "tests.functional.installed"]
+pytest_plugins = [
+    "tests.python_only",
+    "tests.units",
+    "tests.controlplane.fixtures",
+    "tests.functional.installed",
+    "tests.rendering",
+]
 
 # libyaml, which the product also uses, parses the large charts and CRDs twenty times faster.
 yaml.SafeLoader = yaml.CSafeLoader

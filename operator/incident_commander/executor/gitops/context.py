@@ -20,6 +20,7 @@ from incident_commander.gitops.remote import find_remote_source
 from incident_commander.gitops.repositories import Repository
 from incident_commander.gitops.source import APPLICATION, APPLICATION_SET, GIT_REPOSITORY, Source, resolve_source
 from incident_commander.ports import Clock, Cluster, Object, PatchType
+from incident_commander.ports._renderer import Renderer
 from incident_commander.ports.forge import Forge, Forges
 
 _KINDS = {kind.kind: kind for kind in (*RECONCILER_KINDS.values(), APPLICATION_SET, GIT_REPOSITORY)}
@@ -34,6 +35,7 @@ class GitOpsSettings:
     max_pause: timedelta = timedelta(hours=4)
     incident_link: str = ""
     repositories: tuple[Repository, ...] = ()
+    renderer: Renderer | None = None
 
 
 @dataclass(frozen=True, slots=True)

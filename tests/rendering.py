@@ -1,0 +1,30 @@
+"""Fixtures that render with real Helm and Kustomize. `python -m tests.rendering` prints the binaries' directory."""
+
+import fcntl
+import tempfile
+from pathlib import Path
+
+import pytest
+
+from incident_commander.adapters._renderer.local import LocalRenderer
+from tests.conda import install_packages
+
+
+def install_tools() -> Path:
+    with Path(tempfile.gettempdir(), "incident-commander-render-tools.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        return install_packages("kubernetes-helm==4.2.0", "kustomize==5.8.1") / "bin"
+
+
+@pytest.fixture(scope="session")
+def render_tools() -> Path:
+    return install_tools()
+
+
+@pytest.fixture
+def renderer(render_tools: Path) -> LocalRenderer:
+    return LocalRenderer(render_tools)
+
+
+if __name__ == "__main__":
+    print(install_tools())
