@@ -162,6 +162,10 @@ class ForgeUnavailable(IncidentCommanderError):
         self.retry_after = retry_after
 
 
+class ForgeUnauthorized(ForgeRefused, ForgeUnavailable):
+    """A git hosting service rejected the credentials. That is temporary while they are being rotated."""
+
+
 class InvalidStatement(Refusal):
     """An agent's statement or vote failed validation."""
 

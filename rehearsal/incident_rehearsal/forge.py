@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from incident_commander.errors import ForgeRefused, ForgeUnavailable
@@ -97,6 +97,10 @@ class SimulatedForge:
         self._require_available()
         return self._blobs[blob]
 
+    async def prefetch_blobs(self, revision: str, blobs: Collection[str]) -> Mapping[str, bytes]:
+        """Return the commit's files among the blobs."""
+        return {blob: self._blobs[blob] for blob in sorted({*blobs} & {*(await self.list_files(revision)).values()})}
+
     async def list_commits(self, revision: str, path: str, limit: int) -> Sequence[Commit]:
         """Return the newest commits that changed the path."""
         commits = self._iter_ancestors(revision)
@@ -147,6 +151,19 @@ class SimulatedForge:
             request.state = RequestState.CLOSED
             request.comments.append(comment)
         return await self.get_request(number)
+
+    async def update_request(self, number: int, body: str) -> None:
+        """Replace a request's description."""
+        self._require_available()
+        self.requests[number - 1].body = body
+
+    async def delete_branch(self, branch: str, number: int) -> None:
+        """Delete the branch of a finished request, unless commits were added to it."""
+        self._require_available()
+        request, head = self.requests[number - 1], self.branches.get(branch)
+        is_finished = request.branch == branch and request.state is not RequestState.OPEN
+        if head and is_finished and await self.contains(self.branches[request.base], self.commits[head].parent):
+            del self.branches[branch]
 
     def _require_available(self) -> None:
         if not self.available:

@@ -40,6 +40,18 @@ def _check_http_url(url: str) -> str:
     return url.rstrip("/")
 
 
+def _check_branch_prefix(prefix: str) -> str:
+    if not re.fullmatch(r"\w[\w./-]{0,99}", prefix, re.ASCII) or re.search(r"\.\.|/[/.]|\.lock/|^refs/", prefix):
+        raise ValueError("expected the start of a git branch name, such as hotfix/")
+    return prefix
+
+
+def _check_message_template(template: str) -> str:
+    if "{title}" not in template or {*re.findall(r"\{(\w*)\}", template)} - {"title", "incident"}:
+        raise ValueError("expected text with {title}; the only other placeholder is {incident}")
+    return template
+
+
 _HttpUrl = Annotated[str, AfterValidator(_check_http_url)]
 _Name = Annotated[str, Field(pattern=r"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$")]
 
@@ -79,6 +91,12 @@ class Repository(Model):
     aliases: list[Annotated[str, AfterValidator(_check_clone_url)]] = []
     """Clone URLs of the same repository with another host or port."""
     applications: list[RemoteApplication] = []
+    branch_prefix: Annotated[str, AfterValidator(_check_branch_prefix)] = "incident-commander/"
+    commit_message: Annotated[str, Field(max_length=1000), AfterValidator(_check_message_template)] = "{title}"
+
+    def format_message(self, title: str, incident_key: str) -> str:
+        """Return the commit message for a pull request's title."""
+        return self.commit_message.replace("{incident}", incident_key).replace("{title}", title)
 
 
 def parse_repositories(text: str) -> list[Repository]:

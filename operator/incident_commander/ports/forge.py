@@ -4,10 +4,15 @@ from __future__ import annotations
 
 import enum
 import hashlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Protocol
+from typing import Protocol, runtime_checkable
+
+from incident_commander.errors import ForgeRefused
+
+MAX_CHECKOUT_BYTES = 16 * 2**20
+MAX_BLOB_REQUESTS = 600
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,12 +110,62 @@ class Forge(Protocol):
         ...
 
 
+@runtime_checkable
+class BulkReader(Protocol):
+    """An optional capability of a ``Forge``; see ``read_blobs``."""
+
+    async def prefetch_blobs(self, revision: str, blobs: Collection[str]) -> Mapping[str, bytes]:
+        """Return the blobs that are available without one request each."""
+        ...
+
+
+@runtime_checkable
+class RequestEditor(Protocol):
+    """An optional capability of a ``Forge``; see ``update_request`` and ``delete_branch``."""
+
+    async def update_request(self, number: int, body: str) -> None:
+        """Replace a request's description."""
+        ...
+
+    async def delete_branch(self, branch: str, number: int) -> None:
+        """Delete the branch of a closed or merged request, unless commits were added to it."""
+        ...
+
+
 class Forges(Protocol):
     """The repositories that an administrator has allowed, by namespace."""
 
     def connect(self, namespace: str, url: str) -> Forge:
         """Return the repository with this clone URL. Raises ``Refusal`` (``RepositoryNotAllowed``)."""
         ...
+
+
+async def read_blobs(forge: Forge, revision: str, blobs: Collection[str]) -> dict[str, bytes]:
+    """Return files of a commit by blob ID. Raises ``ForgeRefused`` (``SourceUnreadable``) above the limits."""
+    contents = dict(await forge.prefetch_blobs(revision, blobs)) if isinstance(forge, BulkReader) else {}
+    missing, size = sorted({*blobs} - contents.keys()), sum(map(len, contents.values()))
+    while size <= MAX_CHECKOUT_BYTES:
+        if not missing:
+            return contents
+        if len(missing) > MAX_BLOB_REQUESTS:
+            problem = f"the source has over {MAX_BLOB_REQUESTS} files, and the repository's archive is unavailable"
+            raise ForgeRefused("SourceUnreadable", f"{problem} or too large")
+        blob = missing.pop()
+        contents[blob] = await forge.read_blob(blob)
+        size += len(contents[blob])
+    raise ForgeRefused("SourceUnreadable", f"the source's files exceed {MAX_CHECKOUT_BYTES // 2**20} MiB")
+
+
+async def update_request(forge: Forge, number: int, body: str) -> None:
+    """Replace a request's description, if the forge supports that."""
+    if isinstance(forge, RequestEditor):
+        await forge.update_request(number, body)
+
+
+async def delete_branch(forge: Forge, branch: str, number: int) -> None:
+    """Delete the branch of a finished request, if the forge supports that and no commits were added."""
+    if isinstance(forge, RequestEditor):
+        await forge.delete_branch(branch, number)
 
 
 def compute_blob_id(content: bytes) -> str:

@@ -1,12 +1,15 @@
 """Model-written GitHub and GitLab servers, compared with their API descriptions but never with the real services."""
 
 import base64
+import io
 import re
+import tarfile
 from urllib.parse import unquote
 
 from aiohttp import web
 from joserfc import jwt
 
+from incident_commander.adapters.forges._objects import DIRECTORY, build_trees
 from incident_commander.ports.forge import RequestState, compute_blob_id
 from incident_rehearsal.forge import SimulatedForge, SimulatedRequest
 
@@ -20,6 +23,7 @@ class Fake:
     def __init__(self, clock):
         self.clock, self.git = clock, SimulatedForge(clock)
         self.failures, self.calls, self.token = [], [], TOKEN
+        self.export_ignore, self.responses = set(), {}
 
     async def handle(self, request):
         self.calls.append(request.path)
@@ -28,8 +32,15 @@ class Fake:
         body = await request.json() if request.can_read_body else {}
         if request.path == "/api/v3/app/installations/7/access_tokens":
             return web.json_response(self.issue_token(request.headers["Authorization"].split()[1], body), status=201)
+        if request.path.startswith("/_codeload/"):
+            assert "Authorization" not in request.headers
+            return self.archive(request.url.name)
+        self.origin = request.url.origin()
         if request.headers["Authorization"] != f"Bearer {self.token}":
             raise web.HTTPUnauthorized(text=f"bad credentials {request.headers['Authorization'].split()[1]}")
+        for suffix, response in self.responses.items():
+            if request.path.endswith(suffix):
+                return web.json_response(**response)
         match = re.fullmatch(rf"{self.PREFIX}/?(.*)", request.rel_url.raw_path)
         try:
             result = match and await self.route(
@@ -39,6 +50,8 @@ class Fake:
             result = None
         if result is None:
             raise web.HTTPNotFound
+        if isinstance(result, web.Response):
+            return result
         if isinstance(result, list):
             size, page = min(MAX_PAGE_SIZE, int(request.query.get("per_page", 20))), int(request.query.get("page", 1))
             result = result[(page - 1) * size : page * size]
@@ -46,6 +59,23 @@ class Fake:
 
     async def read_blob(self, sha):
         return {"encoding": "base64", "content": base64.encodebytes(await self.git.read_blob(sha)).decode()}
+
+    def archive(self, sha):
+        with tarfile.open(fileobj=(buffer := io.BytesIO()), mode="w:gz") as tar:
+            for path, text in self.git.read_files(sha).items():
+                if path not in self.export_ignore:
+                    member = tarfile.TarInfo(f"deploy-{sha}/{path}")
+                    member.size = len(text.encode())
+                    tar.addfile(member, io.BytesIO(text.encode()))
+        return web.Response(body=buffer.getvalue())
+
+    async def list_request_commits(self, number):
+        request, commits = self.git.requests[int(number) - 1], []
+        sha = self.git.branches.get(request.branch)
+        while sha and not await self.git.contains(self.git.branches[request.base], sha):
+            commits.append(sha)
+            sha = self.git.commits[sha].parent
+        return commits
 
     def create_branch(self, branch, start, files, message, conflict):
         if branch in self.git.branches:
@@ -118,7 +148,16 @@ class FakeGitHub(Fake):
                 return [self.render(r) for r in matches if query.get("state") == "all" or r.state is RequestState.OPEN]
             case ["POST", "pulls"]:
                 return self.open(body["head"], body["base"], body["title"], body["body"], web.HTTPUnprocessableEntity)
+            case ["GET", "tarball", sha]:
+                raise web.HTTPFound(f"{self.origin}/_codeload/{sha}")
+            case ["DELETE", "git", "refs", "heads", *name]:
+                del git.branches["/".join(name)]
+                raise web.HTTPNoContent
+            case ["GET", "pulls", number, "commits"]:
+                return [{"sha": sha} for sha in await self.list_request_commits(number)]
             case ["GET" | "PATCH", "pulls", number]:
+                if "body" in body:
+                    await git.update_request(int(number), body["body"])
                 if body.get("state") == "closed":
                     git.close(int(number))
                 return self.render(git.requests[int(number) - 1])
@@ -138,6 +177,13 @@ class FakeGitHub(Fake):
         }
 
 
+def iter_entries(trees, tree, prefix=""):
+    for name, (mode, sha) in trees[tree].items():
+        yield {"path": prefix + name, "mode": mode, "id": sha}
+        if mode == DIRECTORY:
+            yield from iter_entries(trees, sha, f"{prefix}{name}/")
+
+
 class FakeGitLab(Fake):
     PREFIX = "/api/v4/projects/acme%2Fdeploy"
 
@@ -149,7 +195,10 @@ class FakeGitLab(Fake):
             case ["GET", "repository", "branches", name]:
                 return {"commit": {"id": git.branches[name]}}
             case ["GET", "repository", "tree"]:
-                return [{"path": p, "mode": "100644", "id": b} for p, b in (await git.list_files(query["ref"])).items()]
+                trees = build_trees({p: ("100644", b) for p, b in (await git.list_files(query["ref"])).items()})
+                entries = list(iter_entries(trees, next(reversed(trees))))
+                is_recursive = query["recursive"] == "true"
+                return [e for e in entries if is_recursive or e["path"].rpartition("/")[0] == query["path"]]
             case ["GET", "repository", "blobs", sha]:
                 return await self.read_blob(sha)
             case ["GET", "repository", "commits"]:
@@ -184,7 +233,16 @@ class FakeGitLab(Fake):
             case ["POST", "merge_requests"]:
                 keys = ("source_branch", "target_branch", "title", "description")
                 return self.open(*(body[key] for key in keys), web.HTTPConflict)
+            case ["GET", "repository", "archive.tar.gz"]:
+                return self.archive(query["sha"])
+            case ["DELETE", "repository", "branches", name]:
+                del git.branches[name]
+                raise web.HTTPNoContent
+            case ["GET", "merge_requests", number, "commits"]:
+                return [{"id": sha} for sha in await self.list_request_commits(number)]
             case ["GET" | "PUT", "merge_requests", number]:
+                if "description" in body:
+                    await git.update_request(int(number), body["description"])
                 if body.get("state_event") == "close":
                     git.close(int(number))
                 return self.render(git.requests[int(number) - 1])
@@ -200,6 +258,7 @@ class FakeGitLab(Fake):
             "sha": self.git.branches.get(request.branch),
             "merge_commit_sha": None,
             "squash_commit_sha": request.merge_commit or None,
+            "source_branch": request.branch,
             "source_project_id": 1,
             "target_project_id": 1,
         }

@@ -1,8 +1,10 @@
 """One contract for a real Gitea, fakes of GitHub and GitLab, and the simulator's forge."""
 
 import inspect
+import subprocess
 from contextlib import AsyncExitStack
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 from aiohttp import web
@@ -10,11 +12,12 @@ from aiohttp.test_utils import RawTestServer
 from joserfc.jwk import RSAKey
 
 from incident_commander.adapters.forges import HttpForges
+from incident_commander.adapters.forges._objects import unpack_archive
 from incident_commander.errors import ForgeRefused, ForgeUnavailable
 from incident_commander.gitops.change import RepositoryChange
 from incident_commander.gitops.repositories import Repository
 from incident_commander.gitops.request import submit
-from incident_commander.ports.forge import FileEdit, RequestState
+from incident_commander.ports.forge import FileEdit, RequestState, delete_branch, read_blobs, update_request
 from incident_rehearsal.clock import EPOCH, VirtualClock
 from incident_rehearsal.forge import SimulatedForge
 from tests.functional.forges.fakes import TOKEN, FakeGitHub, FakeGitLab
@@ -64,6 +67,7 @@ async def test_contract(connect, provider):
     assert await forge.get_head("no/branch") is None
     files = await forge.list_files(bad)
     assert (len(files), await forge.read_blob(files[PATH])) == (27, b"v: 2\r\n")
+    assert (await forge.prefetch_blobs(bad, files.values()))[files["apps/7"]] == b"7"
     commits = await forge.list_commits(head, PATH, 5)
     assert [(c.sha, c.parent, c.author, c.subject) for c in commits] == [
         (bad, first, "Dana", "Release"),
@@ -85,9 +89,16 @@ async def test_contract(connect, provider):
     request = await submit(forge, change, "fix/a", "Fix", "Body")
     assert (request.number, request.state, request.merge_commit) == (1, RequestState.OPEN, "")
     assert await forge.open_request("fix/a", "main", "Fix", "Body") == request
+    await update_request(forge, 1, "New")
+    assert ((await team.call("GET", "pulls/1"))["body"] if provider == "Gitea" else team.requests[0].body) == "New"
+    await delete_branch(forge, "fix/a", 1)
+    assert await forge.get_head("fix/a")
     closed = replace(request, state=RequestState.CLOSED)
     assert [await forge.close_request(1, "Recovered") for _ in range(2)] == [closed, closed]
+    for branch in ("main", "fix/a", "fix/a"):
+        await delete_branch(forge, branch, 1)
     assert await submit(forge, change, "fix/a", "Fix", "Body") == closed
+    assert await forge.get_head("fix/a") is None
 
     assert (await submit(forge, change, "fix/b", "Fix", "Body")).number == 2
     assert await forge.get_head("main") == head
@@ -97,6 +108,59 @@ async def test_contract(connect, provider):
     assert await submit(forge, change, "fix/b", "Fix", "Body") == merged
     files = await forge.list_files(merged.merge_commit)
     assert [files.get(e.path) and await forge.read_blob(files[e.path]) for e in EDITS] == [e.after for e in EDITS]
+
+    await submit(forge, RepositoryChange("", "main", (FileEdit("c", None, b"c"),)), "fix/c", "Fix", "Body")
+    await forge.close_request(3, "Recovered")
+    amended = await resolve(team.push({"c": "reviewed"}, "Amend", branch="fix/c"))
+    await delete_branch(forge, "fix/c", 3)
+    assert await forge.get_head("fix/c") == amended
+
+
+@pytest.mark.parametrize("provider", ["GitHub", "GitLab"])
+async def test_a_checkout_takes_few_requests_and_includes_files_that_the_archive_omits(connect, provider):
+    forge, fake = await connect(provider)
+    fake.export_ignore = {"apps/3/3"}
+    for files in ({f"apps/{n % 90 // 6}/{n}": str(n) for n in range(700)} | {"apps/3/3": "x"}, {"apps/0/0": "new"}):
+        sha, fake.calls = fake.git.push(files, "Change"), []
+        listed = await forge.list_files(sha)
+        blobs = await read_blobs(forge, sha, listed.values())
+        assert {path: blobs[blob].decode() for path, blob in listed.items()} == fake.git.read_files(sha)
+        assert len(fake.calls) < 10
+
+
+@pytest.mark.parametrize("status", [429, 200, 302])
+async def test_a_checkout_works_without_an_archive(connect, status):
+    forge, fake = await connect("GitLab")
+    other_origin = "ftp://127.0.0.1/archive"
+    fake.responses["archive.tar.gz"] = {"data": "", "status": status, "headers": {"Location": other_origin}}
+    sha = fake.git.push({f"apps/{n}/file": str(n) for n in range(30)}, "Add")
+    assert len(await read_blobs(forge, sha, (await forge.list_files(sha)).values())) == 30
+
+
+async def test_a_forge_without_optional_capabilities_works_within_limits():
+    git = SimulatedForge(VirtualClock())
+    sha, forge = git.push({"small": "a", "large": bytes(2**24)}, "Add"), SimpleNamespace(read_blob=git.read_blob)
+    files = await git.list_files(sha)
+    await update_request(forge, 1, "Body")
+    await delete_branch(forge, "fix", 1)
+    assert await read_blobs(forge, sha, [files["small"]]) == {files["small"]: b"a"}
+    for blobs, problem in ((files.values(), "16 MiB"), ([str(n) for n in range(601)], "600 files")):
+        with pytest.raises(ForgeRefused, match=problem):
+            await read_blobs(forge, sha, blobs)
+
+
+def test_an_archive_yields_the_tree_id_that_git_computes(tmp_path):
+    script = """git init -q; mkdir -p a/b; echo 1 > a/b/ü; echo 2 > a.txt; echo 3 > a0; chmod +x a0; ln -s a0 link
+        git add .; git write-tree; git archive --format=tar.gz --prefix=top/ $(git write-tree)"""
+    tree, _, archive = subprocess.check_output(["/bin/sh", "-ec", script], cwd=tmp_path).partition(b"\n")
+    assert unpack_archive(archive, ())[1][tree.decode()].keys() == {"a", "a.txt", "a0", "link"}
+    assert all(tree.decode() not in unpack_archive(archive[:size], ())[1] for size in range(0, 100, 7))
+
+
+def test_github_with_data_residency_has_its_own_api_host(tmp_path):
+    repository = Repository(url="https://acme.ghe.com/a/b", provider="GitHub", namespaces=["shop"], credentials="s")
+    forge = HttpForges([repository], tmp_path, VirtualClock()).connect("shop", repository.url)
+    assert str(forge._build_url("")) == "https://api.acme.ghe.com/repos/a/b"
 
 
 async def test_a_branch_with_additional_changes_is_not_adopted(connect):
@@ -148,6 +212,7 @@ async def test_a_rejected_token_is_not_quoted_and_can_be_rotated(connect, tmp_pa
     with pytest.raises(ForgeRefused, match="401") as refused:
         await forge.get_default_branch()
     assert TOKEN not in str(refused.value)
+    assert (isinstance(refused.value, ForgeUnavailable), refused.value.retry_after) == (True, 0)
     (tmp_path / "secret/token").write_text("rotated")
     assert await forge.get_default_branch() == "main"
 
@@ -161,3 +226,8 @@ async def test_a_github_app_reuses_and_renews_its_token(connect, tmp_path):
         assert await forge.get_default_branch() == "main"
         assert sum(path.endswith("access_tokens") for path in fake.calls) == expected
         fake.clock.advance(1800)
+    fake.token = "revoked"
+    assert await forge.get_default_branch() == "main"
+    fake.failures = [web.Response(status=401) for _ in range(3)]  # The new token has not replicated yet.
+    assert await forge.get_default_branch() == "main"
+    assert sum(path.endswith("access_tokens") for path in fake.calls) == 3

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 from abc import ABC, abstractmethod
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Collection, Mapping, Sequence
 from contextlib import suppress
 from datetime import timedelta
 from typing import Any
@@ -12,6 +13,7 @@ from urllib.parse import quote
 
 from yarl import URL
 
+from incident_commander.adapters.forges._objects import Entries, unpack_archive
 from incident_commander.adapters.forges.client import Client, HttpRefused
 from incident_commander.errors import ForgeRefused, ForgeUnavailable
 from incident_commander.evidence.kube import fields
@@ -22,7 +24,10 @@ from incident_commander.ports.forge import Commit, FileEdit, PullRequest, Reques
 
 MAX_PAGES = 200
 _CACHE_TIME = timedelta(minutes=10)
-_MAX_CACHED_BLOB_BYTES = 65_536
+_MIN_BLOBS_FOR_ARCHIVE = 12
+_ARCHIVE_TIMEOUT_SECONDS = 15
+_UNAUTHORIZED_DELAYS_SECONDS = (1, 2, 2)
+"""A new GitHub token can be rejected for a few seconds, until it has replicated."""
 
 
 class RestForge(ABC):
@@ -32,17 +37,19 @@ class RestForge(ABC):
     _BRANCHES = "branches"
     _BLOBS = "git/blobs"
     _REQUESTS = "pulls"
+    _ARCHIVE = "archive/{}.tar.gz"
 
     def __init__(self, repository: Repository, client: Client) -> None:
         self._client = client
         url = URL(repository.url)
-        default = "https://api.github.com" if url.host == "github.com" else f"{url.origin()}{self._API_PATH}"
+        has_api_host = url.host == "github.com" or (url.host or "").endswith(".ghe.com")
+        default = f"https://api.{url.host}" if has_api_host else f"{url.origin()}{self._API_PATH}"
         self._api = repository.api_url or default
         # A server under a sub-path has that prefix in both URLs.
         prefix = URL(self._api).path.removesuffix(self._API_PATH).rstrip("/")
         self._name = url.path.removeprefix(f"{prefix}/").strip("/").removesuffix(".git")
         self._trees: TTLCache[str, Mapping[str, str]] = TTLCache(client.clock.now, 8)
-        self._blobs: TTLCache[str, bytes] = TTLCache(client.clock.now, 512)
+        self._skip_archives_until = client.clock.now()
 
     async def get_default_branch(self) -> str:
         """Return the branch that ``HEAD`` names."""
@@ -72,16 +79,23 @@ class RestForge(ABC):
 
     async def read_blob(self, blob: str) -> bytes:
         """Return a file's content, checked against its ID."""
-        content = self._blobs.get(blob)
+        content = self._client.blobs.get(blob)
         if content is None:
             response = await self._call("GET", f"{self._BLOBS}/{quote(blob, safe='')}")
             with suppress(ValueError):
                 content = base64.b64decode(fields.text(response, "content"))
             if content is None or compute_blob_id(content) != blob:
                 raise ForgeRefused("SourceUnreadable", f"{self._name}: the API did not return all of blob {blob}")
-            if len(content) <= _MAX_CACHED_BLOB_BYTES:
-                self._blobs.put(blob, content, self._client.clock.now() + _CACHE_TIME)
+            self._client.blobs.update({blob: content})
         return content
+
+    async def prefetch_blobs(self, revision: str, blobs: Collection[str]) -> Mapping[str, bytes]:
+        """Return the cached blobs and, if many are missing, those in the commit's archive."""
+        contents = {blob: content for blob in blobs if (content := self._client.blobs.get(blob)) is not None}
+        if len(missing := {*blobs} - contents.keys()) >= _MIN_BLOBS_FOR_ARCHIVE:
+            unpacked, _ = await self._read_archive(quote(revision, safe=""), missing)
+            contents |= {blob: unpacked[blob] for blob in missing & unpacked.keys()}
+        return contents
 
     async def list_commits(self, revision: str, path: str, limit: int) -> Sequence[Commit]:
         """Return the newest commits that changed the path."""
@@ -144,6 +158,19 @@ class RestForge(ABC):
                 raise
         return await self.get_request(number)
 
+    async def update_request(self, number: int, body: str) -> None:
+        """Replace a request's description."""
+        await self._call("PATCH", f"pulls/{number}", {"body": body})
+
+    async def delete_branch(self, branch: str, number: int) -> None:
+        """Delete the branch of a finished request if its head is the request's only commit."""
+        entry = await self._call("GET", f"{self._REQUESTS}/{number}")
+        is_own = branch == (fields.text(entry, "head", "ref") or fields.text(entry, "source_branch"))
+        if is_own and self._parse_request(entry).state is not RequestState.OPEN:
+            commits = fields.items(await self._call("GET", f"{self._REQUESTS}/{number}/commits"))
+            if [self._parse_commit(commit).sha for commit in commits] == [await self.get_head(branch)]:
+                await self._delete(branch)
+
     @abstractmethod
     async def find_request(self, branch: str, base: str) -> PullRequest | None:
         """Return the branch's request in any state, ignoring those from forks."""
@@ -163,6 +190,24 @@ class RestForge(ABC):
     async def _close(self, number: int, comment: str) -> None:
         await self._call("PATCH", f"pulls/{number}", {"state": "closed"})
         await self._call("POST", f"issues/{number}/comments", {"body": comment})
+
+    async def _delete(self, branch: str) -> None:
+        await self._call("DELETE", f"{self._BRANCHES}/{quote(branch, safe='')}")
+
+    async def _read_archive(
+        self, revision: str, wanted: Collection[str]
+    ) -> tuple[dict[str, bytes], dict[str, Entries]]:
+        """Return blobs and trees from a commit's archive. After a failure, callers use the slower API for a while."""
+        archive, now = b"", self._client.clock.now()
+        if now >= self._skip_archives_until:
+            url, headers = self._build_url(self._ARCHIVE.format(revision)), await self._build_headers()
+            with suppress(ForgeUnavailable, TimeoutError):
+                archive = await asyncio.wait_for(self._client.download(url, headers), _ARCHIVE_TIMEOUT_SECONDS)
+            if not archive:
+                self._skip_archives_until = now + timedelta(minutes=1)
+        blobs, trees = await asyncio.to_thread(unpack_archive, archive, wanted)
+        self._client.blobs.update(blobs)
+        return blobs, trees
 
     def _build_request(self, branch: str, base: str, title: str, body: str) -> Object:
         return {"head": branch, "base": base, "title": title, "body": body}
@@ -203,8 +248,24 @@ class RestForge(ABC):
         return {"Authorization": f"Bearer {self._client.read_credential('token')}"}
 
     async def _call(self, method: str, path: str, body: object = None, query: Mapping[str, Any] | None = None) -> Any:
-        url = URL(f"{self._api}/{self._locate_repository()}/{path}".rstrip("/"), encoded=True).with_query(query)
-        return await self._client.send(method, url, await self._build_headers(), body)
+        return (await self._exchange(method, self._build_url(path).with_query(query), body))[0]
+
+    def _build_url(self, path: str) -> URL:
+        return URL(f"{self._api}/{self._locate_repository()}/{path}".rstrip("/"), encoded=True)
+
+    async def _exchange(self, method: str, url: URL, body: object = None) -> tuple[Any, Mapping[str, str]]:
+        """Send a request. After a 401, which has no effect, retry with the current credentials."""
+        for delay in _UNAUTHORIZED_DELAYS_SECONDS:
+            try:
+                return await self._client.exchange(method, url, await self._build_headers(), body)
+            except HttpRefused as error:
+                if error.status != 401:
+                    raise
+            await self._prepare_retry(delay)
+        return await self._client.exchange(method, url, await self._build_headers(), body)
+
+    async def _prepare_retry(self, delay: float) -> None:
+        await self._client.clock.sleep(delay)
 
     async def _get_optional(self, path: str, query: Mapping[str, Any] | None = None) -> Any:
         try:

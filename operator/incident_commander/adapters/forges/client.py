@@ -12,9 +12,10 @@ import aiohttp
 from yarl import URL
 
 from incident_commander.adapters.destinations.http import parse_retry_after
+from incident_commander.adapters.forges._objects import BlobCache
 from incident_commander.adapters.http_body import read_body
 from incident_commander.adapters.proxy import environment_proxy
-from incident_commander.errors import ForgeRefused, ForgeUnavailable
+from incident_commander.errors import ForgeRefused, ForgeUnauthorized, ForgeUnavailable
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.ports import Clock
 
@@ -32,11 +33,16 @@ class HttpRefused(ForgeRefused):
         self.status = status
 
 
+class _HttpUnauthorized(HttpRefused, ForgeUnauthorized):
+    pass
+
+
 class Client:
-    """Sends nothing while a rate limit is in effect. Never follows a redirect, which could leave the allow-list."""
+    """Sends nothing while a rate limit is in effect. Credentials never follow a redirect."""
 
     def __init__(self, credentials: Path, clock: Clock) -> None:
         self.clock = clock
+        self.blobs = BlobCache()
         self._credentials = credentials
         self._session: aiohttp.ClientSession | None = None
         self._blocked_until = 0.0
@@ -48,19 +54,18 @@ class Client:
         except (OSError, ValueError):
             value = ""
         if required and not value:
-            raise ForgeRefused("ForgeRefused", f"Secret {self._credentials.name} is missing or has no key {key}")
+            raise ForgeUnauthorized("ForgeRefused", f"Secret {self._credentials.name} is missing or has no key {key}")
         return value
 
     async def send(self, method: str, url: URL, headers: Mapping[str, str], body: object = None) -> Any:
         """Return the parsed response. Raises ``ForgeUnavailable`` or ``ForgeRefused``."""
-        self._require_quota(url)
-        try:
-            async with self._open_session().request(
-                method, url, json=body, headers=headers, proxy=environment_proxy(url), allow_redirects=False
-            ) as response:
-                content = await read_body(response, _MAX_RESPONSE_BYTES)
-        except (aiohttp.ClientError, OSError, ValueError) as error:
-            raise ForgeUnavailable(f"{url.host} is unreachable: {type(error).__name__}") from error
+        return (await self.exchange(method, url, headers, body))[0]
+
+    async def exchange(
+        self, method: str, url: URL, headers: Mapping[str, str], body: object = None
+    ) -> tuple[Any, Mapping[str, str]]:
+        """Return the parsed response and its headers."""
+        response, content = await self._request(method, url, headers, body)
         self._record_rate_limit(response, content)
         if response.status >= 300:
             self._require_quota(url)
@@ -70,19 +75,46 @@ class Client:
             )
             if response.status >= 500 or response.status == 408:
                 raise ForgeUnavailable(message)
+            if response.status == 401:
+                raise _HttpUnauthorized(401, f"{message}; check the credentials in Secret {self._credentials.name}")
             raise HttpRefused(response.status, message)
         if len(content) == _MAX_RESPONSE_BYTES:
             raise ForgeRefused("SourceUnreadable", f"the response from {url.host}{url.path} is too large")
         try:
-            return json.loads(content)
+            return None if response.status == 204 else json.loads(content), response.headers
         except ValueError:
             raise ForgeUnavailable(f"{url.host}{url.path} did not return JSON; check the apiUrl") from None
+
+    async def download(self, url: URL, headers: Mapping[str, str]) -> bytes:
+        """Return an archive, truncated at the size limit, or nothing if it is refused.
+
+        Archives have their own rate limit, which must not block other requests. GitHub redirects to a signed URL.
+        """
+        response, content = await self._request("GET", url, headers)
+        if response.status == 302:
+            location = response.headers.get("Location", "")
+            codeload = f"https://codeload.{(url.host or '').removeprefix('api.')}/"
+            if location.startswith((f"{url.origin()}/", codeload)):
+                response, content = await self._request("GET", URL(location, encoded=True), {})
+        return content if response.status == 200 else b""
 
     async def close(self) -> None:
         """Close the connections."""
         if self._session is not None:
             await self._session.close()
             self._session = None
+
+    async def _request(
+        self, method: str, url: URL, headers: Mapping[str, str], body: object = None
+    ) -> tuple[aiohttp.ClientResponse, bytes]:
+        self._require_quota(url)
+        try:
+            async with self._open_session().request(
+                method, url, json=body, headers=headers, proxy=environment_proxy(url), allow_redirects=False
+            ) as response:
+                return response, await read_body(response, _MAX_RESPONSE_BYTES)
+        except (aiohttp.ClientError, OSError, ValueError) as error:
+            raise ForgeUnavailable(f"{url.host} is unreachable: {type(error).__name__}") from error
 
     def _open_session(self) -> aiohttp.ClientSession:
         if self._session is None:

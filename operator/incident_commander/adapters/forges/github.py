@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Sequence
+from urllib.parse import quote
 
 from joserfc import jwt
 from joserfc.errors import JoseError
@@ -18,12 +19,14 @@ from incident_commander.ports.forge import FileEdit, PullRequest
 _HEADERS = {"Accept": "application/vnd.github+json", "X-GitHub-Api-Version": "2022-11-28"}
 _TOKEN_REUSE_SECONDS = 50 * 60
 """An installation token is valid for an hour."""
+_TOKEN_REPLICATION_SECONDS = 5
 
 
 class GitHub(RestForge):
     """Needs write access to Contents and Pull requests."""
 
     _API_PATH = "/api/v3"
+    _ARCHIVE = "tarball/{}"
     _installation_token = ""
     _renew_at = 0.0
 
@@ -65,6 +68,15 @@ class GitHub(RestForge):
 
     async def _create(self, collection: str, body: Object) -> str:
         return require_text(await self._call("POST", f"git/{collection}", body), "sha")
+
+    async def _delete(self, branch: str) -> None:
+        await self._call("DELETE", f"git/refs/heads/{quote(branch)}")
+
+    async def _prepare_retry(self, delay: float) -> None:
+        """Discard a rejected installation token, unless it may still be replicating."""
+        if self._client.clock.now().timestamp() > self._renew_at - _TOKEN_REUSE_SECONDS + _TOKEN_REPLICATION_SECONDS:
+            self._renew_at = 0.0
+        await super()._prepare_retry(delay)
 
     async def _build_headers(self) -> dict[str, str]:
         app = self._client.read_credential("appId", required=False)

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Sequence
+import asyncio
+from collections.abc import AsyncIterator, Mapping, Sequence
 from urllib.parse import quote
 
+from incident_commander.adapters.forges._objects import DIRECTORY, MAX_ENTRIES, Entries, build_trees
 from incident_commander.adapters.forges.base import RestForge, encode_content, name_operation, require_text
 from incident_commander.adapters.forges.client import HttpRefused
+from incident_commander.errors import ForgeRefused
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 from incident_commander.ports.forge import Commit, FileEdit, PullRequest, RequestState
+
+_MAX_DIRECTORY_LISTINGS = 16
 
 
 class GitLab(RestForge):
@@ -19,6 +24,13 @@ class GitLab(RestForge):
     _BRANCHES = "repository/branches"
     _BLOBS = "repository/blobs"
     _REQUESTS = "merge_requests"
+    _ARCHIVE = "repository/archive.tar.gz?include_lfs_blobs=false&sha={}"
+    _directories: Mapping[str, Entries] = {}
+    """The trees of the commit that was listed last, by ID."""
+
+    async def update_request(self, number: int, body: str) -> None:
+        """Replace a merge request's description."""
+        await self._call("PUT", f"merge_requests/{number}", {"description": body})
 
     async def find_request(self, branch: str, base: str) -> PullRequest | None:
         """Return the branch's merge request. The filter also matches branches of that name in forks."""
@@ -31,8 +43,42 @@ class GitLab(RestForge):
     def _locate_repository(self) -> str:
         return f"projects/{quote(self._name, safe='')}"
 
-    def _iter_tree(self, revision: str) -> AsyncIterator[Object]:
-        return self._iter_pages("repository/tree", {"ref": revision, "recursive": "true", "per_page": 100})
+    async def _iter_tree(self, revision: str) -> AsyncIterator[Object]:
+        """List only the directories that neither the previous commit nor the archive has.
+
+        GitLab returns 100 entries per request, and five archives per minute.
+        """
+        files = await self._walk(revision, self._directories) if self._directories else None
+        if files is None and len(trees := (await self._read_archive(revision, ()))[1]) > 1:
+            files = await self._walk(revision, trees)
+        if files is None:
+            files = await self._list_directory(revision, "", recursive=True)
+        self._directories = await asyncio.to_thread(build_trees, files)
+        for path, (mode, sha) in files.items():
+            yield {"path": path, "mode": mode, "id": sha}
+
+    async def _walk(self, revision: str, known: Mapping[str, Entries]) -> Entries | None:
+        """Return the commit's entries by path, or None if too many of its directories are unknown."""
+        files: Entries = {}
+        pending, listings = [("", "")], 0
+        while pending:
+            directory, tree = pending.pop()
+            listings += tree not in known
+            if listings > _MAX_DIRECTORY_LISTINGS:
+                return None
+            entries = known[tree] if tree in known else await self._list_directory(revision, directory)
+            files |= {directory + name: entry for name, entry in entries.items()}
+            pending += [(f"{directory}{name}/", sha) for name, (mode, sha) in entries.items() if mode == DIRECTORY]
+            if len(files) > MAX_ENTRIES:
+                raise ForgeRefused("SourceUnreadable", f"{self._name} has more than {MAX_ENTRIES} files")
+        return files
+
+    async def _list_directory(self, revision: str, directory: str, *, recursive: bool = False) -> Entries:
+        query = {"ref": revision, "path": directory.rstrip("/"), "recursive": str(recursive).lower(), "per_page": 100}
+        return {
+            require_text(e, "path").removeprefix(directory): (require_text(e, "mode"), require_text(e, "id"))
+            async for e in self._iter_pages("repository/tree", query)
+        }
 
     def _iter_commits(self, revision: str, path: str, page_size: int) -> AsyncIterator[Object]:
         return self._iter_pages("repository/commits", {"ref_name": revision, "path": path, "per_page": page_size})
