@@ -209,6 +209,11 @@ class Settings:
     """GITOPS_REPOSITORIES: JSON list of the repositories that the executor may use, each with its namespaces."""
     gitops_credentials_dir: Path | None = field(default=None, kw_only=True)
     """GITOPS_CREDENTIALS_DIR: Directory with one subdirectory of forge credentials per ``credentials`` name."""
+    gitops_renderer_url: str | None = field(default=None, kw_only=True)
+    """GITOPS_RENDERER_URL: The renderer process, which runs Helm and Kustomize for the executor.
+
+    If unset, ``run --all`` uses the ``helm`` and ``kustomize`` on its ``PATH``, if any, and fetches no charts or bases.
+    """
     gitops_argo_namespace: str = field(default="argocd", kw_only=True)
     """GITOPS_ARGO_NAMESPACE: The namespace of Argo CD's control plane."""
     gitops_max_pause_seconds: int = field(default=14400, kw_only=True)

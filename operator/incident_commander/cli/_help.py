@@ -19,7 +19,17 @@ SECTIONS = {
     "Releases and GitOps": ("release", "proposal", "pauses"),
     "Review and audit": ("report", "feedback", "scorecard", "verify", "audit", "memory"),
     "Set up and test": ("demo", "docs", "doctor", "rehearse", "rules", "notify", "crds", "keys", "keygen"),
-    "Server processes": ("run", "coordinator", "executor", "gateway", "agent", "scanner", "detector", "investigator"),
+    "Server processes": (
+        "run",
+        "coordinator",
+        "executor",
+        "gateway",
+        "agent",
+        "scanner",
+        "detector",
+        "investigator",
+        "renderer",
+    ),
 }
 
 

@@ -8,10 +8,11 @@ from incident_commander.adapters.telemetry.gauges import PauseGauge
 from incident_commander.errors import ConfigurationError
 from incident_commander.executor.gitops.context import GitOpsSettings
 from incident_commander.executor.reconciler import Executor
+from incident_commander.ports._renderer import Renderer
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.predicates import git_interest, preparation_interest, source_interest
 from incident_commander.runtime.process import Process
-from incident_commander.settings import PREFIX
+from incident_commander.settings import PREFIX, Settings
 
 _SWEEP_SECONDS = 30.0
 
@@ -38,8 +39,27 @@ def build_gitops_settings(process: Process) -> GitOpsSettings:
     process.serve(close_on_stop)
     max_pause = timedelta(seconds=settings.gitops_max_pause_seconds)
     return GitOpsSettings(
-        forges, settings.gitops_argo_namespace, max_pause, settings.notify_links.get("Console", ""), repositories
+        forges,
+        settings.gitops_argo_namespace,
+        max_pause,
+        settings.notify_links.get("Console", ""),
+        repositories,
+        renderer=_build_renderer(settings),
     )
+
+
+def _build_renderer(settings: Settings) -> Renderer | None:
+    if (url := settings.gitops_renderer_url) is None:
+        if settings.keys_dir is None:  # Only the all-in-one development process renders beside credentials.
+            return None
+        from incident_commander.adapters._renderer.local import LocalRenderer, find_tools
+
+        return LocalRenderer(tools) if (tools := find_tools()) else None
+    from incident_commander.adapters._renderer.client import HttpRenderer
+
+    if not url.startswith(("http://", "https://")):
+        raise ConfigurationError(f"{PREFIX}GITOPS_RENDERER_URL must be a URL such as http://renderer:8082")
+    return HttpRenderer(url)
 
 
 def add_gitops(process: Process, executor: Executor, lease: LeaseHold) -> None:

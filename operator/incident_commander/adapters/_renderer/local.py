@@ -1,63 +1,133 @@
 """Render with the Helm and Kustomize binaries of this machine."""
-# ruff: noqa: S603
 
 from __future__ import annotations
 
+import asyncio
 import json
 import re
-import subprocess
-import tempfile
+import shutil
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-import yaml
+from incident_commander.adapters._renderer.charts import Charts
+from incident_commander.adapters._renderer.downloads import Downloads
+from incident_commander.adapters._renderer.files import (
+    MAX_CHECKOUT_BYTES,
+    check_size,
+    mount_files,
+    parse_objects,
+    resolve_path,
+    unpack_archive,
+)
+from incident_commander.adapters._renderer.kustomizations import Localizer
+from incident_commander.adapters._renderer.sandbox import Sandbox
+from incident_commander.errors import Refusal
+from incident_commander.evidence.citing import redact_and_truncate
+from incident_commander.ports._renderer import (
+    Files,
+    HelmRequest,
+    KustomizeRequest,
+    Parameter,
+    RenderFailure,
+    RenderRefusal,
+    RenderRequest,
+)
 
-from incident_commander.ports._renderer import Files, HelmRequest, RenderFailure, RenderRefusal, RenderRequest
+MAX_RENDER_SECONDS = 60
+_MAX_CONCURRENT = 2
+_MAX_MESSAGE_LENGTH = 400
+_CHECKOUT = "_checkout"
+
+
+def find_tools() -> Path | None:
+    """Return a directory on ``PATH`` that has both binaries."""
+    directories = (Path(path).parent for tool in ("helm", "kustomize") if (path := shutil.which(tool)))
+    return next((path for path in directories if (path / "helm").exists() and (path / "kustomize").exists()), None)
 
 
 class LocalRenderer:
-    """Runs the binaries in ``tools`` on a temporary copy of the files."""
+    """Runs the binaries in ``tools``. Charts and bases are fetched only from the URL prefixes in ``sources``."""
 
-    def __init__(self, tools: Path) -> None:
-        self._tools = tools
+    def __init__(self, tools: Path, sources: Sequence[str] = ()) -> None:
+        self._sandbox = Sandbox(tools)
+        self._charts = Charts(Downloads(sources), self._sandbox)
+        self._slots = asyncio.Semaphore(_MAX_CONCURRENT)
 
     async def render(self, files: Files, request: RenderRequest) -> list[dict[str, Any]]:
-        with tempfile.TemporaryDirectory() as directory:
-            return self._render(Path(directory), files, request)
+        try:
+            check_size(files, MAX_CHECKOUT_BYTES)
+            async with self._slots, asyncio.timeout(MAX_RENDER_SECONDS):
+                return await self._render(mount_files(_CHECKOUT, files), request)
+        except RenderRefusal as refusal:
+            failure, message = refusal.failure, str(refusal)
+        except TimeoutError:
+            failure, message = RenderFailure.OVER_LIMIT, f"fetching and rendering took over {MAX_RENDER_SECONDS} s"
+        except RecursionError:
+            failure, message = RenderFailure.OVER_LIMIT, "the source is nested too deeply"
+        except (Refusal, ValueError, TypeError) as error:  # malformed YAML, URLs and paths, or values that JSON lacks
+            failure, message = RenderFailure.INVALID, str(error)
+        raise RenderRefusal(
+            failure, redact_and_truncate(message.replace(f"{_CHECKOUT}/", ""), _MAX_MESSAGE_LENGTH, keep_end=True)
+        )
 
-    def _render(self, root: Path, files: Files, request: RenderRequest) -> list[dict[str, Any]]:
-        def write(path: str, content: bytes) -> str:
-            (root / path).parent.mkdir(parents=True, exist_ok=True)
-            (root / path).write_bytes(content)
-            return path
-
-        def run(tool: str, *arguments: str) -> bytes:
-            result = subprocess.run([self._tools / tool, *arguments], cwd=root, env={}, capture_output=True, timeout=30)
-            if result.returncode:
-                raise RenderRefusal(RenderFailure.INVALID, result.stderr.decode())
-            return result.stdout
-
-        for path, content in files.items():
-            write(path, content)
+    async def _render(self, files: dict[str, bytes], request: RenderRequest) -> list[dict[str, Any]]:
         if isinstance(request, HelmRequest):
-            if not isinstance(request.chart, str):
-                raise RenderRefusal(RenderFailure.NOT_FETCHABLE, f"{request.chart.repository} is not an allowed source")
-            inline = [write(f".values/{index}", text.encode()) for index, text in enumerate(request.values)]
-            flags = [f"--values={path}" for path in (*request.value_files, *inline)]
-            for item in request.parameters:
-                flags += [
-                    "--set-string" if item.force_string else "--set",
-                    item.name + "=" + re.sub(",", r"\\,", item.value),
-                ]
-            flags += [f"--kube-version={request.kube_version}", *(f"--api-versions={v}" for v in request.api_versions)]
-            output = run(
-                "helm", "template", request.release_name, f"./{request.chart}", "-n", request.namespace, *flags
-            )
+            output = await self._run_helm(files, request)
         else:
-            flags = ["--load-restrictor=LoadRestrictionsNone", "--enable-helm", f"--helm-command={self._tools}/helm"]
-            output = run("kustomize", "build", f"./{request.path}", *flags)
+            output = await self._run_kustomize(files, request)
         for kustomization in request.post_renderers:
-            write(".post/all.yaml", output)
-            write(".post/kustomization.yaml", json.dumps({**kustomization, "resources": ["all.yaml"]}).encode())
-            output = run("kustomize", "build", ".post")
-        return [document for document in yaml.load_all(output, yaml.CSafeLoader) if document]
+            content = json.dumps({**kustomization, "resources": ["rendered.yaml"]}, ensure_ascii=False).encode()
+            layer = mount_files(_CHECKOUT, {"rendered.yaml": output, "kustomization.yaml": content})
+            output = await self._run_kustomize(layer, KustomizeRequest(""))
+        return await asyncio.to_thread(parse_objects, output)
+
+    async def _run_helm(self, files: Files, request: HelmRequest) -> bytes:
+        source, values = request.chart, []
+        if isinstance(source, str):
+            chart = await self._charts.build_dependencies(files, resolve_path(_CHECKOUT, source))
+        else:
+            archive = await self._charts.fetch(source.repository, source.name, source.version)
+            unpacked = mount_files("chart", await asyncio.to_thread(unpack_archive, archive))
+            unpacked.pop("chart/.helmignore", None)  # Helm does not apply it to a packaged chart
+            chart = await self._charts.build_dependencies(unpacked, "chart")
+            values += [_read_values(unpacked, "chart", path) for path in source.value_files]
+        values += [_read_values(files, _CHECKOUT, path) for path in request.value_files]
+        values += [("inline", text.encode()) for text in request.values]
+        # Helm splits --values at commas and accepts URLs, so it gets copies with plain names.
+        copies = {
+            f"values/{index}/{re.sub('[^A-Za-z0-9.-]', '_', name)}": content
+            for index, (name, content) in enumerate(values)
+        }
+        flags = [f"--namespace={request.namespace}", "--skip-tests", "--skip-schema-validation"]
+        flags += [*(f"--values={path}" for path in copies), *map(_format_parameter, request.parameters)]
+        flags += _format_versions("--", request)
+        inputs = mount_files("chart", chart) | copies
+        return await self._sandbox.run(inputs, "helm", "template", *flags, "--", request.release_name, "./chart")
+
+    async def _run_kustomize(self, files: dict[str, bytes], request: KustomizeRequest) -> bytes:
+        directory = resolve_path(_CHECKOUT, request.path)
+        await Localizer(files, self._charts).localize(directory)
+        flags = []
+        if self._sandbox.has_landlock:  # Without it, only Kustomize's own restrictions confine reads.
+            flags += ["--load-restrictor=LoadRestrictionsNone", "--enable-helm"]
+            flags += [f"--helm-command={self._sandbox.tools / 'helm'}", *_format_versions("--helm-", request)]
+        return await self._sandbox.run(files, "kustomize", "build", *flags, f"./{directory}")
+
+
+def _read_values(files: Files, root: str, path: str) -> tuple[str, bytes]:
+    if (resolved := resolve_path(root, path)) not in files:
+        raise RenderRefusal(RenderFailure.INVALID, f"the value file {path} does not exist")
+    return resolved.rpartition("/")[2], files[resolved]
+
+
+def _format_parameter(parameter: Parameter) -> str:
+    value = parameter.value
+    if not (value.startswith("{") and value.endswith("}")):
+        value = re.sub(r"(?<!\\),", r"\\,", value)
+    return f"{'--set-string' if parameter.force_string else '--set'}={parameter.name}={value}"
+
+
+def _format_versions(prefix: str, request: RenderRequest) -> list[str]:
+    flags = [f"{prefix}api-versions={version}" for version in request.api_versions]
+    return [*flags, f"{prefix}kube-version={request.kube_version}"] if request.kube_version else flags

@@ -122,6 +122,27 @@ def agent(
     )
 
 
+def renderer(
+    bind: Annotated[
+        str, typer.Option(envvar="INCIDENT_COMMANDER_RENDERER_BIND", help="Listen address.")
+    ] = "127.0.0.1:8082",
+    source: Annotated[
+        list[str] | None, typer.Option(help="URL prefix from which charts and bases may be fetched; repeatable.")
+    ] = None,
+) -> None:
+    """Run the renderer for Helm and Kustomize sources.
+
+    It needs helm and kustomize on PATH, and no credentials.
+    """
+    from incident_commander.runtime._renderer import serve_renderer
+
+    try:
+        serve_renderer(bind, source or [])
+    except ConfigurationError as error:
+        typer.echo(f"incident-commander: {error}", err=True)
+        sys.exit(2)
+
+
 def _text_option(help_text: str) -> Any:
     return Annotated[str | None, typer.Option(help=help_text)]
 
@@ -209,3 +230,4 @@ app.command()(_as_process_command(scanner, "gateway_bind", "no_token"))
 app.command()(_as_process_command(detector, "gateway_bind", "no_token"))
 app.command()(_as_process_command(investigator, "gateway_bind", "no_token"))
 app.command()(_as_process_command(agent, "gateway_bind", "no_token"))
+app.command()(renderer)
