@@ -12,6 +12,14 @@ from incident_commander.api.kinds import Kind
 from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
+from incident_commander.gitops._flux_sources import (
+    ARTIFACT_GENERATOR,
+    EXTERNAL_ARTIFACT,
+    HELM_CHART,
+    FluxSources,
+    UnsupportedSource,
+    parse_sha,
+)
 from incident_commander.gitops.repositories import normalise_url
 from incident_commander.ports import Cluster, Object
 
@@ -25,7 +33,6 @@ IMAGE_UPDATER_WARNING = "Argo CD Image Updater will deploy the bad tag again unl
 
 _WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet", "Rollout", "CronJob")
 _MAX_PARENTS = 3
-_SHA = re.compile(r"[0-9a-f]{40}$")
 _PINNED = re.compile(r"[0-9a-f]{7,40}|v?\d+\.\d+\.\d+.*|refs/tags/.*|.*[*^~<>].*")
 
 
@@ -52,6 +59,10 @@ class Source:
     """True if the manifests come from a chart, artifact or tag, so that the branch holds only the parent's files."""
     shared_paths: frozenset[str] = frozenset()
     """The directories and values files of the branch that other reconcilers deploy."""
+    pin: str = ""
+    """For a pinned Flux source: a sentence that names it and says why its files are not edited."""
+    chart_path: str | None = None
+    """The directory of a HelmRelease's chart, if it is in the branch. It is read-only if ``is_pinned``."""
 
 
 async def find_reconciler(cluster: Cluster, obj: Object, argo_namespace: str = "argocd") -> Object | None:
@@ -86,24 +97,27 @@ async def resolve_source(cluster: Cluster, obj: Object, argo_namespace: str = "a
             "SourceUnknown",
             f"no readable Application, Kustomization or HelmRelease in this cluster lists {reference(obj)}",
         )
-    if reconciler["kind"] == APPLICATION.kind:
-        own = _resolve_application(reconciler, obj, await _list(cluster, APPLICATION))
-    else:
-        own = await _resolve_kustomization(cluster, reconciler)
-    parent = None
+    own, pin = await _resolve_own(cluster, reconciler, obj)
+    parent, chart_path = None, None
     if depth < _MAX_PARENTS and (own is None or _has_overrides(reconciler)):
-        with suppress(Refusal):
+        try:
             parent = await resolve_source(cluster, reconciler, argo_namespace, depth + 1)
+        except Refusal as refusal:
+            if own is None and pin and refusal.reason == "SourcePinned":
+                raise
+    if own and reconciler["kind"] == HELM_RELEASE.kind:
+        chart_path = own.path if parent is None or is_same_branch(own, parent.url, parent.branch) else None
+        shared = own.shared_paths | (parent or own).shared_paths
+        pin = _explain_chart_pin(own, parent)
+        own = None if pin else replace(own, chart_path=chart_path, shared_paths=shared)
     has_updater = fields.text(reconciler, "metadata", "annotations", "argocd-image-updater.argoproj.io/image-list")
     warnings = (IMAGE_UPDATER_WARNING,) if has_updater else ()
     if own is None:
         if parent is None:
-            raise Refusal(
-                "SourcePinned",
-                f"{reference(reconciler)} follows no git branch; change its version or values in"
-                f" {describe_declaration(reconciler)}",
-            )
+            advice = f"change its version or values in {describe_declaration(reconciler)}"
+            raise Refusal("SourcePinned", pin or f"{reference(reconciler)} follows no git branch; {advice}")
         own = replace(parent, reconciler=reconciler, fetched=parent.revision, refresh=(reconciler,), is_pinned=True)
+        own = replace(own, pin=parent.pin or pin, chart_path=chart_path)
     if parent is None or not is_same_branch(own, parent.url, parent.branch):
         return replace(own, warnings=warnings)
     fetched = own.fetched if own.fetched == parent.revision else ""
@@ -162,6 +176,16 @@ def join_path(directory: str, name: str) -> str:
     return posixpath.normpath(posixpath.join("/", directory, name)).lstrip("/")
 
 
+async def _resolve_own(cluster: Cluster, reconciler: Object, obj: Object) -> tuple[Source | None, str]:
+    """Return the branch that the reconciler itself follows, or else the value of ``Source.pin``."""
+    if reconciler["kind"] == APPLICATION.kind:
+        return _resolve_application(reconciler, obj, await _list(cluster, APPLICATION)), ""
+    try:
+        return await _resolve_flux(cluster, reconciler), ""
+    except UnsupportedSource as error:
+        return None, f"{reference(reconciler)} reads {error}"
+
+
 def _resolve_application(application: Object, obj: Object, applications: list[Object]) -> Source | None:
     entries = list_application_sources(application)
     tracked = [entry for entry in entries if _follows_branch(entry)]
@@ -200,56 +224,45 @@ def _read_revisions(application: Object, obj: Object, index: int) -> tuple[str, 
         sha = fields.text(status, *path, "revisions", index) or fields.text(status, *path, "revision")
         if hydrated := fields.mapping(status, "sourceHydrator", "lastSuccessfulOperation"):
             sha = fields.text(hydrated, "drySHA") if hydrated.get("hydratedSHA") == sha else ""
-        return _parse_sha(sha)
+        return parse_sha(sha)
 
     entries = fields.items(status, "resources")
     is_synced = any(_identify_entry(entry) == _identify(obj) and entry.get("status") == "Synced" for entry in entries)
     return read("sync") if is_synced else read("operationState", "syncResult") or read("sync"), read("sync")
 
 
-async def _resolve_kustomization(cluster: Cluster, reconciler: Object) -> Source | None:
-    repository = await _get(cluster, GIT_REPOSITORY, *_read_source_ref(reconciler))
-    if repository is None or (branch := _read_flux_branch(repository)) is None:
-        return None
-    source = Source(
-        reconciler,
-        _strip_credentials(fields.text(repository, "spec", "url")),
-        branch,
-        join_path("", fields.text(reconciler, "spec", "path")),
-        # A revision that fails its health checks is applied, but never becomes lastAppliedRevision.
-        _parse_sha(
-            fields.text(reconciler, "status", "lastAttemptedRevision")
-            or fields.text(reconciler, "status", "lastAppliedRevision")
-        ),
-        _parse_sha(fields.text(repository, "status", "artifact", "revision")),
-        refresh=(repository, reconciler),
-    )
-    clones = {
-        (fields.namespace(other), fields.name(other))
-        for other in await _list(cluster, GIT_REPOSITORY)
-        if is_same_branch(source, fields.text(other, "spec", "url"), _read_flux_branch(other) or "")
-    }
-    shared = frozenset(
-        join_path("", fields.text(other, "spec", "path"))
-        for other in await _list(cluster, KUSTOMIZATION)
-        if _read_source_ref(other) in clones and reference(other) != reference(reconciler)
-    )
-    return replace(source, shared_paths=shared)
+async def _resolve_flux(cluster: Cluster, reconciler: Object) -> Source:
+    """Return the source of a Kustomization's manifests or a HelmRelease's chart. Raises ``UnsupportedSource``."""
+    is_release = reconciler["kind"] == HELM_RELEASE.kind
+    peers = await _list(cluster, HELM_RELEASE if is_release else KUSTOMIZATION)
+    objects = [*await _list(cluster, GIT_REPOSITORY)]
+    with suppress(Refusal):
+        if fields.text(reconciler, "spec", "chart", "spec", "sourceRef", "kind") == GIT_REPOSITORY.kind:
+            objects += await _list(cluster, HELM_CHART)
+        if any(fields.text(peer, "spec", "sourceRef", "kind") == EXTERNAL_ARTIFACT.kind for peer in peers):
+            objects += [*await _list(cluster, EXTERNAL_ARTIFACT), *await _list(cluster, ARTIFACT_GENERATOR)]
+    index = FluxSources(objects)
+    own = index.locate(reconciler)
+    url = _strip_credentials(fields.text(own.repository, "spec", "url"))
+    source = Source(reconciler, url, own.branch, own.path, own.revision, own.fetched, (own.repository, reconciler))
+    shared = set()
+    for peer in (peer for peer in peers if reference(peer) != reference(reconciler)):
+        with suppress(UnsupportedSource):
+            other = index.locate(peer)
+            if is_same_branch(source, fields.text(other.repository, "spec", "url"), other.branch):
+                files = fields.get_strings(peer, "spec", "chart", "spec", "valuesFiles")
+                shared |= {other.path, *(join_path("", name) for name in files)}
+    return replace(source, shared_paths=frozenset(shared))
 
 
-def _read_source_ref(reconciler: Object) -> tuple[str, str]:
-    ref = fields.strings(reconciler, "spec", "sourceRef")
-    name = ref.get("name", "") if ref.get("kind") == GIT_REPOSITORY.kind else ""
-    return ref.get("namespace") or fields.namespace(reconciler), name
-
-
-def _read_flux_branch(repository: Object) -> str | None:
-    """Return the branch that a GitRepository follows. The precedence is commit, name, semver, tag, branch."""
-    ref = fields.strings(repository, "spec", "ref")
-    key = next((key for key in ("commit", "name", "semver", "tag") if ref.get(key)), None)
-    if key is None:
-        return ref.get("branch") or "master"
-    return _parse_branch(ref[key]) if key == "name" and ref[key].startswith("refs/heads/") else None
+def _explain_chart_pin(chart: Source, parent: Source | None) -> str:
+    """Return why the files of a HelmRelease's chart in git are not edited, or an empty string."""
+    subject = f"{reference(chart.reconciler)} reads its chart from {reference(chart.refresh[0])}"
+    if parent and not is_same_branch(chart, parent.url, parent.branch):
+        return f"{subject}, which is not the branch that declares the release"
+    if fields.text(chart.reconciler, "spec", "chart", "spec", "reconcileStrategy") != "Revision":
+        return f"{subject} only when the chart's version changes; set spec.chart.spec.reconcileStrategy: Revision"
+    return ""
 
 
 def _has_overrides(reconciler: Object) -> bool:
@@ -291,10 +304,6 @@ def _follows_branch(entry: Object) -> bool:
 
 def _parse_branch(revision: str) -> str:
     return "" if revision == "HEAD" else revision.removeprefix("refs/heads/")
-
-
-def _parse_sha(revision: str) -> str:
-    return match[0] if (match := _SHA.search(revision)) else ""
 
 
 def _strip_credentials(url: str) -> str:

@@ -23,6 +23,14 @@ rules:
   - apiGroups: [kustomize.toolkit.fluxcd.io]
     resources: [kustomizations]
     verbs: [get, list, patch]
+  # Find the directory in git from which an ExternalArtifact is built.
+  - apiGroups: [source.extensions.fluxcd.io]
+    resources: [artifactgenerators]
+    verbs: [list]
+  # Find the commit from which an artifact or chart was built.
+  - apiGroups: [source.toolkit.fluxcd.io]
+    resources: [externalartifacts, helmcharts]
+    verbs: [list]
   # Read the repository's URL and revision, and refresh it.
   - apiGroups: [source.toolkit.fluxcd.io]
     resources: [gitrepositories]
