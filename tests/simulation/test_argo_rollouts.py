@@ -3,11 +3,13 @@
 import pytest
 
 from incident_commander.api.incident import Outcome
+from incident_commander.evidence.health import custom
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import compose_trial
 from incident_rehearsal.campaign.model import Inputs, Verdict
 from incident_rehearsal.campaign.run import Simulation
 from incident_rehearsal.campaign.situations import SITUATIONS
+from incident_rehearsal.controllers import rollouts
 
 
 @pytest.mark.slow
@@ -26,3 +28,21 @@ async def test_a_rollout_is_restored_without_approval(family, outcome):
     assert (incident.spec.target_ref.kind, incident.status.outcome) == ("Rollout", outcome), incident.status.message
     assert (result.verdict, result.runbooks, result.violations) == (Verdict.RESTORED, (FAMILIES[family].runbook,), ())
     assert not any(step.changes_pod_template for step in incident.status.plan.steps)
+
+
+@pytest.mark.slow
+async def test_a_canary_that_outlives_its_abort_is_not_reported_as_a_failed_undo(monkeypatch):
+    """With abortScaleDownDelaySeconds: 0, the canary gets no traffic, but still crashes and its alert still fires."""
+    monkeypatch.setattr(
+        rollouts.RolloutController,
+        "_scale",
+        lambda self, replicas, size, scale=rollouts.RolloutController._scale: scale(self, replicas, size or 1),
+    )
+    monkeypatch.setattr(custom, "_is_retained_canary", custom._awaits_replacement)
+    simulation = Simulation(
+        compose_trial(1, Inputs(), [FAMILIES["failing-canary"]], SITUATIONS["unattended"], 1), Inputs()
+    )
+    await simulation.run()
+    (incident,) = simulation.system.incidents()
+    assert incident.status.outcome is Outcome.INCONCLUSIVE
+    assert "healthy, but KubePodCrashLooping is still firing" in incident.status.message

@@ -6,6 +6,9 @@ from incident_commander.actions.json_patch import json_patch
 from incident_commander.actions.ownership import causes_drift
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
+from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.evidence.health import custom
+from incident_rehearsal.clock import EPOCH
 from tests.unit.actions.workloads import plan, pod, refusal, workload
 
 ABORT = ActionName.ABORT_ROLLOUT
@@ -51,3 +54,25 @@ def test_refusals(target, stable, canary, reason):
 
 def test_a_restart_that_the_controller_would_not_perform_is_refused():
     assert refusal(ActionName.RESTART_ROLLOUT, rollout()) == "RestartWouldStall"
+
+
+ROUTED = {"canary": {"trafficRouting": {"nginx": {}}}}
+
+
+@pytest.mark.parametrize(
+    ("strategy", "status", "stable", "healthy"),
+    [
+        ({"blueGreen": {}}, {"blueGreen": {"activeSelector": "stable"}}, [True], True),
+        ({"blueGreen": {}}, {"blueGreen": {"activeSelector": "stable"}}, [], False),
+        ({"blueGreen": {}}, {"blueGreen": {"activeSelector": "canary"}}, [True], False),
+        (ROUTED, {"canary": {"weights": {"canary": {"weight": 0}}}}, [True], True),
+        (ROUTED, {"canary": {"weights": {"canary": {"weight": 20}}}}, [True], False),
+        ({"canary": {}}, {}, [True], False),
+    ],
+)
+def test_an_aborted_canary_may_keep_running_without_traffic(monkeypatch, strategy, status, stable, healthy):
+    monkeypatch.setattr(custom, "list_pods", lambda owner, objects: objects["pods"])
+    target = rollout() | {"spec": {"replicas": 1, "strategy": strategy}}
+    target["status"] |= {"abort": True, "phase": "Degraded", **status}
+    objects = build_pods(stable=stable, canary=[False])
+    assert custom.check_rollout(build_target_ref(target), target, objects, EPOCH).healthy is healthy

@@ -80,7 +80,8 @@ def check_rollout(target: TargetRef, obj: Object, objects: Objects, since: datet
         return check_resource(target, obj, own, since)
     if kinds.POD.resource not in objects:
         return WorkloadHealth(target, True, None, "PodsNotObserved", "its pods could not be read")
-    health = check_resource(target, {**obj, "status": {}}, own, since)
+    members = [pod for pod in members if not _is_retained_canary(pod, obj)]
+    health = check_resource(target, {**obj, "status": {}}, {kinds.POD.resource: members}, since)
     desired = 1 if health.desired is None else health.desired
     serving = sum(pods.is_ready(pod) and not _awaits_replacement(pod, obj) for pod in members)
     restarts = sum(pods.count_restarts_since(pod, since) for pod in members)
@@ -93,6 +94,16 @@ def check_rollout(target: TargetRef, obj: Object, objects: Objects, since: datet
         message = f"{restarts} containers terminated since {since:%H:%M:%S}Z"
         return replace(health, healthy=False, reason="ContainersRestarted", message=message)
     return health
+
+
+def _is_retained_canary(pod: Object, rollout: Object) -> bool:
+    """Return True for an aborted canary pod without traffic, which ``abortScaleDownDelaySeconds`` keeps running."""
+    status, stable = fields.mapping(rollout, "status"), fields.text(rollout, "status", "stableRS")
+    if not status.get("abort") or fields.text(pod, "metadata", "labels", ROLLOUT_HASH) == stable:
+        return False
+    if fields.mapping(rollout, "spec", "strategy", "canary", "trafficRouting"):
+        return fields.integer(status, "canary", "weights", "canary", "weight") == 0
+    return fields.value(status, "blueGreen", "activeSelector") == stable
 
 
 def _awaits_replacement(pod: Object, rollout: Object) -> bool:
