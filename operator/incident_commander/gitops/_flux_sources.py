@@ -69,8 +69,10 @@ class FluxSources:
         directory = self._locate_in_git(release, fields.mapping(spec, "sourceRef"), fields.text(spec, "chart"))
         if name := fields.text(release, "status", "helmChart"):
             chart = self._objects.get(f"{HELM_CHART.kind}/{name}")
-            packaged = parse_sha(fields.text(chart, "status", "observedSourceArtifactRevision"))
-            return replace(directory, revision=packaged or directory.revision, fetched=packaged)
+            # Flux records the commit before the build, and appends it to the chart's version afterwards.
+            observed = parse_sha(fields.text(chart, "status", "observedSourceArtifactRevision"))
+            is_built = f"+{observed[:12]}" in fields.text(chart, "status", "artifact", "revision")
+            return replace(directory, revision=observed or directory.revision, fetched=observed if is_built else "")
         return directory
 
     def _locate_in_git(self, owner: Object, ref: Object, path: str) -> GitDirectory:

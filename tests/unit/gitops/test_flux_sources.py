@@ -113,7 +113,12 @@ async def test_the_unsupported_source_of_a_parent_is_named():
 async def test_a_chart_in_git_is_editable_only_if_every_commit_is_packaged(strategy, packaged, is_pinned, fetched):
     flux, chart = Flux(), {"chart": "./charts/web", "sourceRef": GIT, "reconcileStrategy": strategy}
     release = flux.add(HELM_RELEASE, {"chart": {"spec": chart}}, flux.web, helmChart="shop/web")
-    flux.add(HELM_CHART, chart, observedSourceArtifactRevision=f"main@sha1:{packaged}")
+    flux.add(
+        HELM_CHART,
+        chart,
+        observedSourceArtifactRevision=f"main@sha1:{NEWEST}",
+        artifact={"revision": f"1.0.0+{packaged[:12]}"},
+    )
     flux.add(KUSTOMIZATION, {"path": "prod", "sourceRef": GIT}, release, lastAppliedRevision=f"main@sha1:{NEWEST}")
     source = await flux.resolve()
     assert (source.chart_path, source.is_pinned, source.fetched) == ("charts/web", is_pinned, fetched)
