@@ -51,6 +51,7 @@ class Gitea:
     url: str
     token: str
     operator_token: str
+    read_only_token: str
 
     async def call(self, method: str, path: str, body: object = None) -> Any:
         headers = {"Authorization": f"token {self.token}"}
@@ -114,7 +115,11 @@ def run_gitea(folder: Path) -> Iterator[Gitea]:
     run(f"admin user create --username {OWNER} --email a@example.com --random-password --must-change-password=false")
     tokens = [
         run(f"admin user generate-access-token --raw -u {OWNER} -t {name} --scopes {scopes}").split()[-1]
-        for name, scopes in (("team", "all"), ("operator", "write:repository,write:issue"))
+        for name, scopes in (
+            ("team", "all"),
+            ("operator", "write:repository,write:issue"),
+            ("reader", "read:repository"),
+        )
     ]
     with (
         (folder / "gitea.log").open("w") as log,

@@ -4,6 +4,7 @@ import inspect
 import subprocess
 from contextlib import AsyncExitStack
 from dataclasses import replace
+from datetime import UTC, datetime
 from types import SimpleNamespace
 
 import pytest
@@ -17,6 +18,7 @@ from incident_commander.errors import ForgeRefused, ForgeUnavailable
 from incident_commander.gitops.change import RepositoryChange
 from incident_commander.gitops.repositories import Repository
 from incident_commander.gitops.request import submit
+from incident_commander.ports._forge_access import Access
 from incident_commander.ports.forge import FileEdit, RequestState, delete_branch, read_blobs, update_request
 from incident_rehearsal.clock import EPOCH, VirtualClock
 from incident_rehearsal.forge import SimulatedForge
@@ -231,3 +233,63 @@ async def test_a_github_app_reuses_and_renews_its_token(connect, tmp_path):
     fake.failures = [web.Response(status=401) for _ in range(3)]  # The new token has not replicated yet.
     assert await forge.get_default_branch() == "main"
     assert sum(path.endswith("access_tokens") for path in fake.calls) == 3
+
+
+def build_rule(kind, operator="", pattern="", negate=False):
+    return {"type": kind, "parameters": {"operator": operator, "pattern": pattern, "negate": negate}}
+
+
+@pytest.mark.parametrize(
+    ("provider", "path", "rules", "advice"),
+    [
+        ("GitHub", "fix/1", [build_rule("branch_name_pattern", "starts_with", "f.x")], "branchPrefix"),
+        ("GitHub", "fix/1", [build_rule("branch_name_pattern", "regex", "^f.x/")], None),
+        ("GitHub", "fix/1", [build_rule("creation")], "bypass"),
+        ("GitHub", "main", [build_rule("creation"), build_rule("branch_name_pattern", "regex", "main")], None),
+        ("GitHub", "main", [build_rule("commit_message_pattern", "contains", "Fix", True)], "commitMessage"),
+        ("GitHub", "main", [build_rule("required_signatures")], "GitHub App"),
+        ("GitLab", "push_rule", None, None),
+        ("GitLab", "push_rule", {"commit_message_regex": r"^OPS-\d+$", "branch_name_regex": "("}, None),
+        ("GitLab", "push_rule", {"branch_name_regex": "^hotfix/"}, "branchPrefix"),
+        ("GitLab", "push_rule", {"commit_message_negative_regex": "OPS"}, "commitMessage"),
+        ("GitLab", "push_rule", {"reject_non_dco_commits": True}, "Signed-off-by"),
+    ],
+)
+async def test_a_violated_push_rule_names_the_setting(connect, provider, path, rules, advice):
+    forge, fake = await connect(provider)
+    fake.responses = {"fix/1": {"data": []}, "main": {"data": []}, path: {"data": rules}}
+    access = await forge.inspect_access("fix/1", "", "Fix\n\nOPS-1")
+    assert [advice in violation for violation in access.violations] == ([True] if advice else [])
+
+
+@pytest.mark.parametrize("expiry", ["2030-01-02 00:00:00 UTC", "2030-01-01 19:00:00 -0500", "2030-01-02"])
+async def test_a_read_only_token_and_its_expiry_are_reported_and_unreadable_rules_are_unverified(connect, expiry):
+    forge, fake = await connect("GitHub" if " " in expiry else "GitLab")
+    permissions = {"push": False, "project_access": {"access_level": 30}}
+    fake.responses = {
+        "deploy": {
+            "data": {"default_branch": "main", "permissions": permissions},
+            "headers": {"github-authentication-token-expiration": expiry},
+        },
+        "personal_access_tokens/self": {"data": {"scopes": ["read_api"], "expires_at": expiry}},
+        "push_rule": {"status": 403},
+    }
+    access = await forge.inspect_access("fix/1", "", "Fix")
+    assert (len(access.denials), access.expires_at) == (1, datetime(2030, 1, 2, tzinfo=UTC))
+    assert "rules" in access.unverified[-1]
+
+
+async def test_the_check_predicts_whether_gitea_accepts_the_commit(connect, tmp_path):
+    forge, team = await connect("Gitea")
+    await team.push({"a": "a"}, "Add")
+    for rule in ({"rule_name": "*"}, {"rule_name": "{a,locked}/**"}, {"rule_name": "signed/*", "enable_push": True}):
+        await team.call("POST", "branch_protections", rule | {"require_signed_commits": "enable_push" in rule})
+    assert await forge.inspect_access("fix/1", "", "Fix") == Access()
+    await forge.create_branch("fix/1", "main", "Fix", EDITS[1:2])
+    for branch, problem in (("locked/1", "branchPrefix"), ("signed/1", "signed"), ("fix/2", "write:repository")):
+        if branch == "fix/2":
+            (tmp_path / "secret/token").write_text(team.server.read_only_token)
+        access = await forge.inspect_access(branch, "", "Fix")
+        assert [problem in text for text in access.denials + access.violations] == [True]
+        with pytest.raises((ForgeRefused, ForgeUnavailable)):  # Gitea returns 500 if its hook rejects a commit.
+            await forge.create_branch(branch, "main", "Fix", EDITS[1:2])

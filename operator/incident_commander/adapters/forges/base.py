@@ -19,6 +19,7 @@ from incident_commander.errors import ForgeRefused, ForgeUnavailable
 from incident_commander.evidence.kube import fields
 from incident_commander.gitops.repositories import Repository
 from incident_commander.ports import Object
+from incident_commander.ports._forge_access import Access
 from incident_commander.ports.cache import TTLCache
 from incident_commander.ports.forge import Commit, FileEdit, PullRequest, RequestState, compute_blob_id
 
@@ -40,7 +41,7 @@ class RestForge(ABC):
     _ARCHIVE = "archive/{}.tar.gz"
 
     def __init__(self, repository: Repository, client: Client) -> None:
-        self._client = client
+        self._client, self._clone_url = client, repository.url
         url = URL(repository.url)
         has_api_host = url.host == "github.com" or (url.host or "").endswith(".ghe.com")
         default = f"https://api.{url.host}" if has_api_host else f"{url.origin()}{self._API_PATH}"
@@ -171,6 +172,10 @@ class RestForge(ABC):
             if [self._parse_commit(commit).sha for commit in commits] == [await self.get_head(branch)]:
                 await self._delete(branch)
 
+    def count_requests(self) -> int:
+        """Return the number of requests sent with these credentials."""
+        return self._client.request_count
+
     @abstractmethod
     async def find_request(self, branch: str, base: str) -> PullRequest | None:
         """Return the branch's request in any state, ignoring those from forks."""
@@ -190,6 +195,20 @@ class RestForge(ABC):
     async def _close(self, number: int, comment: str) -> None:
         await self._call("PATCH", f"pulls/{number}", {"state": "closed"})
         await self._call("POST", f"issues/{number}/comments", {"body": comment})
+
+    async def _inspect_token(self, access: Access, repository: Object, permission: str) -> None:
+        """Check write access. The API reports the account's permissions, which a token may not have."""
+        if fields.flag(repository, "permissions", "push") is False:
+            access.denials.append("the account has no write access to the repository")
+        elif (is_allowed := await self._client.is_push_allowed(self._clone_url)) is None:
+            access.unverified.append("the token's write access")
+        elif not is_allowed:
+            access.denials.append(f"the token may not push; it needs {permission}")
+
+    async def _inspect_repository(self) -> tuple[Access, Object, Mapping[str, str]]:
+        repository, headers = await self._exchange("GET", self._build_url(""))
+        require_text(repository, "default_branch")
+        return Access(["the repository is archived"] if repository.get("archived") else []), repository, headers
 
     async def _delete(self, branch: str) -> None:
         await self._call("DELETE", f"{self._BRANCHES}/{quote(branch, safe='')}")

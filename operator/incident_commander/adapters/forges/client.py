@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import ssl
 from collections.abc import Mapping
@@ -43,6 +44,7 @@ class Client:
     def __init__(self, credentials: Path, clock: Clock) -> None:
         self.clock = clock
         self.blobs = BlobCache()
+        self.request_count = 0
         self._credentials = credentials
         self._session: aiohttp.ClientSession | None = None
         self._blocked_until = 0.0
@@ -98,6 +100,18 @@ class Client:
                 response, content = await self._request("GET", URL(location, encoded=True), {})
         return content if response.status == 200 else b""
 
+    async def is_push_allowed(self, clone_url: str) -> bool | None:
+        """Request the refs that git reads before a push, which needs write access. None means unknown."""
+        url = URL(f"{clone_url.removesuffix('.git')}.git/info/refs?service=git-receive-pack")
+        login = base64.b64encode(f"x-access-token:{self.read_credential('token')}".encode()).decode()
+        try:
+            response, _ = await self._request("GET", url, {"Authorization": f"Basic {login}"})
+        except ForgeUnavailable:
+            return None
+        if response.status == 200 and response.content_type == "application/x-git-receive-pack-advertisement":
+            return True
+        return False if response.status == 403 else None
+
     async def close(self) -> None:
         """Close the connections."""
         if self._session is not None:
@@ -108,6 +122,7 @@ class Client:
         self, method: str, url: URL, headers: Mapping[str, str], body: object = None
     ) -> tuple[aiohttp.ClientResponse, bytes]:
         self._require_quota(url)
+        self.request_count += 1
         try:
             async with self._open_session().request(
                 method, url, json=body, headers=headers, proxy=environment_proxy(url), allow_redirects=False

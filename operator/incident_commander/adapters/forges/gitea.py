@@ -5,9 +5,12 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Sequence
 from urllib.parse import quote
 
+from incident_commander.adapters.forges._push_rules import check_gitea_rules
 from incident_commander.adapters.forges.base import RestForge, encode_content, name_operation
+from incident_commander.adapters.forges.client import HttpRefused
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
+from incident_commander.ports._forge_access import Access
 from incident_commander.ports.forge import FileEdit, PullRequest, compute_blob_id
 
 _NO_DETAILS = {"stat": "false", "verification": "false", "files": "false"}
@@ -22,6 +25,22 @@ class Gitea(RestForge):
         """Return the branch's request. A head without an owner means this repository."""
         entry = await self._get_optional(f"pulls/{quote(base, safe='')}/{quote(branch)}")
         return None if entry is None else self._parse_request(entry)
+
+    async def inspect_access(self, branch: str, base: str, message: str) -> Access:
+        """Check the token, which never expires, and the branch protection."""
+        access, repository, _ = await self._inspect_repository()
+        await self._inspect_token(access, repository, "the scope write:repository")
+        if repository.get("has_pull_requests") is False:
+            access.denials.append("pull requests are disabled in the repository's settings")
+        try:
+            rules = fields.items(await self._call("GET", "branch_protections"))
+        except HttpRefused:
+            access.unverified.append("branch protection, which only repository administrators can read")
+            return access
+        urls = [self._build_url(f"signing-key.{kind}") for kind in ("gpg", "pub")] if rules else []
+        keys = [await self._client.download(url, await self._build_headers()) for url in urls]
+        check_gitea_rules(access, rules, branch, base or repository["default_branch"], can_sign=any(keys))
+        return access
 
     def _iter_tree(self, revision: str) -> AsyncIterator[Object]:
         return self._iter_pages(f"git/trees/{revision}", {"recursive": "true"}, "tree")

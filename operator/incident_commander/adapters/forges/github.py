@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Sequence
+from contextlib import suppress
+from datetime import datetime
 from urllib.parse import quote
 
 from joserfc import jwt
@@ -10,10 +12,13 @@ from joserfc.errors import JoseError
 from joserfc.jwk import RSAKey
 from yarl import URL
 
+from incident_commander.adapters.forges._push_rules import check_github_rules
 from incident_commander.adapters.forges.base import RestForge, encode_content, require_text
+from incident_commander.adapters.forges.client import HttpRefused
 from incident_commander.errors import ForgeRefused
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
+from incident_commander.ports._forge_access import Access
 from incident_commander.ports.forge import FileEdit, PullRequest
 
 _HEADERS = {"Accept": "application/vnd.github+json", "X-GitHub-Api-Version": "2022-11-28"}
@@ -38,6 +43,29 @@ class GitHub(RestForge):
             if is_own and fields.text(entry, "head", "ref") == branch:
                 return self._parse_request(entry)
         return None
+
+    async def inspect_access(self, branch: str, base: str, message: str) -> Access:
+        """Check the token and the rulesets. An App gets no token unless it has both write permissions."""
+        access, repository, headers = await self._inspect_repository()
+        is_app, base = bool(self._client.read_credential("appId", required=False)), base or repository["default_branch"]
+        if not is_app:
+            await self._inspect_token(access, repository, "write access to Contents")
+            access.unverified.append("whether classic branch protection requires signed commits")
+            if "X-OAuth-Scopes" not in headers:
+                access.unverified.append("the token's write access to Pull requests")
+            with suppress(ValueError):
+                expiry = headers.get("GitHub-Authentication-Token-Expiration", "").replace("UTC", "+0000")
+                access.expires_at = datetime.strptime(expiry, "%Y-%m-%d %H:%M:%S %z")
+        try:
+            own, inherited = [
+                fields.items(await self._call("GET", f"rules/branches/{quote(name, safe='')}", query={"per_page": 100}))
+                for name in (branch, base)
+            ]
+        except HttpRefused:
+            access.unverified.append("rulesets")
+        else:
+            check_github_rules(access, own, inherited, branch, message, is_app=is_app)
+        return access
 
     async def _iter_tree(self, revision: str) -> AsyncIterator[Object]:
         tree = await self._call("GET", f"git/trees/{revision}", query={"recursive": "1"})

@@ -4,17 +4,24 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Mapping, Sequence
+from contextlib import suppress
+from datetime import datetime
 from urllib.parse import quote
 
+from yarl import URL
+
 from incident_commander.adapters.forges._objects import DIRECTORY, MAX_ENTRIES, Entries, build_trees
+from incident_commander.adapters.forges._push_rules import check_gitlab_rules
 from incident_commander.adapters.forges.base import RestForge, encode_content, name_operation, require_text
 from incident_commander.adapters.forges.client import HttpRefused
 from incident_commander.errors import ForgeRefused
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
+from incident_commander.ports._forge_access import Access
 from incident_commander.ports.forge import Commit, FileEdit, PullRequest, RequestState
 
 _MAX_DIRECTORY_LISTINGS = 16
+_DEVELOPER_LEVEL = 30
 
 
 class GitLab(RestForge):
@@ -39,6 +46,28 @@ class GitLab(RestForge):
             if entry.get("source_project_id") == entry.get("target_project_id"):
                 return self._parse_request(entry)
         return None
+
+    async def inspect_access(self, branch: str, base: str, message: str) -> Access:
+        """Check the role, the token and the push rules. GitLab Free has no push rules, and returns 404."""
+        access, project, _ = await self._inspect_repository()
+        keys = ("project_access", "group_access")
+        level = max(fields.integer(project, "permissions", key, "access_level") or 0 for key in keys)
+        if level < _DEVELOPER_LEVEL:  # The response omits a role that comes from an invited group.
+            await self._inspect_token(access, project, "the Developer role")
+        try:
+            token, _ = await self._exchange("GET", URL(self._api) / "personal_access_tokens/self")
+        except HttpRefused:
+            access.unverified.append("the token's scope and expiry")
+        else:
+            if "api" not in fields.get_strings(token, "scopes"):
+                access.denials.append("the token needs the scope api")
+            with suppress(ValueError):
+                access.expires_at = datetime.fromisoformat(f"{fields.text(token, 'expires_at')}T00:00Z")
+        try:
+            check_gitlab_rules(access, await self._get_optional("push_rule"), branch, message)
+        except HttpRefused:
+            access.unverified.append("push rules, which only Maintainers can read")
+        return access
 
     def _locate_repository(self) -> str:
         return f"projects/{quote(self._name, safe='')}"
