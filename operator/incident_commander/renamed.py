@@ -1,13 +1,15 @@
 """Aliases that keep the attributes, methods and keyword arguments of earlier releases working.
 
 Each line of ``renamed.txt`` is ``module:Class old=new ...`` for members, or ``module:function() old=new ...`` for
-arguments. The import hook in ``moved`` adds the aliases when it loads the module.
+arguments. The import hook in ``moved`` adds the aliases when it loads the module. If a new member name is
+``module:function``, that function implements the method.
 """
 
 from __future__ import annotations
 
 import functools
 import inspect
+import pkgutil
 import warnings
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -51,7 +53,7 @@ class _MemberAlias:
 
     def __get__(self, instance: object, owner: type | None = None) -> Any:
         _warn(self._cls, self._old, self._new, stacklevel=2)
-        member = vars(self._cls).get(self._new)
+        member = pkgutil.resolve_name(self._new) if ":" in self._new else vars(self._cls).get(self._new)
         if inspect.isfunction(member) or isinstance(member, property | classmethod):
             # Not looked up on the instance, so that an override's call to super() does not recurse.
             return member.__get__(instance, owner)

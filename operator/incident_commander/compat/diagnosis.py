@@ -13,6 +13,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import rank_findings, run_diagnosis
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.metrics.measures import Measure
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.probe_details import FailingProbe, listening_ports
 from incident_agents.diagnosis.topology.nodes import compute_request
 from incident_agents.diagnosis.workload import Workload
@@ -117,3 +118,11 @@ def weigh(evidence: Evidence, incident: Incident | None, now: datetime) -> list[
     """Return all findings, the most confident first."""
     workup = run_diagnosis(evidence, incident, now)
     return rank_findings(workup.case, workup.by_analyser)
+
+
+def is_background_noise(case: Case, workload: Workload, before: float, recent: float) -> bool:
+    """Return True if the error rate has not doubled and no alert is firing for the workload.
+
+    ``before`` and ``recent`` are occurrences per hour.
+    """
+    return recent < 2 * before and all(w is not workload for _, w in find_workload_alerts(case))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
+from datetime import timedelta
 
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.logs.failures import FailureKind
@@ -12,7 +13,9 @@ from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.matcher import SEARCHED, strip_quoted_text
 from incident_commander.evidence.logs.records import _find_new_templates
 from incident_commander.evidence.logs.summary import LogSummary, Template
+from incident_commander.evidence.logs.transcript import IndexedLog
 
+_HOUR, _WINDOW, _MIN_SPAN = timedelta(hours=1), timedelta(minutes=30), timedelta(seconds=10)
 RARE_RECORDS = 200
 RARE_SHARE = 0.001
 _NUMERIC_LEVELS = (
@@ -130,3 +133,16 @@ def of_number(number: float) -> Level:
 def missing_in(templates: Sequence[Template], other: Sequence[Template]) -> tuple[Template, ...]:
     """Return the templates that have no counterpart in ``other``."""
     return _find_new_templates(other, templates)
+
+
+def compute_hourly_rates(log: IndexedLog, indexes: Sequence[int]) -> tuple[float, float]:
+    """Return the hourly rate of the given lines before and during the log's last 30 minutes.
+
+    The earlier rate is zero if the log is too short to measure it.
+    """
+    span, end = log._span, log._end_time
+    before = span - _WINDOW
+    if end is None or before < _WINDOW / 2:
+        return 0.0, len(indexes) * _HOUR / max(min(span, _WINDOW), _MIN_SPAN)
+    recent = sum(1 for index in indexes if (at := log.get_timestamp(index)) is not None and end - at < _WINDOW)
+    return (len(indexes) - recent) * _HOUR / before, recent * _HOUR / _WINDOW

@@ -4,6 +4,7 @@ import inspect
 from dataclasses import dataclass, replace
 from functools import reduce
 from importlib import import_module
+from pkgutil import resolve_name
 from types import SimpleNamespace
 from typing import NamedTuple
 
@@ -76,4 +77,5 @@ def test_every_alias_has_a_target():
                 init = inspect.unwrap(item.__init__)
                 assigned = init.__code__.co_names if inspect.isfunction(init) else ()
                 known = {*vars(item), *inspect.get_annotations(item), *assigned}
+            known |= {new for new in names.values() if ":" in new and resolve_name(new)}
             assert set(names.values()) <= known, f"{module}:{definition}"

@@ -22,6 +22,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs._errors import get_severity
+from incident_commander.evidence.logs._rates import RecentHistory, Trend
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import LineGroup
 from incident_commander.evidence.structured import truncate_middle
@@ -70,6 +71,8 @@ class Complaint:
     """Occurrences per hour before the last 30 minutes."""
     now: float = 0.0
     """Occurrences per hour in the last 30 minutes."""
+    trend: Trend | None = None
+    """The result of the test on counts, if the message was collected from a log."""
 
 
 @cached_per_case
@@ -106,8 +109,9 @@ def _collect_from_logs(case: Case) -> Iterator[Complaint]:
         groups = [group for group in parsed.iter_containing(_ERROR_KEYWORDS) if _is_informative(group)]
         groups += [group for group in parsed.remarks if _KLOG.match(group.line) and group not in groups]
         groups.sort(key=lambda group: (-get_severity(group.line), -group.count))
+        history = RecentHistory([parsed] if groups else [])
         for group in groups[:_MAX_MESSAGES_PER_LOG]:
-            before, now = parsed.compute_hourly_rates(group.indexes)
+            before, now = history.measure_rates([(parsed, group)])
             yield Complaint(
                 message=extract_message(group.line, _MAX_MESSAGE_LENGTH),
                 source=Source.LOG,
@@ -119,6 +123,7 @@ def _collect_from_logs(case: Case) -> Iterator[Complaint]:
                 recency=parsed.recency(group.last),
                 before=before,
                 now=now,
+                trend=history.assess_trend([(parsed, group)]),
             )
 
 

@@ -18,11 +18,11 @@ from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs._rates import MIN_RISE_FACTOR
+from incident_commander.evidence.logs._rates import MIN_RISE_FACTOR, Trend
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT
 
 FILE = Path(__file__).with_name("signs.toml")
 _MIN_REPEATS = 3
-_MAX_STOPPED_RECENCY, _MIN_ONGOING_RECENCY = 0.5, 0.9
 _IDENTIFIER = re.compile(r"[a-z0-9][\w.-]{3,}[a-z0-9]", re.IGNORECASE)
 _CAMEL = re.compile(r"(?<=[a-z])(?=[A-Z])")
 _STOP_WORDS = frozenset(
@@ -79,17 +79,23 @@ def _iter_features(case: Case, complaint: Complaint) -> Iterator[str]:
         yield {Level.ERROR: "error", Level.FATAL: "fatal", Level.WARN: "warning", Level.UNKNOWN: "no-level"}.get(
             complaint.level, "calm"
         )
-        if complaint.recency < _MAX_STOPPED_RECENCY:
+        if complaint.recency < RECENCY_RECENT:
             yield "over"
-        elif complaint.recency >= _MIN_ONGOING_RECENCY:
+        elif complaint.recency >= RECENCY_CURRENT:
             yield "lasts"
         if complaint.before:
-            yield "steady" if complaint.now < complaint.before * MIN_RISE_FACTOR else "rises"
+            yield "rises" if _has_risen(complaint) else "steady"
     if complaint.count >= _MIN_REPEATS:
         yield "often"
     if _is_from_single_replica(case, complaint):
         yield "one-of-several"
     yield from _iter_proximity_features(case, complaint)
+
+
+def _has_risen(complaint: Complaint) -> bool:
+    if complaint.trend is None:  # a library caller supplied rates without counts
+        return complaint.now >= complaint.before * MIN_RISE_FACTOR
+    return complaint.trend is Trend.RISEN
 
 
 def _iter_proximity_features(case: Case, complaint: Complaint) -> Iterator[str]:

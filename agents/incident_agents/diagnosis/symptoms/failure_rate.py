@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from itertools import islice, pairwise
 from typing import NamedTuple
 
-from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.symptoms.alerts import is_firing, is_status_or_scrape_alert
 from incident_agents.diagnosis.symptoms.probe_echoes import find_probe_noise
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
@@ -17,6 +17,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs._errors import get_severity, is_error
+from incident_commander.evidence.logs._rates import RecentHistory
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
 
@@ -57,11 +58,11 @@ def measure_failures(case: Case, workload: Workload) -> Failing | None:
     """Return the workload's failure statistics, or None if failures are rare or have stopped."""
     total = failed = 0
     ends_in_failures = False
-    latest, hourly, errors = 0.0, 0.0, list[tuple[LineGroup, IndexedLog]]()
+    latest, errors = 0.0, list[tuple[LineGroup, IndexedLog]]()
     for parsed in case.listen_to(workload):
         if parsed.log.previous or parsed.log.sampled:
             continue
-        log_rate, probe_noise = 0.0, find_probe_noise(case, parsed)
+        probe_noise = find_probe_noise(case, parsed)
         successes, failures = 0, set[int]()
         for group in parsed.remarks:
             if probe_noise is not None and probe_noise.times.issuperset(map(parsed.get_timestamp, group.indexes)):
@@ -72,12 +73,10 @@ def measure_failures(case: Case, workload: Workload) -> Failing | None:
             if is_failure:
                 failed += group.count
                 latest = max(latest, parsed.recency(group.last))
-                log_rate += max(parsed.compute_hourly_rates(group.indexes))
                 errors.append((group, parsed))
                 failures.update(group.indexes)
             else:
                 successes += group.count
-        hourly = max(hourly, log_rate)
         ends_in_failures = ends_in_failures or _ends_in_failures(parsed, successes, failures)
     if (failed < _MIN_FAILURES and not ends_in_failures) or failed < _MIN_FAILURE_RATIO * total:
         return None
@@ -88,6 +87,8 @@ def measure_failures(case: Case, workload: Workload) -> Failing | None:
     # An access log line shows that a request failed; an error line shows why.
     ordered = [errors[0], *sorted(errors[1:], key=lambda entry: get_severity(entry[0].line) < Level.ERROR)]
     citations = tuple(citing.cite_log(parsed.log, group.line) for group, parsed in ordered[:2])
+    by_log = group_by(((parsed, group) for group, parsed in errors), lambda pair: pair[0])
+    hourly = max(rate for log, lines in by_log.items() for rate in RecentHistory([log]).measure_rates(lines))
     return Failing(failed / total, hourly, citations, _find_onset(top_group, top_log), top_log.started_at)
 
 

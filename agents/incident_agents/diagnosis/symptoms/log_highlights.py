@@ -14,19 +14,11 @@ from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs import Level, LogSummary, Template, match_failure, summarise
-from incident_commander.evidence.logs._errors import get_severity
+from incident_commander.evidence.logs._errors import get_severity, has_error_wording
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.levels import is_exception_line
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
-
-_ERROR_WORDING = re.compile(
-    r"\b(?:fail(?:ed|ure)?|refused|denied|missing|not found|no such|invalid|refusing|unable|cannot|could not|unknown"
-    r"|abort(?:ed|ing)?|already (?:running|in use|locked|started)|syntax error"
-    r"|not (?:defined|supported|recogni[sz]ed|permitted)|unrecogni[sz]ed|segmentation fault|core dumped)\b",
-    re.IGNORECASE,
-)
-"""Error wording, for lines without a log level."""
 
 _FRAME_PREFIXES = ('File "', "at ")
 """A stack frame without its exception line is not worth quoting."""
@@ -197,7 +189,7 @@ def is_shell_trace(line: str) -> bool:
 def is_harmless_warning(line: str) -> bool:
     """Return True for a warning that reports no failure, such as a deprecation notice."""
     warns = get_severity(line) is Level.WARN
-    return warns and match_failure(line) is None and _ERROR_WORDING.search(line) is None
+    return warns and match_failure(line) is None and not has_error_wording(line)
 
 
 def is_wrapper_error(line: str) -> bool:
@@ -207,12 +199,13 @@ def is_wrapper_error(line: str) -> bool:
 
 def _score_severity(template: Template, line: str) -> int:
     """Score a log line by its level and failure wording, with a bonus for an exception or stack trace."""
-    weight = _WEIGHTS.get(template.level, 0)
+    may_relay_error = Level.UNKNOWN < template.level < Level.WARN
+    weight = _WEIGHTS.get(get_severity(template.last.text) if may_relay_error else template.level, 0)
     if template.cause or (template.trace and (weight or any(map(_STACK.search, template.trace)))):
         return max(weight, _WEIGHTS[Level.ERROR]) + _EXCEPTION_BONUS
     if match_failure(line) is not None:
         weight = max(weight, _FAILURE_WEIGHT)
-    if template.level is Level.UNKNOWN and _ERROR_WORDING.search(line):
+    if template.level is Level.UNKNOWN and has_error_wording(line):
         weight = max(weight, _ERROR_WORDING_WEIGHT)
     return weight
 

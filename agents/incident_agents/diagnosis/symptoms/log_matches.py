@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs._rates import MIN_RISE_FACTOR
+from incident_commander.evidence.logs._rates import RecentHistory, Trend
 from incident_commander.evidence.logs.matcher import Phrases
-from incident_commander.evidence.logs.transcript import RECENCY_RECENT
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT, IndexedLog, LineGroup
 from incident_commander.ports import Object
 
 MIN_MATCHES = 2
@@ -32,12 +33,11 @@ def find_recent_matches(
     return matches
 
 
-def is_background_noise(case: Case, workload: Workload, before: float, recent: float) -> bool:
-    """Return True if the error rate has not doubled and no alert is firing for the workload.
-
-    ``before`` and ``recent`` are occurrences per hour.
-    """
-    return recent < MIN_RISE_FACTOR * before and all(w is not workload for _, w in find_workload_alerts(case))
+def is_tolerated_error(case: Case, workload: Workload, lines: Collection[tuple[IndexedLog, LineGroup]]) -> bool:
+    """Return True if the lines are chronic and no alert is firing for the workload."""
+    if any(alerted is workload for _, alerted in find_workload_alerts(case)):
+        return False
+    return RecentHistory(log for log, _ in lines).assess_trend(lines) is Trend.CHRONIC
 
 
 def find_last_match(

@@ -27,6 +27,12 @@ _FAILURE = re.compile(
     r"|^[< ]*HTTP/[\d.]+ [45]\d\d\b|\bcurl: \(\d+\)|\b100(?:\.0)?% packet loss"
 )
 """Failure wording and failed client commands, but not a name, a flag or a count of zero."""
+_REASON = re.compile(
+    r"(?i)(?<!\b0 )\b(?:fail|missing|no such|invalid|refusing|unknown|abort(?:ed|ing)?|unrecogni[sz]ed|core dumped"
+    r"|already (?:running|in use|locked|started)|not (?:defined|supported|recogni[sz]ed|permitted)"
+    r"|segmentation fault|syntax error)\b"
+)
+"""Wording that can explain a known failure, but does not establish one."""
 _PROMPTS = ("$ ", "# ", "% ", "\u276f ")
 _RELAYED_LEVEL = re.compile(r"ERROR|FATAL|PANIC|SEVERE|CRITICAL")
 _SUCCESS = re.compile(
@@ -71,6 +77,14 @@ def reports_failure(line: str) -> bool:
     ):
         return False  # a command, the user's question or a table header
     return is_error(line) or (not is_below_warning(line) and bool(_FAILURE.search(line) or match_failure(line)))
+
+
+def has_error_wording(line: str) -> bool:
+    """Return True if a line is worded as a failure or as the reason for one, whatever its level.
+
+    The word "error" alone is not enough: some tools prefix every line of a report with it.
+    """
+    return any(match[0].lower() != "error" for match in _FAILURE.finditer(line)) or bool(_REASON.search(line))
 
 
 def is_served_request(line: str) -> bool:

@@ -9,10 +9,10 @@ from __future__ import annotations
 import enum
 import math
 import re
-from bisect import bisect_left
-from collections.abc import Sequence
+from bisect import bisect_left, bisect_right
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from functools import cached_property
 from itertools import pairwise
 
@@ -27,6 +27,7 @@ _SPLITS = (0.0, 0.5, 0.75, 0.9)
 """The times at which a rise is tested, as fractions of the period since the earliest possible onset."""
 _MAX_MISSED_INTERVALS = 5
 _MAX_BLANK_LINES = 10
+_RECENT_SECONDS, _MIN_EARLIER_SECONDS, _MIN_RATE_SECONDS = 1800, 900, 10
 _WESTERN_OFFSETS = frozenset(timedelta(hours=hours) for hours in range(-10, -2))
 _VARIABLE = re.compile(r"\b[0-9a-f-]{32,36}\b|\b[^\W\d]*+\d\w*")
 
@@ -134,12 +135,42 @@ class MessageHistory:
 
     def count(self, *keys: str) -> Occurrences:
         """Return the occurrences of the messages with these keys."""
+        by_log = (pair for key in keys for pair in self.messages.get(key, {}).items())
+        return self.count_lines([(log, group) for log, groups in by_log for group in groups])
+
+    def count_lines(self, lines: Collection[tuple[IndexedLog, LineGroup]]) -> Occurrences:
+        """Return the occurrences of these line groups."""
         times: list[float] = []
         for log, offset, start, end in self._sources:
-            indexes = (n for key in keys for group in self.messages.get(key, {}).get(log, ()) for n in group.indexes)
+            indexes = (n for source, group in lines if source is log for n in group.indexes)
             stamps = (at.timestamp() - offset for at in map(log.get_timestamp, indexes) if at)
             times += (at for at in stamps if start <= at < end)
         return Occurrences(sorted(times), self._windows)
+
+
+class RecentHistory(MessageHistory):
+    """Compares the last 30 minutes of logs with the time before, for callers that know no onset."""
+
+    def __init__(self, logs: Iterable[IndexedLog]) -> None:
+        ends = {log: at for log in logs if log.log.lines and (at := log.get_timestamp(len(log.log.lines) - 1))}
+        end = max(ends.values(), default=datetime.fromtimestamp(0, UTC))
+        super().__init__([log for log in ends if not log.log.previous], [log for log in ends if log.log.previous], end)
+        self._split = end.timestamp() - _RECENT_SECONDS
+        self._is_long = any(start <= self._split - _MIN_EARLIER_SECONDS for start, _ in self._windows)
+
+    def assess_trend(self, lines: Collection[tuple[IndexedLog, LineGroup]]) -> Trend:
+        """Return the trend of these line groups, which is unknown unless a log covers 45 minutes."""
+        return self.count_lines(lines).assess_trend(self._split) if self._is_long else Trend.UNKNOWN
+
+    def measure_rates(self, lines: Collection[tuple[IndexedLog, LineGroup]]) -> tuple[float, float]:
+        """Return the earlier and the recent occurrences per hour. In shorter or undated logs, all lines are recent."""
+        seen = self.count_lines(lines)
+        earlier, total = seen.measure_exposure(self._split), seen.measure_exposure()
+        recent = max(total - earlier, _MIN_RATE_SECONDS)
+        if not self._is_long:
+            return 0.0, 3600 * (len(seen.times) if total else sum(group.count for _, group in lines)) / recent
+        before = bisect_right(seen.times, self._split)
+        return 3600 * before / earlier, 3600 * (len(seen.times) - before) / recent
 
 
 def mask_variables(line: str) -> str:

@@ -43,7 +43,6 @@ _MAX_RECORD_LINES = 40
 """Lines searched backwards for a timestamp, since a stack trace inherits that of its first line."""
 _MAX_LATEST_GROUPS, _MAX_EARLIEST_GROUPS = 1500, 200
 """Limits on the latest and earliest line groups searched in a log with many distinct messages."""
-_HOUR = timedelta(hours=1)
 _MIN_SPAN = timedelta(seconds=10)
 """In a log that spans less time, timestamps add nothing to the line order."""
 
@@ -162,19 +161,6 @@ class IndexedLog:
         """Return the time from the line at index ``index`` to the end of the log; zero without timestamps."""
         at = self.get_timestamp(index)
         return self._end_time - at if self._end_time is not None and at is not None else timedelta(0)
-
-    def compute_hourly_rates(self, indexes: Sequence[int]) -> tuple[float, float]:
-        """Return the hourly rate of the given lines before and during the log's last 30 minutes.
-
-        The earlier rate is zero if the log is too short to measure it.
-        """
-        before = self._span - _WINDOW
-        if self._end_time is None or before < _WINDOW / 2:
-            return 0.0, len(indexes) * _HOUR / max(min(self._span, _WINDOW), _MIN_SPAN)
-        recent = sum(
-            1 for index in indexes if (at := self.get_timestamp(index)) is not None and self._end_time - at < _WINDOW
-        )
-        return (len(indexes) - recent) * _HOUR / before, recent * _HOUR / _WINDOW
 
     def heading(self, index: int) -> str:
         """Return the first line of the record that a continuation line belongs to; empty if it starts a record."""

@@ -11,16 +11,15 @@ from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.client_timers import find_latency_increases
 from incident_agents.diagnosis.symptoms.log_highlights import is_fatal_line
-from incident_agents.diagnosis.symptoms.log_matches import is_background_noise
+from incident_agents.diagnosis.symptoms.log_matches import is_tolerated_error
 from incident_agents.diagnosis.topology import external_hosts
 from incident_agents.diagnosis.topology.cluster_dns import cluster_dns
 from incident_agents.diagnosis.topology.external_hosts import CallFailure
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
-from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.gist import extract_message
-from incident_commander.evidence.logs.transcript import RECENCY_RECENT
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT, IndexedLog, LineGroup
 
 QUESTION = Question(
     topic="APIs outside the cluster",
@@ -54,11 +53,8 @@ class _FailedCalls:
     count: int = 0
     recency: float = 0.0
     ratio: float = 0.0
-    before: float = 0.0
-    recent: float = 0.0
-    """Errors per hour, earlier and recently (``Listened.pace``)."""
     is_fatal: bool = False
-    errors: list[tuple[Log, str]] = field(default_factory=list)
+    errors: list[tuple[IndexedLog, LineGroup]] = field(default_factory=list)
     kinds: dict[CallFailure, int] = field(default_factory=dict)
     not_retried: bool = False
     """Whether any failed call was not retried."""
@@ -100,13 +96,11 @@ def _collect_failed_calls(case: Case, workload: Workload) -> list[_FailedCalls]:
                 calls = by_host.setdefault(host, _FailedCalls(workload, host))
                 calls.count += line_group.count
                 calls.ratio += line_group.count / total
-                before, recent = indexed_log.compute_hourly_rates(line_group.indexes)
-                calls.before, calls.recent = calls.before + before, calls.recent + recent
                 calls.not_retried = calls.not_retried or _RETRY.search(line_group.line) is None
                 calls.recency = max(calls.recency, indexed_log.recency(line_group.last))
                 calls.is_fatal = calls.is_fatal or is_fatal_line(line_group.line)
                 calls.kinds[kind] = calls.kinds.get(kind, 0) + line_group.count
-                calls.errors.append((indexed_log.log, line_group.line))
+                calls.errors.append((indexed_log, line_group))
     # If many hosts fail, keep only a dominant one.
     min_count = (
         _MIN_DOMINANT_RATIO * sum(calls.count for calls in by_host.values()) if len(by_host) > _MAX_FAILING_HOSTS else 0
@@ -127,11 +121,7 @@ def _rate_confidence(case: Case, calls: _FailedCalls) -> int:
     floods_log = calls.ratio >= _MIN_FLOOD_RATIO and calls.count >= _MIN_FLOOD_ERRORS and calls.not_retried
     # The cluster DNS logs only errors, and a few of its many upstream queries always time out.
     is_dns_noise = calls.workload is cluster_dns(case) and calls.count < _MIN_FLOOD_ERRORS
-    is_noise = (
-        is_dns_noise
-        or calls.ratio < _NOISE_RATIO
-        or is_background_noise(case, calls.workload, calls.before, calls.recent)
-    )
+    is_noise = is_dns_noise or calls.ratio < _NOISE_RATIO or is_tolerated_error(case, calls.workload, calls.errors)
     is_harmless = (is_noise or (calls.ratio < _SIGNIFICANT_RATIO and not calls.not_retried)) and not unhealthy
     # If in-cluster calls fail too, the client's own network is the more likely cause.
     recent_addresses = (c.address for c in case.connection_errors[calls.workload.ref] if c.at >= RECENCY_RECENT)
@@ -161,7 +151,10 @@ def _find_client_dns_fault(case: Case, host: str, callers: list[tuple[int, _Fail
             f"{calls.workload.ref} fails to look up {host}, although the host responds to other calls from this "
             "cluster: each search domain adds a lookup, and the resolver in small base images (musl) gives up sooner"
         ),
-        evidence=[*(citing.cite_log(log, line) for log, line in calls.errors[-2:]), citing.cite_log(*success)],
+        evidence=[
+            *(citing.cite_log(log.log, group.line) for log, group in calls.errors[-2:]),
+            citing.cite_log(*success),
+        ],
         facts={
             "host": host,
             "reason": "OwnLookups",
@@ -188,7 +181,7 @@ def _find_new_address(case: Case, callers: list[tuple[int, _FailedCalls]]) -> Fi
         unhealthy,
         confidence=estimate(Basis.INTERPRETED, timing=True),
         summary=f"{host}, which the latest revision introduced, {_SUMMARY_VERBS[calls.failing]} {workload.ref}",
-        evidence=[citing.cite_log(log, line) for log, line in calls.errors[-2:]],
+        evidence=[citing.cite_log(log.log, group.line) for log, group in calls.errors[-2:]],
         facts={"address": host, "problem": "Host"},
     )
 
@@ -202,8 +195,10 @@ def _build_finding(host: str, callers: list[tuple[int, _FailedCalls]]) -> Findin
         cause=Cause.DEPENDENCY_SLOW if worst.failing.slow else Cause.DEPENDENCY_DOWN,
         object=None,
         confidence=estimate(confidence, len(callers) > 1),
-        summary=f"external host {host} {verb} {names}: {extract_message(worst.errors[-1][1])}",
-        evidence=tuple(citing.cite_log(log, line) for _, calls in callers[:3] for log, line in calls.errors[-2:]),
+        summary=f"external host {host} {verb} {names}: {extract_message(worst.errors[-1][1].line)}",
+        evidence=tuple(
+            citing.cite_log(log.log, group.line) for _, calls in callers[:3] for log, group in calls.errors[-2:]
+        ),
         facts={"dependency": host, "dependent": workload.short_ref, "reason": worst.failing.value},
         affected=frozenset(calls.workload.ref for _, calls in callers),
     )

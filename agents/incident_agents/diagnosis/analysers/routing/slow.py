@@ -10,7 +10,7 @@ from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.symptoms.callees import is_unchanged
 from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
-from incident_agents.diagnosis.symptoms.log_matches import is_background_noise
+from incident_agents.diagnosis.symptoms.log_matches import is_tolerated_error
 from incident_agents.diagnosis.symptoms.timeouts import find_timeouts_by_service
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.topology.stores import Callers, find_service_backend
@@ -42,14 +42,8 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _is_baseline_rate(case: Case, workload: Workload, errors: list[LoggedConnectionError]) -> bool:
     """Return True if the client has logged these timeouts throughout its logs without triggering an alert."""
-    lines, before, recent = {c.line for c in errors}, 0.0, 0.0
-    for log in {id(c.log): c.log for c in errors}.values():
-        indexed_log = case.listen(log)
-        for line_group in indexed_log.remarks:
-            if line_group.line in lines:
-                earlier, now = indexed_log.compute_hourly_rates(line_group.indexes)
-                before, recent = before + earlier, recent + now
-    return is_background_noise(case, workload, before, recent)
+    lines, logs = {error.line for error in errors}, dict.fromkeys(case.listen(error.log) for error in errors)
+    return is_tolerated_error(case, workload, [(log, g) for log in logs for g in log.remarks if g.line in lines])
 
 
 def _are_only_callers_changed(backend: Workload | None, callers: Callers) -> bool:
