@@ -28,9 +28,11 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import selects
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs._attempts import (
+    MAX_ATTEMPT_TAIL,
     MIN_ATTEMPTS,
     MIN_VAGUE_ATTEMPTS,
     iter_failed_operations,
+    iter_recurring_outages,
     iter_unserved_routes,
 )
 from incident_commander.evidence.logs._course import Course, get_age
@@ -51,8 +53,6 @@ _MAX_QUOTE_LENGTH, _MAX_PASTED_LINES, _MAX_PASTED_ERRORS = 200, 400, 20
 _MAX_DISRUPTION = timedelta(minutes=10)
 """Errors that span less time may come from a restart or a rollout."""
 _MIN_FAILURES_WHILE_SERVING = 10
-_MAX_ATTEMPT_TAIL = timedelta(seconds=1)
-"""Lines this soon after an error belong to the same attempt."""
 _COMPONENT_STATUS = re.compile(r"(?:scheduler|controller-manager) +Unhealthy .*//127\.0\.0\.1:.*connection refused")
 """The deprecated ``kubectl get componentstatuses`` probes ports that a healthy control plane does not open."""
 
@@ -63,15 +63,17 @@ def find_visible_failure(case: Case, findings: Sequence[Finding]) -> Symptom | N
         Symptom(f"the input shows a failure ({_quote(citation)})", citations=(citation,))
         for citation in (_cite_pasted_failures(case) if case.evidence.pasted else ())
     )
+    operations = list(_iter_failed_operations(case))
     return next(
         chain(
-            _iter_failed_operations(case),
+            (failure for failure in operations if not failure.is_chronic),
             _iter_empty_services(case),
             _iter_lasting_errors(case, findings),
             pasted,
             iter_degraded_requests(case),
             iter_growing_backlogs(case),
             _iter_unrecovered_errors(case, findings),
+            operations,
         ),
         None,
     )
@@ -92,15 +94,15 @@ def _iter_failed_operations(case: Case) -> Iterator[Symptom]:
     for workload in (w for w in case.workloads if w.ready and case.is_in_scope(w.ref, w.namespace)):
         for log in (log for log in case.listen_to(workload) if not (log.log.previous or log.log.sampled)):
             for failed in iter_failed_operations(log, case.now):
-                is_minor = failed.count < _MIN_FAILURES_WHILE_SERVING or any(
-                    g.line == failed.line for g in log.excluded
-                )
+                is_chronic = any(group.line == failed.line for group in log.excluded)
+                is_minor = is_chronic or failed.count < _MIN_FAILURES_WHILE_SERVING
                 is_tolerated = is_minor and not failed.is_identified and is_working(case, workload)
                 if not (is_tolerated or _is_routine(case, log, failed.line)):
                     cited = citing.cite_log(log.log, failed.line)
-                    description = f"{workload.ref} logged {failed.count} failures with no success since"
-                    yield Symptom(f"{description} ({_quote(cited)})", citations=(cited,), suspect=workload.target)
-            for problem, line in iter_unserved_routes(log, case.now):
+                    problem = f"a chronic error {failed.count} times" if is_chronic else f"{failed.count} failures"
+                    description = f"{workload.ref} logged {problem} with no success since ({_quote(cited)})"
+                    yield Symptom(description, citations=(cited,), suspect=workload.target, is_chronic=is_chronic)
+            for problem, line in chain(iter_unserved_routes(log, case.now), iter_recurring_outages(log, case.now)):
                 cited = citing.cite_log(log.log, line)
                 description = f"{workload.ref} logged {problem} ({_quote(cited)})"
                 yield Symptom(description, citations=(cited,), suspect=workload.target)
@@ -140,7 +142,7 @@ def _is_last_attempt(case: Case, citation: Citation) -> bool:
     activity = (group for group in log.remarks if is_error(group.line) is False and not reports_failure(group.line))
     return (
         log.get_time_after(indexes[0]) >= _MAX_DISRUPTION
-        and log.get_time_after(indexes[-1]) <= _MAX_ATTEMPT_TAIL
+        and log.get_time_after(indexes[-1]) <= MAX_ATTEMPT_TAIL
         and sum(n > indexes[0] for group in activity for n in group.indexes) + 1 >= len(indexes) >= MIN_VAGUE_ATTEMPTS
     )
 

@@ -23,8 +23,10 @@ from incident_agents.diagnosis.symptoms._chronic import (
     describe_chronic_error,
     exclude_chronic_errors,
     exclude_steady_errors,
+    find_linked_workloads,
     has_gradual_alert,
     has_steady_errors,
+    is_quiet,
 )
 from incident_agents.diagnosis.symptoms.answering import find_serving_workloads
 from incident_agents.diagnosis.symptoms.callees import find_suspect_dependencies
@@ -35,21 +37,26 @@ from incident_agents.diagnosis.symptoms.health import assess_health
 from incident_agents.diagnosis.symptoms.log_highlights import cite_top_errors
 from incident_agents.diagnosis.symptoms.matching import match_symptoms
 from incident_agents.diagnosis.symptoms.present import find_symptoms
-from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
 from incident_agents.diagnosis.verdict import CONFIDENCE, Verdict, decide_fallback_verdict
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
+from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.incident import Incident
-from incident_commander.api.statement import MAX_FACTS, Citation, Diagnosis, Hypothesis
+from incident_commander.api.statement import MAX_FACTS, Citation, CitationKind, Diagnosis, Hypothesis
 from incident_commander.evidence import citing
 from incident_commander.evidence.collect.gaps import shorten_gap
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.trim import event_time, is_well_formed
 from incident_commander.ports import Object
 
 _MAX_HYPOTHESES, _MAX_CITATIONS, _MAX_GAPS = 8, 12, 16
-_QUOTE_PREFIX_LENGTH = 80
+_QUOTE_PREFIX_LENGTH, _MAX_QUOTE_LENGTH = 80, 200
+_UNLINKED = HypothesisCheck(
+    name="ExplainsSymptom", passed=False, message="the error is chronic, and nothing links it to a symptom"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,37 +99,70 @@ def run_diagnosis(evidence: Evidence, incident: Incident | None, now: datetime) 
 
 
 def _diagnose_without_steady_errors(case: Case) -> Workup | None:
-    """Diagnose with steady errors only from the workload that other evidence identifies.
+    """Diagnose with steady errors only from the workloads that other evidence links to a symptom.
 
-    Return None if there are none, or if they may be the only sign of a failure that is older than the logs.
+    Return None if there are none, or if any of them may explain the symptom.
     """
     filtered = exclude_steady_errors(case)
     if filtered is case:
         return None
     workup = _diagnose_case(filtered)
-    suspects = _find_suspect_refs(workup)
-    if suspects and not has_steady_errors(case, suspects):
-        return workup
-    filtered.close()
-    return _diagnose_case(exclude_steady_errors(case, keep=suspects)) if suspects else None
+    suspects = _find_suspect_refs(case, workup)
+    if suspects is None:
+        filtered.close()
+        return None
+    if has_steady_errors(case, suspects):
+        filtered.close()
+        workup = _diagnose_case(exclude_steady_errors(case, keep=suspects))
+    if workup.verdict is Verdict.HEALTHY and workup.case is not case and not is_quiet(case):
+        workup.case.close()  # no metric shows that the errors are harmless
+        return _diagnose_case(case, are_errors_unlinked=True)
+    return workup
 
 
-def _find_suspect_refs(workup: Workup) -> set[str]:
-    """Return the object that the diagnosis names, or else the objects with a symptom, unless it may be gradual."""
-    top = workup.diagnosis.hypotheses[0]
+def _find_suspect_refs(case: Case, filtered: Workup) -> set[str] | None:
+    """Return the object that the diagnosis without steady errors names, or else the objects linked to a symptom.
+
+    Return None for a symptom that is gradual or belongs to no known object.
+    """
+    top = filtered.diagnosis.hypotheses[0]
     if top.confidence >= CONFIDENCE_THRESHOLD:
         return {str(top.object)}
-    if workup.verdict is not Verdict.UNKNOWN or has_gradual_alert(workup.case):
-        return set()
-    return {ref for symptom in find_symptoms(workup.case) if symptom.is_conclusive for ref in symptom.refs}
+    if filtered.verdict is Verdict.INCONCLUSIVE or has_gradual_alert(case):
+        return None
+    symptoms = find_symptoms(filtered.case) if filtered.verdict is Verdict.UNKNOWN else ()
+    if conclusive := [symptom for symptom in symptoms if symptom.is_conclusive]:
+        return {ref for symptom in conclusive for ref in symptom.refs} or None
+    if case.target_refs and case.target_refs.isdisjoint(case.by_ref):
+        return None
+    unready = {ref for symptom in symptoms for ref in symptom.refs}
+    callees = (transitive_callees(build_call_graph(case), ref) for ref in unready & case.by_ref.keys())
+    return find_linked_workloads(case).union(unready, *callees)
 
 
-def _diagnose_case(case: Case) -> Workup:
+def _list_log_citations(finding: Finding) -> list[Citation]:
+    return [citation for citation in finding.evidence if citation.kind is CitationKind.LOG]
+
+
+def _demote_logged_cause(finding: Finding) -> Finding:
+    """Rank a finding that cites a log below ``Unknown``."""
+    if finding.confidence < CONFIDENCE_THRESHOLD or not _list_log_citations(finding):
+        return finding
+    checks = (*(check for check in finding.checks if check.name != _UNLINKED.name), _UNLINKED)
+    return replace(finding, confidence=CONFIDENCE[Verdict.UNKNOWN] - 1, checks=checks)
+
+
+def _diagnose_case(case: Case, *, are_errors_unlinked: bool = False) -> Workup:
     by_analyser = run_analysers(ALL, case)
     ranked = attribute(case, rank_findings(case, by_analyser))
+    if are_errors_unlinked:
+        ranked = sorted(map(_demote_logged_cause, ranked), key=lambda finding: -finding.confidence)
     verdict, unknown = Verdict.CAUSE_FOUND, []
     if not any(f.confidence >= CONFIDENCE_THRESHOLD for f in ranked):
         verdict, message = decide_fallback_verdict(case, assess_health(case), ranked)
+        if line := next((c for f in ranked if _UNLINKED in f.checks for c in _list_log_citations(f)), None):
+            quote = extract_message(line.value, _MAX_QUOTE_LENGTH)
+            verdict, message = Verdict.UNKNOWN, f"{line.ref} logs a chronic error of unknown impact ({quote})"
         if verdict is Verdict.HEALTHY:
             ranked = [f for f in ranked if f.confidence > MAX_UNRELATED_CONFIDENCE]  # the remarks
         unknown = [_build_unknown_hypothesis(case, verdict, message, ranked)]
@@ -245,7 +285,9 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, weak: 
         facts=facts,
     )
     unknown = filter_advice(add_possible_causes(case, unknown)) if unknown.facts else unknown
-    return build_hypothesis(unknown if verdict is Verdict.HEALTHY else add_symptom(case, add_location(case, unknown)))
+    if verdict is Verdict.HEALTHY or (failure is not None and failure.is_chronic):
+        return build_hypothesis(unknown)  # a recent change in a metric does not locate an older failure
+    return build_hypothesis(add_symptom(case, add_location(case, unknown)))
 
 
 def _is_negative_condition(condition: Object) -> bool:

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from datetime import timedelta
+from urllib.parse import quote_plus
 
 import pytest
 
@@ -22,30 +23,42 @@ PODS = (
 )
 
 
-def examine(ages, alert="", baseline=None, alerting="orders"):
+def examine(ages, alert="", baseline=None, alerting="orders", *, expression="", has_metrics=True, database=None):
     """Diagnose a shop whose orders pod logged each line at the given ages in seconds."""
     app = shop()
     pod = app.pods["orders"]
 
-    def build_log(ages):
+    def build_log(ages, pod=pod):
         records = sorted(((age, line) for line, group in ages.items() for age in group), reverse=True)
-        return log(pod, *(f"{ago(seconds=age)} {line}" for age, line in records), container="orders")
+        return log(
+            pod,
+            *(f"{ago(seconds=age)} {line}" for age, line in records),
+            container=pod["spec"]["containers"][0]["name"],
+        )
 
     app.logs.append(build_log(ages))
+    if database:
+        app.logs.append(build_log(database, app.pods["db"]))
     labels = {
         "alertname": alert,
         "namespace": pod["metadata"]["namespace"],
         "deployment": alerting,
         "severity": "critical",
     }
-    firing = Alert(fingerprint="f", status=AlertStatus.FIRING, labels=labels, starts_at=NOW - timedelta(minutes=2))
+    firing = Alert(
+        fingerprint="f",
+        status=AlertStatus.FIRING,
+        labels=labels,
+        starts_at=NOW - timedelta(minutes=2),
+        generator_url=f"http://prometheus/graph?g0.expr={quote_plus(expression)}",
+    )
     past = [build_log(baseline)] if baseline else []
     return diagnose(
         replace(
             app.evidence(),
             alerts=[firing] if alert else [],
             baseline_logs=past,
-            series={"up": [Series({}, ((NOW.timestamp(), 1.0),))]},
+            series={"up": [Series({}, ((NOW.timestamp(), 1.0),))]} if has_metrics else {},
         ),
         None,
         NOW,
@@ -84,7 +97,7 @@ def test_a_short_tail_needs_a_baseline_to_be_chronic():
         ("SyntheticCheckFailing", "web", 1200, Cause.APPLICATION_ERROR),
         ("SyntheticCheckFailing", "orders", 3600, Cause.APPLICATION_ERROR),
         ("QueueBacklog", "web", 3600, Cause.APPLICATION_ERROR),
-        ("", "", 3600, Cause.APPLICATION_ERROR),
+        ("", "", 3600, Cause.UNKNOWN),
     ],
     ids=["elsewhere", "short log", "alerting workload", "gradual symptom", "only sign of failure"],
 )
@@ -92,6 +105,61 @@ def test_a_steady_error_with_an_undated_symptom(alert, alerting, seconds, cause)
     top = examine({SCHEMA: range(2, seconds, 5)}, alert, alerting=alerting).hypotheses[0]
     assert top.cause is cause
     assert "title" in top.summary
+
+
+@pytest.mark.parametrize("has_metrics", [True, False])
+def test_an_unlinked_steady_error_is_no_cause(has_metrics):
+    lines = {"INFO polling": range(1, 3600, 10), SCHEMA: range(2, 3600, 60)}
+    diagnosis = examine(lines, has_metrics=has_metrics)
+    top = diagnosis.hypotheses[0]
+    assert top.cause is Cause.UNKNOWN
+    assert "chronic" in top.summary
+    assert "title" in top.summary
+    assert bool(diagnosis.healthy) is has_metrics
+
+
+def test_a_steady_error_explains_equally_old_failed_requests():
+    lines = {'INFO "GET /orders HTTP/1.1" 500 12': range(1, 3600, 60), SCHEMA: range(2, 3600, 60)}
+    assert examine(lines).hypotheses[0].cause is Cause.APPLICATION_ERROR
+
+
+def test_a_steady_database_error_is_a_cause_if_it_reaches_a_client():
+    activity = {"INFO polling": range(1, 3600, 10)}
+    failing = {**activity, "ERROR could not resize shared memory segment": range(2, 3600, 60)}
+    assert examine(activity, database=failing).healthy
+    assert examine(failing, database=failing).hypotheses[0].cause is Cause.APPLICATION_ERROR
+
+
+@pytest.mark.parametrize(
+    ("alert", "expression", "is_gradual"),
+    [
+        ("Rule7", "outbox_rows > 1000", True),
+        ("Rule7", "time() - export_last_success_seconds > 3600", True),
+        ("Rule7", "probe_success == 0", False),
+        ("QueueBacklog", 'rate(http_requests_total{code="500"}[5m]) > 1', False),
+        ("FulfillmentDegraded", "", False),
+    ],
+)
+def test_the_expression_decides_whether_an_alert_is_gradual(alert, expression, is_gradual):
+    top = examine({SCHEMA: range(2, 3600, 5)}, alert, alerting="web", expression=expression).hypotheses[0]
+    assert (top.cause is Cause.APPLICATION_ERROR) is is_gradual
+
+
+@pytest.mark.parametrize(
+    ("ends", "request_period", "is_healthy"),
+    [
+        ((910, 2710, 4510), 300, False),
+        ((910, 2710), 300, True),
+        ((910, 2710, 4510), 20, True),
+        ((4510, 5410, 6310), 300, True),
+    ],
+    ids=["recurring", "twice", "still serving", "stopped"],
+)
+def test_recurring_outages_are_not_healthy(ends, request_period, is_healthy):
+    bursts = {"WARN cannot load the basket": [end + age for end in ends for age in range(0, 100, 5)]}
+    diagnosis = examine(bursts | dict.fromkeys(SERVED, range(1, 7200, request_period)))
+    assert bool(diagnosis.healthy) is is_healthy
+    assert "basket" in diagnosis.hypotheses[0].summary or is_healthy
 
 
 def test_a_steady_error_can_cause_a_backlog():

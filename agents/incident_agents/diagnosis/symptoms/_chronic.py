@@ -15,20 +15,23 @@ from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_status_or_scrape_alert
 from incident_agents.diagnosis.symptoms.explained_alerts import find_explanation, find_unexplained_alerts
-from incident_agents.diagnosis.symptoms.known_errors import match_known_error, prefilter_known_errors
+from incident_agents.diagnosis.symptoms.known_errors import KnownError, match_known_error, prefilter_known_errors
 from incident_agents.diagnosis.symptoms.log_errors import is_in_force, is_permanent, locate_quote
-from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
+from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.topology.traced_calls import build_span_trees
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence.alert_expression import COUNTER_SUFFIXES, get_expression, list_selectors
 from incident_commander.evidence.collect.listing import SYSTEM
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.healthy_runs import estimate_healthy_run
 from incident_commander.evidence.logs import Level, match_failure
-from incident_commander.evidence.logs._course import is_serving
+from incident_commander.evidence.logs._attempts import MAX_ATTEMPT_TAIL, iter_failed_operations
+from incident_commander.evidence.logs._course import get_age, is_serving
 from incident_commander.evidence.logs._errors import get_severity, is_error, parse_http_status
 from incident_commander.evidence.logs._rates import MIN_RISE_FACTOR, MessageHistory, Trend, mask_variables
 from incident_commander.evidence.logs.gist import extract_message
@@ -40,11 +43,13 @@ _LogGroups = Iterator[tuple[IndexedLog, Sequence[LineGroup]]]
 _SCRAPE_LAG_SECONDS, _MIN_SERIES_SECONDS = 60, 300
 _MIN_STEADY_SECONDS = 1800
 _PROBE_LAG = timedelta(minutes=5)
+_MIN_IDLE_TIME = timedelta(minutes=10)
 _MAX_QUOTE_LENGTH = 120
 _MAX_NORMAL_ERRORS = 0.01
 _REQUEST_MEASURES = (Measure.LATENCY, Measure.ERRORS)
-_GRADUAL = re.compile(r"(?i)full|fill|quota|limit|expir|stale|backup")
-"""Alerts on an accumulated effect. A steady error can take days to fill a disk or let a certificate expire."""
+_IPV4 = re.compile(r"\b\d{1,3}(?:\.\d{1,3}){3}\b")
+_TIME_FUNCTION = re.compile(r"\b(?:predict_linear|deriv|time)\s*\(")
+_STORAGE_LABELS = frozenset(("persistentvolumeclaim", "mountpoint", "resourcequota", "queue", "consumergroup"))
 
 
 def exclude_chronic_errors(case: Case) -> Case:
@@ -68,13 +73,73 @@ def has_steady_errors(case: Case, refs: Collection[str]) -> bool:
     return any(any(_iter_steady_groups(case, w)) for w in case.workloads if w.ref in refs)
 
 
+def find_linked_workloads(case: Case) -> set[str]:
+    """Return the workloads whose steady errors can explain a failure that is equally old, or the user's target."""
+    graph = build_call_graph(case)
+    failing = {w.ref for w in case.workloads if w.ref in case.target_refs or _has_steady_failures(case, w)}
+    linked = failing.union(*(transitive_callees(graph, ref) for ref in failing))
+    errors = (groups[-1].line for ref in failing for _, groups in _iter_steady_groups(case, case.by_ref[ref]))
+    upstreams = {address for line in errors for address in _IPV4.findall(line)}  # a proxy logs the pod's address
+    linked |= {w.ref for w in case.workloads if any(fields.text(p, "status", "podIP") in upstreams for p in w.ready)}
+    for database in filter(detect_datastore, case.workloads):
+        for client in (w for w in case.workloads if w.namespace == database.namespace and not detect_datastore(w)):
+            if _list_signatures(case, database) & _list_signatures(case, client):
+                linked |= {database.ref, client.ref}
+    return linked
+
+
+def _has_steady_failures(case: Case, workload: Workload) -> bool:
+    """Return True if the steady errors include many failed requests, or the latest attempts of an operation.
+
+    If metrics show no symptom, an error that merely repeats is not treated as an operation.
+    """
+    steady: dict[IndexedLog, set[str]] = {}
+    for log, groups in _iter_steady_groups(case, workload):
+        steady.setdefault(log, set()).update(group.line for group in groups)
+    return any(
+        (is_serving(log) is False and any(parse_http_status(line) >= "4" for line in lines))
+        or _is_idle_after(case, log, lines)
+        or any(
+            f.line in lines and (f.is_identified or not is_quiet(case)) for f in iter_failed_operations(log, case.now)
+        )
+        for log, lines in steady.items()
+    )
+
+
+def _is_idle_after(case: Case, log: IndexedLog, lines: Collection[str]) -> bool:
+    """Return True if one of the lines ends a log that has long been silent, so the last attempt failed."""
+    last = (g.last for g in log.remarks if g.line in lines and log.get_time_after(g.last) <= MAX_ATTEMPT_TAIL)
+    return any((get_age(log, index, case.now) or timedelta()) >= _MIN_IDLE_TIME for index in last)
+
+
+@cached_per_case
+def _list_signatures(case: Case, workload: Workload) -> set[str]:
+    """Return the names of the known errors that the workload logs at a flat rate."""
+    flat = [*_iter_steady_groups(case, workload), *((log, log.excluded) for log in case.listen_to(workload))]
+    return {
+        error.name for log, groups in flat for group in groups if (error := _match_signature(case, log, group.line))
+    }
+
+
 def has_gradual_alert(case: Case) -> bool:
-    """Return True if an alert may report the accumulated effect of a steady error."""
-    return any(_is_gradual(alert) for alert, _ in _list_alerts(case))
+    """Return True if an alert may report the accumulated effect of a steady error, such as a full disk."""
+    return any(_is_gradual(case, alert) for alert, _ in _list_alerts(case))
 
 
-def _is_gradual(alert: Alert) -> bool:
-    return measure_of(alert.name) not in (None, *_REQUEST_MEASURES) or bool(_GRADUAL.search(alert.name))
+def _is_gradual(case: Case, alert: Alert) -> bool:
+    """Return True for an alert on a level, an age or resource usage, judged by its series and expression.
+
+    Without an expression, only the labels remain.
+    """
+    if _TIME_FUNCTION.search(get_expression(alert.generator_url)):
+        return True
+    if any(s.fingerprint == alert.fingerprint and s.quantity.is_service_level for s in case.evidence.symptoms):
+        return False
+    if metric := next((selector.metric for selector in list_selectors(alert) if selector.metric), None):
+        if measure := measure_of(metric):
+            return measure not in (*_REQUEST_MEASURES, Measure.REQUESTS, Measure.SUCCESS)
+        return not (metric.endswith(COUNTER_SUFFIXES) or is_status_or_scrape_alert(alert))
+    return not _STORAGE_LABELS.isdisjoint(alert.labels) or measure_of(alert.name) not in (None, *_REQUEST_MEASURES)
 
 
 def _exclude(case: Case, errors: _LogGroups) -> Case:
@@ -152,8 +217,13 @@ def _is_suspect(case: Case, log: IndexedLog, line: str) -> bool:
     """Return True for a line that an analyser may take for a failure."""
     if get_severity(line) >= Level.WARN or is_error(line) or match_failure(line):
         return True
+    return _match_signature(case, log, line) is not None
+
+
+def _match_signature(case: Case, log: IndexedLog, line: str) -> KnownError | None:
     candidates = case.memoize(("known errors", log), lambda: prefilter_known_errors(log.substring_index))
-    return match_known_error(candidates, line) is not None
+    match = match_known_error(candidates, line)
+    return match.error if match else None
 
 
 def is_working(case: Case, workload: Workload) -> bool:
@@ -200,7 +270,7 @@ def _list_onsets(case: Case) -> Iterator[float]:
     alerts, failing = _list_alerts(case), _list_pod_onsets(case)
     yield from (_date_alert(case, alert, ref) for alert, ref in alerts)
     yield from failing
-    if case.evidence.pasted or not (alerts or failing or _is_quiet(case)):
+    if case.evidence.pasted or not (alerts or failing or is_quiet(case)):
         yield 0.0
 
 
@@ -222,7 +292,8 @@ def _list_pod_onsets(case: Case) -> list[float]:
     return [_date_pod_failure(pod) for w, pod in case.unhealthy_pods if case.is_in_scope(w.ref, w.namespace)]
 
 
-def _is_quiet(case: Case) -> bool:
+@cached_per_case
+def is_quiet(case: Case) -> bool:
     """Return True if telemetry was read, and neither a user nor a custom resource's status reports a problem."""
     if case.target_refs or not (case.evidence.series or case.evidence.metrics or case.evidence.spans):
         return False
@@ -251,7 +322,7 @@ def _date_alert(case: Case, alert: Alert, ref: str) -> float:
             return symptom.step.last_normal_at if symptom.step else 0.0
     if is_status_or_scrape_alert(alert):
         return alerted_at - MAX_ALERT_DELAY.total_seconds()
-    if _is_gradual(alert):
+    if _is_gradual(case, alert):
         return 0.0
     measures = (measure,) if measure else _REQUEST_MEASURES
     own = (m for m in list_metric_changes(case) if m.subject == ref and m.measure in measures and len(m.points))

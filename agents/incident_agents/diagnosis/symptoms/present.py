@@ -57,6 +57,7 @@ class Symptom:
     """It rules out a Healthy verdict. A user's question, for example, only justifies looking for a cause."""
     citations: tuple[Citation, ...] = ()
     suspect: TargetRef | None = None
+    is_chronic: bool = False
 
 
 @cached_per_case

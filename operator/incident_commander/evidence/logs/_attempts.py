@@ -16,6 +16,7 @@ from incident_commander.evidence.logs._errors import (
     is_served_request,
     is_success,
     parse_http_status,
+    reports_failure,
 )
 from incident_commander.evidence.logs._rates import mask_variables
 from incident_commander.evidence.logs.failures import match_failure
@@ -26,10 +27,13 @@ from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, Indexed
 MIN_ATTEMPTS, MIN_VAGUE_ATTEMPTS, _MIN_DURATION = 3, 5, timedelta(seconds=30)
 """Fewer failures, or a shorter burst, may be the retries of one attempt. More are needed without times or an
 identified operation."""
+MAX_ATTEMPT_TAIL = timedelta(seconds=1)
+"""Lines this soon after an error belong to the same attempt."""
 _MAX_MISSED_INTERVALS, _MAX_TIMED_LINES, _MAX_ERRORS = 2, 2000, 50
 _MIN_ERROR_RATIO = 0.25
 _MAX_CLIENT_PAUSE = timedelta(minutes=15)
 """Clients stop trying a broken route, so a pause is not a recovery."""
+_MIN_OUTAGE_FAILURES, _MIN_OUTAGE_PAUSE = 10, timedelta(minutes=10)
 _ROUTE = re.compile(r"\b(GET|POST|PUT|PATCH|DELETE)\b[^/]{1,20}(/[^\s?\"]*)")
 _REDIRECTS, _MIN_LOOP_REDIRECTS = ("301", "302", "303", "307", "308"), 5
 _UPDATE_METHODS, _REJECTIONS = ("PUT", "PATCH"), ("400", "404")
@@ -97,6 +101,32 @@ def iter_unserved_routes(log: IndexedLog, now: datetime) -> Iterator[tuple[str, 
             line = log.log.lines[failures[-1]]
             problem = "an apparent redirect loop" if is_redirect else f"{len(failures)} rejected updates in a row"
             yield f"{problem} with status {parse_http_status(line)}", line
+
+
+def iter_recurring_outages(log: IndexedLog, now: datetime) -> Iterator[tuple[str, str]]:
+    """Yield a description and the latest line of each failure that keeps returning in bursts that serve no request."""
+    failures: dict[str, list[int]] = {}
+    for group in (*log.excluded, *log.remarks):
+        if group.count >= MIN_ATTEMPTS and reports_failure(group.line):
+            failures.setdefault(mask_variables(extract_message(group.line)), []).extend(group.indexes)
+    frequent = [sorted(lines) for lines in failures.values() if len(lines) >= MIN_ATTEMPTS * _MIN_OUTAGE_FAILURES]
+    served = [n for group in log.remarks if frequent and is_served_request(group.line) for n in group.indexes]
+    for indexes in frequent[-_MAX_ERRORS:] if served else ():
+        ages = {n: age for n in indexes[-_MAX_TIMED_LINES:] if (age := get_age(log, n, now)) is not None}
+        bursts: list[list[int]] = []
+        for n, age in ages.items():
+            if not bursts or ages[bursts[-1][-1]] - age >= _MIN_OUTAGE_PAUSE:
+                bursts.append([])
+            bursts[-1].append(n)
+        ends = [
+            burst[-1]
+            for burst in bursts
+            if len(burst) >= _MIN_OUTAGE_FAILURES
+            and ages[burst[0]] - ages[burst[-1]] >= _MIN_DURATION
+            and not any(burst[0] < n < burst[-1] for n in served)
+        ]
+        if _is_ongoing(log, ends, now):
+            yield f"{len(ends)} bursts of failures with no successful request during them", log.log.lines[ends[-1]]
 
 
 def _filter_looping(log: IndexedLog, redirects: Sequence[int]) -> list[int]:
