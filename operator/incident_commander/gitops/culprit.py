@@ -3,10 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.evidence import reference
+from incident_commander.gitops._build import NotRenderable
+from incident_commander.gitops._faults import PLANNED, RENDERED, Comparison, identify_field
+from incident_commander.gitops._manifests import Manifests, Tools
+from incident_commander.gitops._objects import identify
+from incident_commander.gitops._reverts import find_newest, iter_revisions
 from incident_commander.gitops.definition import load_definition
 from incident_commander.gitops.fix_forward import (
     can_fix,
@@ -21,6 +27,7 @@ from incident_commander.gitops.fix_forward import (
 from incident_commander.gitops.kustomize import KUSTOMIZATION_FILES, Build
 from incident_commander.gitops.layers import Layer, is_same_definition
 from incident_commander.gitops.pause import Hold
+from incident_commander.gitops.scalars import FieldChange, find_scalar, flatten_object
 from incident_commander.gitops.source import Source, join_path
 from incident_commander.gitops.templates import Chart, list_literal_edits
 from incident_commander.gitops.tree import Tree
@@ -60,7 +67,7 @@ async def iter_changes(tree: Tree, source: Source, obj: Object, healthy: str) ->
         overlays = {join_path(d, name) for layer in current.layers for d in layer.via for name in KUSTOMIZATION_FILES}
         for path in sorted((current.files | (overlays & current.tree.files.keys())) - latest.keys()):
             latest.update((path, commit) for commit in await forge.list_commits(revision, path, 1))
-        commit = await _find_newest(forge, list(dict.fromkeys(latest.values())))
+        commit = await find_newest(forge, list(dict.fromkeys(latest.values())))
         if commit is None or (healthy and await forge.contains(healthy, commit.sha)):
             return
         after = await take_snapshot(await tree.checkout(commit.sha), source, obj)
@@ -71,34 +78,81 @@ async def iter_changes(tree: Tree, source: Source, obj: Object, healthy: str) ->
         revision, latest = commit.parent, {path: other for path, other in latest.items() if other != commit}
 
 
-async def _find_newest(forge: Forge, commits: list[Commit]) -> Commit | None:
-    """Order by ancestry, and by date only between branches, because rebased commits share one timestamp."""
-    newest = None
-    for commit in sorted(commits, key=lambda commit: commit.committed_at, reverse=True):
-        if newest is None or await forge.contains(commit.sha, newest.sha):
-            newest = commit
-    return newest
-
-
-async def find_culprit(forge: Forge, source: Source, obj: Object, healthy: str = "") -> Commit | None:
+async def find_culprit(
+    forge: Forge, source: Source, obj: Object, healthy: str = "", *, tools: Tools | None = None
+) -> Commit | None:
     """Return the newest applied commit that changed the object's definition after the revision ``healthy``."""
+    if tools and source.revision:
+        with suppress(NotRenderable):
+            manifests = Manifests(tools, source, identify(obj).namespace)
+            if (await manifests.open(await Tree(forge).checkout(source.revision))).find(identify(obj)):
+                async for revision in iter_revisions(manifests, identify(obj), healthy):
+                    return revision.commit
+            return None
     async for commit, _ in iter_changes(Tree(forge), source, obj, healthy):
         return commit
     return None
 
 
+async def _compare(
+    forge: Forge, source: Source, objects: Sequence[Object], revisions: tuple[str, str], tools: Tools | None
+) -> list[Comparison]:
+    """Render the objects at two commits. Raises ``Refusal``, including ``NotRenderable``."""
+    manifests = Manifests(tools or Tools(), source, identify(objects[0]).namespace if objects else "")
+    old = await manifests.open(await Tree(forge).checkout(revisions[0]), is_applied=False)
+    new = await manifests.render(await old.tree.checkout(revisions[1]))
+    await manifests.compare(old, new)
+    return [Comparison(manifests, obj, old, new) for obj in objects]
+
+
+async def _compare_held(
+    forge: Forge, source: Source, objects: Sequence[Object], hold: Hold, tools: Tools | None
+) -> list[Comparison]:
+    """Render a hold's faulty and fetched revisions. Return nothing if its faults have to be matched by name."""
+    prefixes = {fault[: len(RENDERED)] for fault in hold.fixed_fields}
+    try:
+        if prefixes & {RENDERED, PLANNED}:
+            return await _compare(forge, source, objects, (hold.revision, source.fetched), tools)
+    except NotRenderable:
+        if RENDERED in prefixes:
+            raise
+    return []
+
+
+def _match_planned_faults(source: Source, obj: Object, old: list[Layer], new: list[Layer], hold: Hold) -> set[str]:
+    """Return the IDs of the patched fields whose value, matched by name, differs between two definitions."""
+    changed = set()
+    for keys, value in flatten_object(obj).items():
+        if (fault := PLANNED + identify_field(identify(obj), keys)) in hold.fixed_fields:
+            before, after = (find_scalar(x, FieldChange(keys, "", value), obj, source.reconciler) for x in (old, new))
+            if (
+                after
+                and not after.holds(before.node.value if before else None)
+                and (before or after.holds(after.change.new))
+            ):
+                changed.add(fault)
+    return changed
+
+
 async def retains_fault(
-    forge: Forge, source: Source, objects: Sequence[Object], hold: Hold, *, is_merged: bool = False
+    forge: Forge,
+    source: Source,
+    objects: Sequence[Object],
+    hold: Hold,
+    *,
+    is_merged: bool = False,
+    tools: Tools | None = None,
 ) -> bool:
     """Return True if the fetched revision still has values that were seen to fail. Raises ``Refusal``.
 
     Any of the fields that the fix changes may be the faulty one, unless reviewers have merged a part of the fix.
     """
-    faulty = await Tree(forge).checkout(hold.revision)
-    fetched = await faulty.checkout(source.fetched)
-    changed: set[str] = set()
-    for obj in objects:
-        old, new = [(await take_snapshot(tree, source, obj)).layers for tree in (faulty, fetched)]
+    comparisons, tree = await _compare_held(forge, source, objects, hold, tools), Tree(forge)
+    changed = {fault for comparison in comparisons for fault in comparison.list_fixed(hold.fixed_fields, hold.cause)}
+    for obj in () if comparisons else objects:
+        trees = [await tree.checkout(revision) for revision in (hold.revision, source.fetched)]
+        old, new = [(await take_snapshot(side, source, obj)).layers for side in trees]
+        changed |= _match_planned_faults(source, obj, old, new, hold)
         if changes_diagnosed_setting(obj, old, new, hold.fixed_fields, hold.cause):
             return False
         changed |= list_changed_faults(obj, old, new, hold.fixed_fields)
@@ -107,8 +161,12 @@ async def retains_fault(
     return not (changed if is_merged else changed.issuperset(hold.fixed_fields))
 
 
-async def has_fix(forge: Forge, source: Source, objects: Sequence[Object], hold: Hold) -> bool:
+async def has_fix(
+    forge: Forge, source: Source, objects: Sequence[Object], hold: Hold, *, tools: Tools | None = None
+) -> bool:
     """Return True if the fetched revision has the hold's fix or a possible fix-forward. Raises ``Refusal``."""
+    if comparisons := await _compare_held(forge, source, objects, hold, tools):
+        return any(comparison.may_fix(hold.fixed_fields, hold.cause) for comparison in comparisons)
     faulty = await Tree(forge).checkout(hold.revision)
     fetched = await faulty.checkout(source.fetched)
 
@@ -136,8 +194,13 @@ async def has_fix(forge: Forge, source: Source, objects: Sequence[Object], hold:
     return False
 
 
-async def has_changed(forge: Forge, source: Source, obj: Object, old: str, new: str) -> bool:
+async def has_changed(
+    forge: Forge, source: Source, obj: Object, old: str, new: str, *, tools: Tools | None = None
+) -> bool:
     """Return True if the object's own definition differs between two commits. Raises ``Refusal``."""
+    if tools:
+        with suppress(NotRenderable):
+            return any(side.list_changes() for side in await _compare(forge, source, [obj], (old, new), tools))
     before = await take_snapshot(await Tree(forge).checkout(old), source, obj)
     after = await take_snapshot(await before.tree.checkout(new), source, obj)
     return not is_same_definition(before.layers, after.layers)

@@ -29,7 +29,8 @@ def format_diff(edits: Sequence[FileEdit], changes: Sequence[FieldChange]) -> st
     for change in changes:
         for value in (change.old, change.new):
             if isinstance(value, str | int) and mask_field(list(map(str, change.keys)), value) == value:
-                public.update((str(value), *split_image(str(value))))
+                name, tag, digest = split_image(str(value))
+                public.update((str(value), name, tag, digest, f"{tag}@{digest}", digest.partition(":")[2]))
     lines = []
     for edit in edits:
         path = redact_and_truncate(edit.path)

@@ -136,10 +136,11 @@ def _replace(text: str, keys: Keys, value: str | int) -> str:
         return text[:start] + _replace(text[start:end], keys, value) + text[end:]
     if keys or "\n" in text[start:end] or text[start] in "&!":
         raise ValueError("it is not a plain value on one line")
-    return text[:start] + _format_scalar(value, node.style) + text[end:]
+    return text[:start] + format_scalar(value, node.style) + text[end:]
 
 
-def _format_scalar(value: str | int, style: str | None) -> str:
+def format_scalar(value: str | int, style: str | None) -> str:
+    """Return a value as YAML, with the given quotes where the value allows it."""
     if not isinstance(value, str):
         return f"{style or ''}{json.dumps(value)}{style or ''}"
     if style == "'" and value.isprintable():

@@ -31,20 +31,20 @@ from incident_commander.ports import Object
 
 _MAX_FIELDS = 64
 _METADATA = re.compile(r"(?i)metadata|(?!match).*labels|.*annotations")
-_POD_INPUTS = r"image(tag)?|command|(extra)?(args|env|envvars|envfrom|volumes|volumemounts)|config"
-_SETTINGS_BY_CAUSE: dict[str, str] = {
+POD_INPUTS = r"image(tag)?|command|(extra)?(args|env|envvars|envfrom|volumes|volumemounts)|config"
+SETTINGS_BY_CAUSE: dict[str, str] = {
     Cause.IMAGE_PULL_UNAUTHORIZED: "imagepullsecrets|serviceaccountname",
     Cause.MEMORY_LIMIT_TOO_LOW: "memory",
     Cause.CPU_THROTTLED: "cpu",
     Cause.PROBE_MISCONFIGURED: ".*probe",
 }
 """The setting that a diagnosis found to be wrong, which a rollback may not change."""
-_INPUTS_BY_CAUSE: dict[str, str] = {
+INPUTS_BY_CAUSE: dict[str, str] = {
     Cause.IMAGE_NOT_FOUND: "imagepullsecrets",
     Cause.IMAGE_PULL_UNAUTHORIZED: "imagepullsecrets|serviceaccountname",
-    Cause.PROBE_MISCONFIGURED: f"{_POD_INPUTS}|ports|.*probe",
-    Cause.MEMORY_LIMIT_TOO_LOW: f"{_POD_INPUTS}|resources",
-    Cause.CPU_THROTTLED: f"{_POD_INPUTS}|resources",
+    Cause.PROBE_MISCONFIGURED: f"{POD_INPUTS}|ports|.*probe",
+    Cause.MEMORY_LIMIT_TOO_LOW: f"{POD_INPUTS}|resources",
+    Cause.CPU_THROTTLED: f"{POD_INPUTS}|resources",
 }
 """The pod settings that can fix a cause even though the faulty value stays."""
 
@@ -99,7 +99,7 @@ def changes_diagnosed_setting(
     obj: Object, faulty: Sequence[Layer], newer: Sequence[Layer], fixed: Collection[str], cause: str
 ) -> bool:
     """Return True if the newer definition changes the faulty container's setting that the cause names."""
-    setting = _SETTINGS_BY_CAUSE.get(cause)
+    setting = SETTINGS_BY_CAUSE.get(cause)
     changed = [
         field
         for field in list_known_changes(obj, faulty, newer)
@@ -130,7 +130,7 @@ def can_fix(obj: Object, faulty: Sequence[Layer], changed: Sequence[Field], fixe
     scopes = _list_faulty_scopes(obj, faulty, fixed)
     main = set() if scopes else _list_main_keys(obj, faulty)  # A fault such as a chart version names no container.
     for field in changed:
-        scope = _find_scope(field, _INPUTS_BY_CAUSE.get(cause, _POD_INPUTS))
+        scope = _find_scope(field, INPUTS_BY_CAUSE.get(cause, POD_INPUTS))
         if scope is not None and (scope in scopes or main.issuperset(map(normalise_key, scope))):
             return True
     return _reads_config(cause) and any(kind == GENERATED for kind, _ in changed)
@@ -148,7 +148,7 @@ def can_template_fix(
     main = _list_main_keys(obj, faulty)
     if not all(main.issuperset(map(normalise_key, scope)) for scope in _list_faulty_scopes(obj, faulty, fixed)):
         return False
-    scopes = (_find_scope((MANIFEST, keys), _INPUTS_BY_CAUSE.get(cause, _POD_INPUTS)) for keys in edits)
+    scopes = (_find_scope((MANIFEST, keys), INPUTS_BY_CAUSE.get(cause, POD_INPUTS)) for keys in edits)
     return any(scope in ((), ("containers", name)) for scope in scopes)
 
 
@@ -174,7 +174,7 @@ def changes_data(config: Object, faulty: Sequence[Layer], newer: Sequence[Layer]
 def _list_faulty_scopes(obj: Object, faulty: Sequence[Layer], fixed: Collection[str]) -> set[Keys]:
     """Return the containers or Helm sections that hold the faulty fields."""
     faults = (field for field in flatten(obj, faulty) if _identify(obj, field) in fixed)
-    scopes = (_find_scope(field, f"{_POD_INPUTS}|resources|.*probe") for field in faults)
+    scopes = (_find_scope(field, f"{POD_INPUTS}|resources|.*probe") for field in faults)
     return {scope for scope in scopes if scope is not None}
 
 
@@ -186,7 +186,7 @@ def _list_main_keys(obj: Object, layers: Sequence[Layer]) -> set[str]:
 
 
 def _reads_config(cause: str) -> bool:
-    return _POD_INPUTS in _INPUTS_BY_CAUSE.get(cause, _POD_INPUTS)
+    return POD_INPUTS in INPUTS_BY_CAUSE.get(cause, POD_INPUTS)
 
 
 def _is_metadata(field: Field) -> bool:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -56,20 +57,27 @@ def list_field_changes(step: Step, obj: Object) -> list[FieldChange]:
     changes: list[FieldChange] = []
     for operation in step.operations:
         keys = name_items(obj, tuple(jsonpointer.JsonPointer(operation.path).parts))
-        old, new = (dict(_flatten(keys, decode(text))) for text in (before.get(operation.path), operation.value))
+        old, new = (flatten_object(decode(text), keys) for text in (before.get(operation.path), operation.value))
         changes += [FieldChange(at, old.get(at), new.get(at)) for at in old | new if old.get(at) != new.get(at)]
     return [change for change in changes if ANNOTATION_RESTARTED_AT not in change.keys]
 
 
-def _flatten(keys: Keys, value: Any) -> Iterator[tuple[Keys, object]]:
+def flatten_object(value: Any, keys: Keys = ()) -> dict[Keys, Any]:
+    """Return every scalar by its keys. List items are identified by name where they have one."""
+    flat: dict[Keys, Any] = {}
     if isinstance(value, list):
+        seen: Counter[str] = Counter()
         for index, item in enumerate(value):
-            yield from _flatten((*keys, fields.text(item, "name") or index), item)
+            name = fields.text(item, "name")
+            seen[name] += 1
+            key = index if not name else name if seen[name] == 1 else f"{name}#{seen[name]}"
+            flat |= flatten_object(item, (*keys, key))
     elif isinstance(value, dict) and not withheld.is_reference(value):
-        for key, child in value.items():
-            yield from _flatten((*keys, key), child)
-    elif value is not ABSENT:
-        yield keys, value
+        for name, child in value.items():
+            flat |= flatten_object(child, (*keys, str(name)))
+    elif value is not None and value is not ABSENT:
+        flat[keys] = value
+    return flat
 
 
 def name_items(obj: Object, keys: Keys) -> Keys:

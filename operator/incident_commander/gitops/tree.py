@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from incident_commander.errors import Refusal
 from incident_commander.gitops.documents import Node
-from incident_commander.ports.forge import FileEdit, Forge, compute_blob_id
+from incident_commander.ports.forge import FileEdit, Forge, compute_blob_id, read_blobs
 
 MAX_FILES_READ = 600
 """Bounds the share of the forge's rate limit that one analysis can use."""
@@ -21,10 +21,15 @@ class Tree:
     files: Mapping[str, str] = field(default_factory=dict)
     _blobs: dict[str, bytes] = field(default_factory=dict, repr=False)
     _documents: dict[tuple[str, str], list[Node]] = field(default_factory=dict, repr=False)
+    _listings: dict[str, Mapping[str, str]] = field(default_factory=dict, repr=False, compare=False)
+    _requested: set[str] = field(default_factory=set, repr=False, compare=False)
+    _revision: str = field(default="", repr=False, compare=False)
 
     async def checkout(self, revision: str) -> Tree:
         """Return the tree of a commit. An empty revision, the parent of the first commit, has no files."""
-        return replace(self, files=await self.forge.list_files(revision) if revision else {})
+        if revision not in self._listings:
+            self._listings[revision] = await self.forge.list_files(revision) if revision else {}
+        return replace(self, files=self._listings[revision], _revision=revision)
 
     def apply(self, edits: Sequence[FileEdit]) -> Tree:
         """Return the tree as it would be after the edits."""
@@ -41,14 +46,31 @@ class Tree:
         """Return the paths of all files below a directory."""
         return sorted(path for path in self.files if not directory or path.startswith(f"{directory}/"))
 
+    def list_changed(self, other: Tree) -> list[str]:
+        """Return the paths whose content differs in another tree."""
+        return sorted(path for path in {*self.files, *other.files} if self.files.get(path) != other.files.get(path))
+
+    async def list_edits(self, other: Tree, paths: Collection[str]) -> list[FileEdit]:
+        """Return the edits that give some paths the content that they have in another tree."""
+        changed = (path for path in self.list_changed(other) if path in paths)
+        return [FileEdit(path, await self.read_bytes(path), await other.read_bytes(path)) for path in changed]
+
+    async def read_many(self, paths: Collection[str]) -> dict[str, bytes]:
+        """Return the content of those files that exist, with as few requests as the forge allows."""
+        blobs = {path: self.files[path] for path in sorted(paths) if path in self.files}
+        if missing := {*blobs.values()} - self._blobs.keys():
+            self._blobs.update(await read_blobs(self.forge, self._revision, missing))
+        return {path: self._blobs[blob] for path, blob in blobs.items()}
+
     async def read_bytes(self, path: str) -> bytes | None:
         """Return a file's content, or None if it does not exist."""
         blob = self.files.get(path)
         if blob is None:
             return None
         if blob not in self._blobs:
-            if len(self._blobs) >= MAX_FILES_READ:
+            if len(self._requested) >= MAX_FILES_READ:
                 raise Refusal("SourceUnreadable", f"the source consists of more than {MAX_FILES_READ} files")
+            self._requested.add(blob)
             self._blobs[blob] = await self.forge.read_blob(blob)
         return self._blobs[blob]
 

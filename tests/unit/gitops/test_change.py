@@ -66,7 +66,7 @@ class Site:
     def __init__(self, files, **source):
         self.forge = SimulatedForge(VirtualClock(), URL)
         self.good, self.bad = (
-            {path: re.sub(r"(?s)«(.*?)\|(.*?)»", side, text) or None for path, text in files.items()}
+            {path: re.sub(r"(?s)«(.*?)\|(?!-\n)(.*?)»", side, text) or None for path, text in files.items()}
             for side in (r"\1", r"\2")
         )
         self.healthy, self.culprit = self.forge.push(self.good, "Add"), self.forge.push(self.bad, "Release")
@@ -87,6 +87,7 @@ class Site:
 
     def use_flux(self, *chain, ref=None):
         """Hand the workload to the first (kind, spec), that to the second, and so on."""
+        self.objects.remove(self.application)
         child, revision = self.web, f"main@sha1:{self.sync['revision']}"
         for kind, spec in (*chain, (GIT_REPOSITORY, {"url": URL, "ref": ref or {"branch": "main"}})):
             child["metadata"]["labels"] = {f"{kind.group}/name": "web", f"{kind.group}/namespace": "shop"}

@@ -31,6 +31,10 @@ rules:
   - apiGroups: [source.toolkit.fluxcd.io]
     resources: [externalartifacts, helmcharts]
     verbs: [list]
+  # Find the URL of a chart, to render it.
+  - apiGroups: [source.toolkit.fluxcd.io]
+    resources: [helmrepositories, ocirepositories]
+    verbs: [get]
   # Read the repository's URL and revision, and refresh it.
   - apiGroups: [source.toolkit.fluxcd.io]
     resources: [gitrepositories]

@@ -13,6 +13,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref, reference
+from incident_commander.gitops._manifests import Tools
 from incident_commander.gitops.change import RepositoryChange, compute_change
 from incident_commander.gitops.pause import RECONCILER_KINDS
 from incident_commander.gitops.plans import list_git_steps
@@ -45,6 +46,11 @@ class GitContext:
     cluster: Cluster
     clock: Clock
     settings: GitOpsSettings
+
+    @property
+    def tools(self) -> Tools:
+        """The ports with which sources are rendered."""
+        return Tools(self.settings.renderer, self.cluster, self.settings.argo_namespace)
 
     def connect(self, namespace: str | None, url: str) -> Forge:
         """Return a repository that the administrator has allowed for the namespace."""
@@ -84,7 +90,9 @@ class GitContext:
         if len(names := sorted({reference(source.reconciler) for source in sources})) > 1:
             raise Refusal("SourceAmbiguous", f"the plan changes objects of {' and '.join(names)}")
         forge = self.connect(namespace, sources[0].url)
-        return sources[0], await compute_change(forge, sources[0], list(zip(steps, objects, strict=True)), healthy)
+        return sources[0], await compute_change(
+            forge, sources[0], list(zip(steps, objects, strict=True)), healthy, tools=self.tools
+        )
 
     async def refresh(self, source: Source) -> None:
         """Ask the GitOps tool to fetch the repository now."""

@@ -219,18 +219,18 @@ class Pauses:
         forge = self._git.connect(namespace, source.url)
         objects = await self._read_objects([r for r in (*hold.objects, hold.workload) if r.namespace == namespace])
         is_merged = bool(merge_commit) and await forge.contains(source.fetched, merge_commit)
-        is_faulty = await retains_fault(forge, source, objects, hold, is_merged=is_merged)
+        is_faulty = await retains_fault(forge, source, objects, hold, is_merged=is_merged, tools=self._git.tools)
         refusal = explain_unsafe_change(StateChange(failed_state="the values that failed" if is_faulty else ""))
         if not refusal:
             return Review(ends=True, revision=source.fetched)
         revision = f"revision {source.fetched[:7]}"
         if is_merged:
             return Review(problem=f"the fix was merged, but {revision} has the fault again")
-        if await has_fix(forge, source, objects, hold):
+        if await has_fix(forge, source, objects, hold, tools=self._git.tools):
             advice = "if it fixes them, end the pause with the command from kubectl incident pauses"
             return Review(problem=f"{revision} is not deployed because {refusal} ({advice})")
         for obj in await self._read_objects(hold.objects):
-            if await has_changed(forge, source, obj, hold.revision, source.fetched):
+            if await has_changed(forge, source, obj, hold.revision, source.fetched, tools=self._git.tools):
                 return Review(problem=f"{revision} may change {reference(obj)}, but does not appear to fix it")
         return Review()
 

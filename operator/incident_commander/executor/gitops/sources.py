@@ -102,7 +102,9 @@ class SourceReader:
             with suppress(Refusal, Forbidden):
                 obj, own = (target, source) if candidate is ref else await self._git.resolve(candidate)
                 if own.url == source.url:
-                    commits.append(await find_culprit(forge, own, obj, self.healthy.get(own.reconciler)))
+                    commits.append(
+                        await find_culprit(forge, own, obj, self.healthy.get(own.reconciler), tools=self._git.tools)
+                    )
         last = max(filter(None, commits), key=lambda commit: commit.committed_at, default=None)
         return GitSource(
             reconciler=reference(source.reconciler)[:256],

@@ -1,0 +1,137 @@
+"""Renders an Application's sources as Argo CD does."""
+
+from __future__ import annotations
+
+import re
+from fnmatch import fnmatchcase
+
+from incident_commander.errors import Refusal
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.kube import fields
+from incident_commander.gitops._build import InvalidSource, NotRenderable, Rendering, dump_json
+from incident_commander.gitops._inputs import find_kustomization, is_chart, list_argo_manifests
+from incident_commander.gitops._objects import merge_values
+from incident_commander.gitops.layers import split_image
+from incident_commander.gitops.source import Source, is_in_branch, iter_value_files, join_path, list_application_sources
+from incident_commander.gitops.tree import Tree
+from incident_commander.ports import Object
+from incident_commander.ports._renderer import HelmRequest, KustomizeRequest, Parameter, RemoteChart
+
+_KUSTOMIZE_KEYS = (
+    "namePrefix",
+    "nameSuffix",
+    "namespace",
+    "commonLabels",
+    "commonAnnotations",
+    "patches",
+    "components",
+)
+
+
+async def render_application(build: Rendering, source: Source) -> None:
+    """Add the objects of each source to the build."""
+    application, tree = build.reconciler, build.tree
+    build.namespace = fields.text(application, "spec", "destination", "namespace") or build.namespace
+    for entry in list_application_sources(application):
+        url, path = fields.text(entry, "repoURL"), join_path("", fields.text(entry, "path"))
+        if "plugin" in entry:
+            raise Refusal("SourceAmbiguous", f"{reference(application)} renders its manifests with a plugin")
+        if entry.get("chart") or url.startswith("oci://"):
+            await _add_chart(build, source, entry, _locate_chart(entry))
+            continue
+        if "ref" in entry and not entry.get("path"):
+            continue
+        if not is_in_branch(source, entry):
+            raise NotRenderable(f"{reference(application)} also reads another repository or revision")
+        names = (".argocd-source.yaml", f".argocd-source-{fields.name(application)}.yaml")
+        for override in await build.read_manifests([p for n in names if (p := join_path(path, n)) in tree.files]):
+            entry = merge_values(entry, override)
+        if find_kustomization(tree, path) and not (is_chart(tree, path) and "helm" in entry):
+            build.add(await build.run_kustomize(path, _read_overrides(entry)), KustomizeRequest(path))
+        elif is_chart(tree, path):
+            await _add_chart(build, source, entry, path)
+        else:
+            build.add(await build.read_manifests(list_argo_manifests(tree, path, entry)))
+
+
+def list_value_files(tree: Tree, source: Source, application: Object, entry: Object) -> list[str]:
+    """Return an Application source's values files in the branch, with variables and patterns expanded."""
+    names = (_expand(name, application, entry) for name in iter_value_files(source, application, entry))
+    return [
+        path
+        for name in names
+        for path in (sorted(path for path in tree.files if fnmatchcase(path, name)) if "*" in name else [name])
+    ]
+
+
+def _locate_chart(entry: Object) -> RemoteChart:
+    url, name = fields.text(entry, "repoURL"), fields.text(entry, "chart")
+    if not name:
+        url, _, name = url.rpartition("/")
+    bundled = tuple(file for file in fields.get_strings(entry, "helm", "valueFiles") if not file.startswith("$"))
+    return RemoteChart(url if "://" in url else f"oci://{url}", name, str(entry.get("targetRevision", "")), bundled)
+
+
+async def _add_chart(build: Rendering, source: Source, entry: Object, chart: str | RemoteChart) -> None:
+    application, helm = build.reconciler, fields.mapping(entry, "helm")
+    refs = {f"${fields.text(other, 'ref')}": other for other in list_application_sources(application)}
+    for name in fields.get_strings(helm, "valueFiles"):
+        if "://" in name or ((ref := refs.get(name.partition("/")[0])) and not is_in_branch(source, ref)):
+            raise NotRenderable(f"{reference(application)} reads a values file from outside the branch")
+    files = list_value_files(build.tree, source, application, entry)
+    missing = [path for path in files if path not in build.tree.files]
+    if missing and not helm.get("ignoreMissingValueFiles"):
+        raise InvalidSource("SourceUnreadable", f"{missing[0]} is not a regular file in the repository")
+    build.value_files += files
+    parameters = [
+        Parameter(fields.text(p, "name"), _expand(_read_text(p), application, entry), bool(p.get("forceString")))
+        for p in fields.items(helm, "parameters")
+    ]
+    for item in fields.items(helm, "fileParameters"):
+        build.paths.add(path := join_path(fields.text(entry, "path"), fields.text(item, "path")))
+        content = await build.tree.read_bytes(path) or b""
+        parameters.append(Parameter(fields.text(item, "name"), content.decode(errors="replace"), force_string=True))
+    inline = dump_json(helm["valuesObject"]) if helm.get("valuesObject") else fields.text(helm, "values")
+    request = HelmRequest(
+        chart,
+        fields.text(helm, "releaseName") or fields.name(application),
+        fields.text(helm, "namespace") or build.namespace,
+        tuple(path for path in files if path not in missing),
+        (inline,) if inline else (),
+        tuple(parameters),
+        fields.text(helm, "kubeVersion"),
+        (*fields.get_strings(helm, "apiVersions"), *build.api_versions),
+    )
+    await build.add_chart(request)
+
+
+def _read_text(parameter: Object) -> str:
+    if not isinstance(value := parameter.get("value", ""), str):
+        raise InvalidSource("SourceInvalid", "the value of an Application's Helm parameter must be a string")
+    return value
+
+
+def _expand(text: str, application: Object, entry: Object) -> str:
+    """Replace the variables of the build environment that are the same for every commit."""
+    variables = {
+        "NAME": fields.name(application),
+        "NAMESPACE": fields.text(application, "spec", "destination", "namespace"),
+        "PROJECT_NAME": fields.text(application, "spec", "project"),
+        "SOURCE_PATH": fields.text(entry, "path"),
+        "SOURCE_REPO_URL": fields.text(entry, "repoURL"),
+        "SOURCE_TARGET_REVISION": fields.text(entry, "targetRevision"),
+    }
+    return re.sub(r"\$(\{)?ARGOCD_APP_(\w+)(?(1)\})", lambda match: variables.get(match[2], match[0]), text)
+
+
+def _read_overrides(entry: Object) -> Object:
+    """Translate ``source.kustomize`` into the fields of a kustomization."""
+    settings, images = fields.mapping(entry, "kustomize"), []
+    for text in fields.get_strings(settings, "images"):
+        old, _, new = text.rpartition("=")
+        name, tag, digest = split_image(new)
+        image = {"name": old or name, "newName": old and name, "newTag": tag, "digest": digest}
+        images.append({key: value for key, value in image.items() if value})
+    counts = (item for item in fields.items(settings, "replicas") if str(item.get("count")).isdecimal())
+    replicas = [item | {"count": int(item["count"])} for item in counts]
+    return {key: settings.get(key) for key in _KUSTOMIZE_KEYS} | {"images": images, "replicas": replicas}

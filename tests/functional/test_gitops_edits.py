@@ -1,0 +1,333 @@
+"""Repository edits and pauses, proved with real Helm and Kustomize. ``«fixed|deployed»`` marks the expected edit."""
+
+import io
+import tarfile
+import textwrap
+
+import pytest
+import yaml
+
+from incident_commander.api.plan import ActionName
+from incident_commander.gitops._dry_run import check_editable
+from incident_commander.gitops.culprit import find_culprit
+from incident_commander.gitops.source import HELM_RELEASE, resolve_source
+from incident_commander.ports._renderer import KustomizeRequest
+from tests.unit.actions.workloads import plan, workload
+from tests.unit.gitops import test_change
+from tests.unit.gitops.test_change import (
+    DEFAULTS,
+    FLUX,
+    KUSTOMIZE,
+    OVERLAY,
+    RAISE,
+    REMOTE_CHART,
+    ROLLBACK,
+    STAGING,
+    URL,
+    VALUES,
+    roll_back,
+)
+from tests.unit.gitops.test_rendered_change import RenderedSite
+
+slow = pytest.mark.slow
+WEB = "apiVersion: apps/v1\n" + test_change.WEB
+BASE = test_change.BASE | {"base/web.yaml": WEB}
+LIMITS = "{limits: {memory: 128Mi}}"
+OVERRIDE = "resources:\n  limits:\n    memory: 256Mi\n"
+METADATA = "apiVersion: v2\nname: web\nversion: 1.0.0\n"
+ENV = {"helm": {"valueFiles": ["../env.yaml"]}}
+PATCH = """patches:
+  - target:
+      kind: Deployment
+      name: web
+    patch: |-
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        template:
+          spec:
+            containers:
+              - name: web
+                resources:
+                  limits:
+                    memory: 256Mi
+"""
+RANDOM = """apiVersion: v1
+kind: Secret
+metadata: {name: password}
+data: {a: {{ randAlpha 9 | b64enc }}, b: {{ now | unixEpoch | b64enc }}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: migrate-{{ randAlpha 9 | lower }}}
+"""
+
+
+def chart(values=DEFAULTS, resources="{{ toJson .Values.resources }}", image="web:2", at="prod", extra=""):
+    template = WEB.replace(LIMITS, resources).replace("web:2", image) + extra
+    return {f"{at}/Chart.yaml": METADATA, f"{at}/values.yaml": values, f"{at}/templates/web.yaml": template}
+
+
+def pack(files):
+    with tarfile.open(fileobj=(buffer := io.BytesIO()), mode="w:gz") as archive:
+        for path, text in files.items():
+            entry = tarfile.TarInfo(path)
+            entry.size = len(text)
+            archive.addfile(entry, io.BytesIO(text.encode()))
+    return buffer.getvalue()
+
+
+@pytest.fixture
+def create(renderer):
+    return lambda files, **source: RenderedSite(files, renderer, **source)
+
+
+def add_staging(site, **source):
+    site.track(workload(namespace="staging"), "staging", {"source": {"repoURL": URL, "path": "prod", **source}})
+
+
+async def test_a_shared_default_is_overridden_and_other_workloads_are_listed(create):
+    files = chart() | {"env.yaml": f"# prod\ndebug: false\n«{OVERRIDE}|»\n# end\n".replace("\n", "\r\n")}
+    for name in ("worker", "ledger, namespace: bank"):
+        files[f"prod/templates/{name[0]}.yaml"] = files["prod/templates/web.yaml"].replace("web}", name + "}")
+    site = create(files | {"prod/templates/random.yaml": RANDOM}, **ENV)
+    add_staging(site)
+    change = await site.check_fix(RAISE)
+    worker = "Deployment/shop/worker: containers.web.resources.limits.memory 128Mi → 256Mi"
+    assert (change.other_changes, change.environments) == ((worker, "1 object outside namespace shop"), ())
+
+
+NEW_VALUES = {
+    "any key": (chart(f"{DEFAULTS}frontend:\n  {VALUES}", "{{ toJson .Values.frontend.resources }}"), {}),
+    "bytes": (chart(VALUES.replace("128Mi", "134217728")), {}),
+    "unit in the template": (chart("port: 128\nmb: «256|128»", "{limits: {memory: {{ .Values.mb }}Mi}}"), {}),
+    "unused values file": (chart(VALUES) | {"prod/values-dev.yaml": DEFAULTS}, {}),
+    "earlier values file": (
+        chart() | {"a.yaml": VALUES, "b.yaml": "a: 1"},
+        {"helm": {"valueFiles": ["/a.yaml", "/b.yaml"]}},
+    ),
+    "optional values file": (
+        chart() | {"env.yaml": f"«{OVERRIDE}|»"},
+        {"helm": ENV["helm"] | {"ignoreMissingValueFiles": True}},
+    ),
+    "list": (
+        chart("apps: [{name: web, memory: 128Mi}]", "{limits: {memory: {{ (first .Values.apps).memory }}}}")
+        | {"env.yaml": "a: 1\n«apps:\n  - memory: 256Mi\n    name: web\n|»"},
+        ENV,
+    ),
+    "preset": (
+        chart(
+            "resources: {}",
+            "{{ with .Values.resources }}{{ toJson . }}{{ else }}{limits: {memory: 128Mi, cpu: 500m}}{{ end }}",
+        )
+        | {"env.yaml": f"a: 1\n«{OVERRIDE}    cpu: 500m\n|»"},
+        ENV,
+    ),
+    "shared base": (BASE | STAGING | {KUSTOMIZE: f"{OVERLAY}«{PATCH}|»"}, {}),
+    "unshared base": (BASE | {KUSTOMIZE: OVERLAY, "base/web.yaml": WEB.replace("128Mi", "«256Mi|128Mi»")}, {}),
+    "existing patch": (
+        BASE
+        | STAGING
+        | {KUSTOMIZE: OVERLAY + PATCH.replace("memory: 256Mi", f"cpu: 500m«\n{' ' * 20}memory: 256Mi|»")},
+        {},
+    ),
+    "prefix": (
+        BASE
+        | STAGING
+        | {
+            "base/web.yaml": WEB.replace("web}", "eb}"),
+            KUSTOMIZE: f"{OVERLAY}namePrefix: w\n«{PATCH.replace('web', 'eb', 2)}|»",
+        },
+        {},
+    ),
+    "helmCharts": (
+        chart(at="prod/charts/web")
+        | {KUSTOMIZE: f"helmCharts:\n- name: web\n  releaseName: web\n  valuesInline:\n    {VALUES}"},
+        {},
+    ),
+}
+
+
+@slow
+@pytest.mark.parametrize("layout", NEW_VALUES)
+async def test_a_new_value_is_written_where_it_takes_effect(create, layout):
+    files, source = NEW_VALUES[layout]
+    change = await create(files, **source).check_fix(RAISE)
+    assert (change.is_rendered, change.other_changes, change.environments) == (True, (), ())
+
+
+@slow
+async def test_two_limits_share_one_new_patch(create):
+    site = create(BASE | STAGING | {KUSTOMIZE: OVERLAY, "base/web.yaml": WEB.replace("128Mi", "128Mi, cpu: 0.5")})
+    (edit,) = (await site.compute(plan(ActionName.SET_RESOURCES, workload(), memory="256Mi", cpu="1"))).edits
+    assert edit.after.decode() == f'{OVERLAY}{PATCH}{" " * 20}cpu: "1"\n'
+
+
+@slow
+async def test_the_default_of_a_packed_dependency_is_overridden_under_its_alias(create):
+    dependencies = "dependencies: [{name: web, alias: app, version: 1.0.0}]"
+    site = create({"prod/Chart.yaml": METADATA + dependencies, "prod/values.yaml": "app:\n  a: 1\n«  ram: 256Mi\n|»"})
+    site.push(
+        {"prod/charts/web-1.0.0.tgz": pack(chart("ram: 128Mi", "{limits: {memory: {{ .Values.ram }}}}", at="web"))}
+    )
+    await site.check_fix(RAISE)
+
+
+@slow
+@pytest.mark.parametrize(
+    ("files", "source", "reason"),
+    [
+        (chart(resources=LIMITS), {}, "SourceAmbiguous"),
+        (chart(), {"helm": {"values": DEFAULTS}}, "SourceAmbiguous"),
+        (chart(DEFAULTS.replace("128", "64")), {}, "SourceAmbiguous"),
+        (chart(), {}, "SourceShared"),
+        (chart(resources='{{ fail "no" }}'), {}, "SourceInvalid"),
+    ],
+)
+async def test_an_edit_without_effect_or_for_all_environments_is_refused(create, files, source, reason):
+    site = create(files, **source)
+    add_staging(site)
+    assert await site.get_reason(RAISE) == reason
+
+
+@slow
+@pytest.mark.parametrize(
+    "helm",
+    [
+        "parameters: [{name: resources.limits.memory, value: «256Mi|128Mi»}]",
+        f"values: |\n  a: 1\n«{textwrap.indent(OVERRIDE, '  ')}|»",
+        f"valuesObject:\n  a: 1\n«{textwrap.indent(OVERRIDE, '  ')}|»",
+        f"releaseName: web\n«valuesObject:\n{textwrap.indent(OVERRIDE, '  ')}|»",
+    ],
+)
+async def test_inline_values_are_edited_in_the_parent(create, helm):
+    child = f"kind: Application\nmetadata: {{name: shop}}\nspec:\n source:\n  repoURL: {URL}\n  path: prod\n  helm:\n"
+    helm = textwrap.indent(helm.replace("\n«", "«\n").replace("\n|»", "|»\n"), "    ")
+    site = create(chart() | {"apps/shop.yaml": "status:\n  a: 1\n" + child + helm})
+    site.application["spec"] = yaml.safe_load(site.bad["apps/shop.yaml"])["spec"]
+    site.track(site.application, "root", {"source": {"repoURL": URL, "path": "apps"}})
+    add_staging(site)
+    assert not (await site.check_fix(RAISE)).other_changes
+
+
+def create_release(create, files, **spec):
+    spec["chart"] = {"spec": {"chart": "chart", "sourceRef": FLUX[1]["sourceRef"]}}
+    release = yaml.safe_dump(HELM_RELEASE.body(metadata={"name": "web", "namespace": "shop"}, spec=spec))
+    site = create(chart(at="chart") | BASE | STAGING | {"base/web.yaml": release, KUSTOMIZE: OVERLAY} | files)
+    site.use_flux((HELM_RELEASE, spec), FLUX)
+    return site
+
+
+@slow
+async def test_a_release_in_a_shared_base_gets_a_patch(create):
+    (edit,) = (await create_release(create, {}, values=yaml.safe_load(DEFAULTS)).compute(RAISE)).edits
+    patch = yaml.safe_load(yaml.safe_load(edit.after)["patches"][0]["patch"])
+    assert (edit.path, patch["spec"]) == (KUSTOMIZE, {"values": yaml.safe_load(OVERRIDE)})
+
+
+@slow
+async def test_values_from_a_generated_config_map_are_edited_in_their_file(create):
+    generator = "configMapGenerator: [{name: values, files: [values.yaml], options: {disableNameSuffixHash: true}}]"
+    files = {KUSTOMIZE: OVERLAY + generator, "prod/values.yaml": f"a: 1\n«{OVERRIDE}|»"}
+    site = create_release(
+        create, files, valuesFrom=[{"kind": kind, "name": "values"} for kind in ("ConfigMap", "Secret")]
+    )
+    assert "Secret could not be read" in (await site.check_fix(RAISE)).warnings[0]
+
+
+@slow
+async def test_a_chart_that_flux_packages_by_version_is_reverted_with_its_version(create):
+    files = chart("tag: «1|2»", LIMITS, "web:{{ .Values.tag }}", "chart")
+    await create_release(create, files | {"chart/Chart.yaml": METADATA.replace("1.0", "1.«0|1»")}).check_fix(ROLLBACK)
+
+
+async def test_a_shared_commit_is_reverted_where_it_was_made(create):
+    site = create(BASE | STAGING | {KUSTOMIZE: OVERLAY, "base/web.yaml": WEB.replace("web:2", "web:«1|2»")})
+    assert (await site.check_fix(ROLLBACK)).environments == ("staging",)
+    add_staging(site, path="staging")
+    assert (await site.check_fix(ROLLBACK)).environments == ("Application/argocd/staging",)
+
+
+@slow
+@pytest.mark.parametrize(
+    ("files", "source"),
+    [
+        (chart(image="web:{{ .Chart.AppVersion }}") | {"prod/Chart.yaml": METADATA + "appVersion: '«1|2»'"}, {}),
+        (chart(image="web:«1|2»"), {}),
+        (BASE | {KUSTOMIZE: OVERLAY + "«images:\n- name: web\n  newTag: '1'\n|»"}, {}),
+        (BASE | {KUSTOMIZE: OVERLAY, "prod/.argocd-source-shop.yaml": "kustomize: {images: ['web:«1|2»']}"}, {}),
+        (
+            BASE
+            | {
+                "base/web.yaml": WEB.replace("web:2", "web:1"),
+                KUSTOMIZE: OVERLAY + "«|patches: [{path: p.yaml}]»",
+                "prod/p.yaml": f"«|{WEB}»",
+            },
+            {},
+        ),
+        (chart("tag: 1", LIMITS, "web:{{ .Values.tag }}") | {"env.yaml": "a: 1\n«|tag: 2\n»"}, ENV),
+    ],
+)
+async def test_a_release_is_reverted_without_a_healthy_revision(create, files, source):
+    site = create(files, **source)
+    change = await site.check_fix(ROLLBACK)
+    assert (change.culprit.sha, change.other_changes) == (site.culprit, ())
+
+
+@slow
+async def test_a_tag_with_a_digest_is_reverted_around_later_commits_and_shown(create):
+    old, new = (f"{n}@sha256:{(n + 'fa3') * 16}" for n in "12")
+    site = create(chart(f"tag: «{old}|{new}»\nother: «1|2»\n", LIMITS, "web:{{ .Values.tag }}"))
+    site.push({"prod/values.yaml": f"# release\ntag: {new}  # pinned\nadded: 1\nother: 2\n"})
+    change = await site.compute(roll_back({"image": f"web:{old}"}, {"image": f"web:{new}"}))
+    assert change.edits[0].after == change.edits[0].before.replace(new.encode(), old.encode())
+    assert f"+tag: {old}" in change.diff
+    culprit = await find_culprit(site.forge, await resolve_source(site, site.web), site.web, tools=site.tools)
+    assert culprit.sha == change.culprit.sha == site.culprit
+
+
+@slow
+async def test_a_generator_is_reverted_and_only_its_faulty_key_ends_the_pause(create, renderer):
+    site = create(
+        {
+            KUSTOMIZE: "resources: [web.yaml]\nconfigMapGenerator: [{name: config, envs: [app.env]}]",
+            "prod/web.yaml": WEB + "          envFrom: [{configMapRef: {name: config}}]",
+            "prod/app.env": "WORKERS=«4|4x»\nLOG=info\n",
+        }
+    )
+    builds = [
+        await renderer.render({path: text.encode() for path, text in files.items()}, KustomizeRequest("prod"))
+        for files in (site.good, site.bad)
+    ]
+    names = [obj["metadata"]["name"] for build in builds for obj in build if obj["kind"] == "ConfigMap"]
+    change = await site.check_fix(roll_back(*({"envFrom": [{"configMapRef": {"name": name}}]} for name in names)))
+    assert set(change.other_changes) == {f"ConfigMap/shop/{names[0]}: created", f"ConfigMap/shop/{names[1]}: removed"}
+    assert not await site.ends_pause(change.fixed_fields, {"prod/app.env": "WORKERS=4x\nLOG=debug\n"})
+    assert await site.ends_pause(change.fixed_fields, {"prod/app.env": "WORKERS=5\nLOG=debug\n"})
+
+
+@slow
+async def test_a_pause_ends_by_what_the_chart_renders(create):
+    site = create(chart(VALUES))
+    faults = (await site.check_fix(RAISE)).fixed_fields
+    assert not await site.ends_pause(faults, chart(OVERRIDE, LIMITS))
+    assert await site.ends_pause(faults, chart(DEFAULTS, LIMITS.replace("128", "512")))
+
+
+@slow
+async def test_a_chart_that_cannot_be_fetched_gives_an_unproven_edit(create):
+    site = create({"env.yaml": VALUES})
+    entry = REMOTE_CHART | {"helm": {"valueFiles": ["$git/env.yaml"]}}
+    site.application["spec"] = {"sources": [entry, {"repoURL": URL, "ref": "git"}]}
+    change = await site.check_fix(RAISE)
+    assert not change.is_rendered
+    assert "unproven" in change.warnings[0]
+
+
+@slow
+async def test_the_dry_run_names_the_file_or_the_obstacle(create):
+    site = create(chart("tag: '2'", LIMITS, "web:{{ .Values.tag }}"))
+    image, limit = await check_editable(site.forge, await resolve_source(site, site.web), site.web, site.tools)
+    assert (image.files, limit.files, "chart template" in limit.problem) == (("prod/values.yaml",), (), True)
