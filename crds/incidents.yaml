@@ -1303,7 +1303,7 @@ spec:
                           items: {type: string, maxLength: 1024}
                         pauses:
                           description: >-
-                            The reconciler to pause before the cluster is patched. Absent if only git is changed.
+                            The reconciler to pause before the cluster is patched. Absent if nothing is paused.
                           type: object
                           x-kubernetes-map-type: atomic
                           required: [apiVersion, kind, name]
@@ -1333,6 +1333,81 @@ spec:
                               description: metadata.generation at the time of writing.
                               type: integer
                               format: int64
+                        manualSync:
+                          description: The Application that a user must sync after the merge. It needs no pause.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [apiVersion, kind, name]
+                          properties:
+                            apiVersion:
+                              description: API version of the object, for example apps/v1.
+                              type: string
+                              maxLength: 256
+                            kind:
+                              description: Kind of the object, for example Deployment.
+                              type: string
+                              maxLength: 256
+                            namespace:
+                              description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                              type: string
+                              maxLength: 256
+                            name:
+                              description: Name of the object.
+                              type: string
+                              maxLength: 256
+                            uid:
+                              description: >-
+                                UID of the object, which distinguishes it from a recreated object of the same name.
+                              type: string
+                              maxLength: 256
+                            generation:
+                              description: metadata.generation at the time of writing.
+                              type: integer
+                              format: int64
+                        patchProblem:
+                          description: Why the cluster is not patched although the policy allows it.
+                          type: string
+                          maxLength: 1024
+                        editProblem:
+                          description: >-
+                            Why there is no pull request, so that a user must commit the fix. The digest and diff are then
+                            empty.
+                          type: string
+                          maxLength: 1024
+                        reverts:
+                          description: The commit whose change is reverted.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [author, sha, subject, url]
+                          properties:
+                            sha:
+                              description: Commit ID.
+                              type: string
+                              maxLength: 256
+                            author:
+                              description: Author, as written in the commit.
+                              type: string
+                              maxLength: 256
+                            subject:
+                              description: First line of the commit message.
+                              type: string
+                              maxLength: 256
+                            url:
+                              description: Link to the commit.
+                              type: string
+                              maxLength: 1024
+                        otherChanges:
+                          description: The other objects that the merge changes.
+                          type: array
+                          maxItems: 32
+                          x-kubernetes-list-type: atomic
+                          items: {type: string, maxLength: 1024}
+                        environments:
+                          description: The other environments that read an edited file.
+                          type: array
+                          maxItems: 32
+                          x-kubernetes-list-type: atomic
+                          items: {type: string, maxLength: 1024}
                     summary:
                       description: Human-readable summary. Not included in the digest.
                       type: string
@@ -1934,7 +2009,7 @@ spec:
                               items: {type: string, maxLength: 1024}
                             pauses:
                               description: >-
-                                The reconciler to pause before the cluster is patched. Absent if only git is changed.
+                                The reconciler to pause before the cluster is patched. Absent if nothing is paused.
                               type: object
                               x-kubernetes-map-type: atomic
                               required: [apiVersion, kind, name]
@@ -1964,6 +2039,81 @@ spec:
                                   description: metadata.generation at the time of writing.
                                   type: integer
                                   format: int64
+                            manualSync:
+                              description: The Application that a user must sync after the merge. It needs no pause.
+                              type: object
+                              x-kubernetes-map-type: atomic
+                              required: [apiVersion, kind, name]
+                              properties:
+                                apiVersion:
+                                  description: API version of the object, for example apps/v1.
+                                  type: string
+                                  maxLength: 256
+                                kind:
+                                  description: Kind of the object, for example Deployment.
+                                  type: string
+                                  maxLength: 256
+                                namespace:
+                                  description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                  type: string
+                                  maxLength: 256
+                                name:
+                                  description: Name of the object.
+                                  type: string
+                                  maxLength: 256
+                                uid:
+                                  description: >-
+                                    UID of the object, which distinguishes it from a recreated object of the same name.
+                                  type: string
+                                  maxLength: 256
+                                generation:
+                                  description: metadata.generation at the time of writing.
+                                  type: integer
+                                  format: int64
+                            patchProblem:
+                              description: Why the cluster is not patched although the policy allows it.
+                              type: string
+                              maxLength: 1024
+                            editProblem:
+                              description: >-
+                                Why there is no pull request, so that a user must commit the fix. The digest and diff are
+                                then empty.
+                              type: string
+                              maxLength: 1024
+                            reverts:
+                              description: The commit whose change is reverted.
+                              type: object
+                              x-kubernetes-map-type: atomic
+                              required: [author, sha, subject, url]
+                              properties:
+                                sha:
+                                  description: Commit ID.
+                                  type: string
+                                  maxLength: 256
+                                author:
+                                  description: Author, as written in the commit.
+                                  type: string
+                                  maxLength: 256
+                                subject:
+                                  description: First line of the commit message.
+                                  type: string
+                                  maxLength: 256
+                                url:
+                                  description: Link to the commit.
+                                  type: string
+                                  maxLength: 1024
+                            otherChanges:
+                              description: The other objects that the merge changes.
+                              type: array
+                              maxItems: 32
+                              x-kubernetes-list-type: atomic
+                              items: {type: string, maxLength: 1024}
+                            environments:
+                              description: The other environments that read an edited file.
+                              type: array
+                              maxItems: 32
+                              x-kubernetes-list-type: atomic
+                              items: {type: string, maxLength: 1024}
                         summary:
                           description: Human-readable summary. Not included in the digest.
                           type: string
@@ -2279,6 +2429,22 @@ spec:
                                 description: The request's commit on the tracked branch.
                                 type: string
                                 maxLength: 256
+                              repository:
+                                description: URL of the repository.
+                                type: string
+                                maxLength: 1024
+                              digest:
+                                description: SHA-256 of the description when it was last updated.
+                                type: string
+                                maxLength: 256
+                              syncingSince:
+                                description: Time a mitigation's merge was detected. Absent once it is deployed.
+                                type: string
+                                format: date-time
+                              deployedAt:
+                                description: Time a mitigation's merge was deployed.
+                                type: string
+                                format: date-time
                           pause:
                             description: The attempt's pause of GitOps reconciliation. Recorded before it is set.
                             type: object
@@ -2330,6 +2496,19 @@ spec:
                                 description: Why the pause needs attention. On-call is paged while this is set.
                                 type: string
                                 maxLength: 1024
+                              waiting:
+                                description: What the GitOps tool must finish before the pause can end.
+                                type: string
+                                maxLength: 1024
+                          requestProblem:
+                            description: >-
+                              Why the pull request cannot be opened or read. The executor retries while this is set.
+                            type: string
+                            maxLength: 1024
+                          patchProblem:
+                            description: Why a mitigation only opened its pull request.
+                            type: string
+                            maxLength: 1024
                           before:
                             description: The workload's pods just before the fix. Absent if the fix concerns no workload.
                             type: object
@@ -2511,7 +2690,7 @@ spec:
                               items: {type: string, maxLength: 1024}
                             pauses:
                               description: >-
-                                The reconciler to pause before the cluster is patched. Absent if only git is changed.
+                                The reconciler to pause before the cluster is patched. Absent if nothing is paused.
                               type: object
                               x-kubernetes-map-type: atomic
                               required: [apiVersion, kind, name]
@@ -2541,6 +2720,81 @@ spec:
                                   description: metadata.generation at the time of writing.
                                   type: integer
                                   format: int64
+                            manualSync:
+                              description: The Application that a user must sync after the merge. It needs no pause.
+                              type: object
+                              x-kubernetes-map-type: atomic
+                              required: [apiVersion, kind, name]
+                              properties:
+                                apiVersion:
+                                  description: API version of the object, for example apps/v1.
+                                  type: string
+                                  maxLength: 256
+                                kind:
+                                  description: Kind of the object, for example Deployment.
+                                  type: string
+                                  maxLength: 256
+                                namespace:
+                                  description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                  type: string
+                                  maxLength: 256
+                                name:
+                                  description: Name of the object.
+                                  type: string
+                                  maxLength: 256
+                                uid:
+                                  description: >-
+                                    UID of the object, which distinguishes it from a recreated object of the same name.
+                                  type: string
+                                  maxLength: 256
+                                generation:
+                                  description: metadata.generation at the time of writing.
+                                  type: integer
+                                  format: int64
+                            patchProblem:
+                              description: Why the cluster is not patched although the policy allows it.
+                              type: string
+                              maxLength: 1024
+                            editProblem:
+                              description: >-
+                                Why there is no pull request, so that a user must commit the fix. The digest and diff are
+                                then empty.
+                              type: string
+                              maxLength: 1024
+                            reverts:
+                              description: The commit whose change is reverted.
+                              type: object
+                              x-kubernetes-map-type: atomic
+                              required: [author, sha, subject, url]
+                              properties:
+                                sha:
+                                  description: Commit ID.
+                                  type: string
+                                  maxLength: 256
+                                author:
+                                  description: Author, as written in the commit.
+                                  type: string
+                                  maxLength: 256
+                                subject:
+                                  description: First line of the commit message.
+                                  type: string
+                                  maxLength: 256
+                                url:
+                                  description: Link to the commit.
+                                  type: string
+                                  maxLength: 1024
+                            otherChanges:
+                              description: The other objects that the merge changes.
+                              type: array
+                              maxItems: 32
+                              x-kubernetes-list-type: atomic
+                              items: {type: string, maxLength: 1024}
+                            environments:
+                              description: The other environments that read an edited file.
+                              type: array
+                              maxItems: 32
+                              x-kubernetes-list-type: atomic
+                              items: {type: string, maxLength: 1024}
                         problem:
                           description: Why the plan cannot become a pull request.
                           type: string
@@ -2616,6 +2870,10 @@ spec:
                         How a fix that failed verification compares with the state before it. Worse means because of the fix.
                       type: string
                       enum: [Better, Unchanged, Worse]
+                    isAfterMerge:
+                      description: >-
+                        True if the merged pull request is verified because the attempt's patch was not enough.
+                      type: boolean
                 timeline:
                   description: Events in chronological order.
                   type: array

@@ -1,4 +1,4 @@
-"""A self-healing Argo CD or Flux that deploys plain manifests from one simulated repository.
+"""A self-healing Argo CD or Flux that deploys and prunes the manifests of one simulated repository.
 
 Like the real tools, it deploys the revision that it last fetched, so resuming without a refresh redeploys an old one.
 """
@@ -15,10 +15,12 @@ from typing import Any, cast
 import yaml
 
 from incident_commander.api.kinds import ALL, HORIZONTAL_POD_AUTOSCALER, NAMESPACE, ROLLOUT
+from incident_commander.api.meta import format_time
 from incident_commander.errors import Refusal
-from incident_commander.gitops.source import APPLICATION, GIT_REPOSITORY, KUSTOMIZATION
-from incident_commander.ports import Object
+from incident_commander.gitops.source import APPLICATION, GIT_REPOSITORY, HELM_RELEASE, KUSTOMIZATION
+from incident_commander.ports import Object, PatchType
 from incident_commander.ports.forge import Forge, PullRequest
+from incident_rehearsal._flux import HelmReleaseRun, KustomizationRun, get_image, is_rolled_out
 from incident_rehearsal.faults import Call
 from incident_rehearsal.forge import SimulatedForge
 from incident_rehearsal.identities import service_account
@@ -29,7 +31,7 @@ from incident_rehearsal.world import World
 
 URL = "https://git.example/platform/deploy"
 _SYNC_SECONDS, _FETCH_SECONDS = 2.0, 180.0
-_KINDS = {kind.kind: kind for kind in (*ALL, ROLLOUT)}
+_KINDS = {kind.kind: kind for kind in (*ALL, ROLLOUT, HELM_RELEASE)}
 _FLUX = "kustomize.toolkit.fluxcd.io"
 _REFRESH = ("argocd.argoproj.io/refresh", "reconcile.fluxcd.io/requestedAt")
 
@@ -39,6 +41,8 @@ class _Directory:
     fetched: str = ""
     fetched_at: float = 0.0
     synced: str = ""
+    compared_at: str = ""
+    built: str = ""
     declared: dict[str, Object] = field(default_factory=dict)
     applied: dict[str, Object] = field(default_factory=dict)
 
@@ -58,6 +62,8 @@ class SimulatedGitOps:
         """Whether the current watch event deploys one of the operator's pull requests."""
         self.history: defaultdict[str, list[tuple[float, str]]] = defaultdict(list)
         """The states of each pull request and of each object's reconciliation, with the times they began."""
+        self.kustomizations: defaultdict[str, KustomizationRun] = defaultdict(KustomizationRun)
+        self._releases: dict[str, HelmReleaseRun] = {}
         self._fixes: set[str] = set()
         self._directories: dict[str, _Directory] = {}
         if not world.api.store.get(NAMESPACE, None, self.namespace):
@@ -102,8 +108,29 @@ class SimulatedGitOps:
             self.world.apply(self.kind, self.namespace, {"metadata": {"name": name}, "spec": spec})
             self._sync(name, fetch=True)
 
+    def convert_to_helm(self, deployment: Object, **settings: Any) -> HelmReleaseRun:
+        """Hand an adopted Deployment to a HelmRelease with these settings, which the Kustomization applies."""
+        path, namespace, name = _locate(deployment), str(namespace_of(deployment)), name_of(deployment)
+        run = HelmReleaseRun(self.world, yaml.safe_load(_dump(deployment)), partial(self.reverted.append, path))
+        owner = {f"{HELM_RELEASE.group}/name": name, f"{HELM_RELEASE.group}/namespace": namespace}
+        patch = {"metadata": {"labels": {f"{_FLUX}/name": None, f"{_FLUX}/namespace": None, **owner}}}
+        self.world.api.patch(_KINDS[deployment["kind"]], namespace, name, patch, PatchType.MERGE)
+        chart = {"chart": name, "version": "1.0.0", "sourceRef": {"kind": "HelmRepository", "name": "charts"}}
+        spec = {"chart": {"spec": chart}, "values": {"image": get_image(deployment)}, **settings}
+        self.forge.push({path: None}, f"Remove the manifest of {name}")
+        del self._directories[namespace].applied[path]
+        self.release(HELM_RELEASE.body(metadata=deployment["metadata"], spec=spec))
+        self._releases[path] = run
+        return run
+
+    def sync(self, namespace: str) -> None:
+        """Sync an Application as a user would, even if its automated sync is off."""
+        self._sync(namespace, fetch=True, is_forced=True)
+
     def read(self, obj: Object) -> Object | None:
         """Return an object's manifest at the head of the branch, or None if git does not have it."""
+        if run := self._releases.get(_locate(obj)):
+            return run.render(dig(self.read(obj | {"kind": HELM_RELEASE.kind}), "spec", "values", "image"))
         text = self.forge.read_files("main").get(_locate(obj))
         return yaml.safe_load(text) if text else None
 
@@ -113,6 +140,9 @@ class SimulatedGitOps:
 
     def release(self, manifest: Object) -> None:
         """Commit a manifest and notify the controller, as a webhook would."""
+        if _locate(manifest) in self._releases:
+            values = {"spec": {"values": {"image": get_image(manifest)}}}
+            manifest = merge(self.read(manifest | {"kind": HELM_RELEASE.kind}), values)
         self.push({_locate(manifest): _dump(manifest)}, f"Update {name_of(manifest)}")
         self._sync(str(namespace_of(manifest)), fetch=True)
 
@@ -125,6 +155,8 @@ class SimulatedGitOps:
 
     def is_paused(self, obj: Object) -> bool:
         """Return True if the controller leaves a stored object alone."""
+        if _locate(obj) in self._releases:
+            return bool(dig(self.world.api.store.get(HELM_RELEASE, namespace_of(obj), name_of(obj)), "spec", "suspend"))
         spec = dig(self.world.api.store.get(self.kind, self.namespace, str(namespace_of(obj))), "spec") or {}
         if self.is_flux:
             return bool(spec.get("suspend")) or annotations_of(obj).get(f"{_FLUX}/reconcile") == "disabled"
@@ -141,22 +173,35 @@ class SimulatedGitOps:
             self._record_state(f"pull request {number}", request.state.name.lower())
         has_changes, self._has_changes = self._has_changes, False
         for name, state in self._directories.items():
-            if has_changes or self.world.clock.elapsed() - state.fetched_at >= _FETCH_SECONDS:
+            is_running = self.is_flux and self.kustomizations[name].applied != state.fetched
+            if has_changes or is_running or self.world.clock.elapsed() - state.fetched_at >= _FETCH_SECONDS:
                 self._sync(name)
+        for run in self._releases.values():
+            release = self.world.api.store.get(HELM_RELEASE, namespace_of(run.chart), name_of(run.chart))
+            self.is_deploying_fix = release is not None and bool(self._fixes) and _dump(release) in self._fixes
+            run.reconcile()
+            self.is_deploying_fix = False
+            run.report()
 
     def _note_change(self, event: WatchEvent) -> None:
         self._has_changes |= event.kind.kind not in ("Event", "Incident", "Pod")
 
-    def _sync(self, name: str, *, fetch: bool = False) -> None:
+    def _sync(self, name: str, *, fetch: bool = False, is_forced: bool = False) -> None:
         state, api, now = self._directories[name], self.world.api, self.world.clock.elapsed()
         source = api.store.get(GIT_REPOSITORY if self.is_flux else APPLICATION, self.namespace, name)
         if source is None:
             return
         if fetch or now - state.fetched_at >= _FETCH_SECONDS or annotations_of(source).keys() & _REFRESH:
             if state.fetched != self.forge.branches["main"]:
-                files = self.forge.read_files("main").items()
-                state.declared = {path: yaml.safe_load(text) for path, text in files if path.startswith(f"{name}/")}
+                state.compared_at = format_time(self.world.clock.now())
             state.fetched, state.fetched_at = self.forge.branches["main"], now
+        run = self.kustomizations[name]
+        is_writing = not self.is_flux or run.advance(state.fetched, now, is_immediate=fetch)
+        if state.built != (revision := run.written if self.is_flux else state.fetched):
+            files, state.built = self.forge.read_files(revision).items(), revision
+            state.declared = {path: yaml.safe_load(text) for path, text in files if path.startswith(f"{name}/")}
+        if is_writing:
+            self._create_and_prune(state, is_forced)
         resources, is_healthy = [], True
         for path, declared in state.declared.items():
             kind = _KINDS[declared["kind"]]
@@ -166,12 +211,24 @@ class SimulatedGitOps:
                 declared["spec"]["replicas"] = live["spec"]["replicas"]
             is_paused = self.is_paused(live)
             self._record_state(f"{self.kind.kind} sync of {path}", "paused" if is_paused else "resumed", "resumed")
-            if not is_paused:
+            if is_forced or (is_writing and not is_paused):
                 live, state.synced = self._apply(state, path, live), state.fetched
             status = "Synced" if _select_fields(live) == _select_fields(declared) else "OutOfSync"
             resources.append({"group": kind.group, "kind": kind.kind, **declared["metadata"], "status": status})
-            is_healthy &= dig(live, "status", "replicas") == dig(live, "status", "availableReplicas")
+            is_healthy &= is_rolled_out(live)
         self._report(name, resources, is_healthy)
+
+    def _create_and_prune(self, state: _Directory, is_forced: bool) -> None:
+        for path in sorted(state.declared.keys() ^ state.applied.keys()):
+            obj = state.declared.get(path) or state.applied[path]
+            kind, namespace = _KINDS[obj["kind"]], namespace_of(obj)
+            live = self.world.api.store.get(kind, namespace, name_of(obj))
+            if self.is_paused(live or obj) and not is_forced:
+                continue
+            if state.applied.pop(path, None) and live:
+                self.world.api.delete(kind, namespace, name_of(obj))
+            elif path in state.declared and live is None:
+                self.world.apply(kind, namespace, self.mark(copy_json(obj)))
 
     def _is_autoscaled(self, obj: Object) -> bool:
         autoscalers = self.world.api.store.scan(HORIZONTAL_POD_AUTOSCALER, namespace_of(obj))
@@ -186,9 +243,13 @@ class SimulatedGitOps:
         if previous == declared:
             self.reverted.append(path)
         new = copy_json(live | _select_fields(declared))
+        if live["kind"] == HELM_RELEASE.kind and live["spec"].get("suspend"):
+            new["spec"]["suspend"] = True
         if restarts := _find_restarts(live):
             new = merge(new, {"spec": {"template": {"metadata": {"annotations": restarts}}}})
-        self.is_deploying_fix = self.forge.read_files(state.fetched)[path] in self._fixes
+        self.is_deploying_fix = (
+            live["kind"] != HELM_RELEASE.kind and self.forge.read_files(state.built)[path] in self._fixes
+        )
         at = _KINDS[live["kind"]], namespace_of(live), name_of(live)
         stored = self.world.api.change(*at, lambda _: new, manager=self.manager)
         self.is_deploying_fix = False
@@ -203,11 +264,11 @@ class SimulatedGitOps:
                 "operationState": {"phase": "Succeeded", "syncResult": {"revision": state.synced}},
                 "health": {"status": "Healthy" if is_healthy else "Progressing"},
                 "resources": resources,
+                "reconciledAt": state.compared_at,
             },
             GIT_REPOSITORY: {"artifact": {"revision": f"main@sha1:{state.fetched}"}},
             KUSTOMIZATION: {
-                **dict.fromkeys(("lastAppliedRevision", "lastAttemptedRevision"), f"main@sha1:{state.fetched}"),
-                "conditions": [{"type": "Ready", "status": "True"}],
+                **self.kustomizations[name].report(self.world.clock.elapsed(), is_healthy=is_healthy),
                 "inventory": {"entries": [{"id": "{namespace}_{name}_{group}_{kind}".format(**r)} for r in resources]},
             },
         }
@@ -221,6 +282,9 @@ class SimulatedGitOps:
 class _ForgeClient:
     def __init__(self, gitops: SimulatedGitOps) -> None:
         self._gitops = gitops
+        # A runtime protocol check does not see attributes from __getattr__.
+        self.update_request = partial(self._write, "update_request")
+        self.delete_branch = partial(self._write, "delete_branch")
 
     def __getattr__(self, name: str) -> Any:
         is_write = name in ("create_branch", "open_request", "close_request")
@@ -255,7 +319,8 @@ def _select_fields(obj: Object) -> Object:
     if restarts or annotations == {}:
         removal = None if restarts == annotations else dict.fromkeys(restarts)
         selected = merge(copy_json(selected), {"spec": {"template": {"metadata": {"annotations": removal}}}})
-    return merge(copy_json(selected), {"spec": {"restartAt": None}}) if obj["kind"] == ROLLOUT.kind else selected
+    undeclared = {ROLLOUT.kind: "restartAt", HELM_RELEASE.kind: "suspend"}.get(obj["kind"])
+    return merge(copy_json(selected), {"spec": {undeclared: None}}) if undeclared else selected
 
 
 def _dump(obj: Object) -> str:

@@ -2,6 +2,7 @@
 
 import asyncio
 from datetime import timedelta
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -12,6 +13,7 @@ from incident_commander.api.names import ANNOTATION_PAUSES
 from incident_commander.api.policy import Mode
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.doctor.pauses import list_paused
+from incident_commander.executor.gitops.context import GitContext
 from incident_commander.executor.gitops.pauses import Pauses, Review
 from incident_commander.guards.attempt_record import list_rejections
 from incident_commander.ports import PatchType
@@ -68,6 +70,40 @@ class Shop:
 
         assert self.run(seconds, is_reached), "\n".join(self.simulation.judge(trace=True).trace)
         self.run(5)
+        return self
+
+    @property
+    def facts(self):
+        return {fact.label: fact.text for fact in build_detail(self.incident).git}
+
+    @property
+    def body(self):
+        return self.git.forge.requests[0].body
+
+    def during(self, phase, action):
+        pending = [action]
+
+        def act_once(event):
+            if pending and event.object.get("status", {}).get("phase") == phase:
+                pending.pop()()
+
+        self.world.api.store.watch(act_once)
+        return self
+
+    def stop_forge(self):
+        self.git.forge.available = False
+
+    def crash_after_each_write(self):
+        seen = set()
+
+        def is_new_write(call):
+            if call.user != EXECUTOR or not call.writes:
+                return False
+            # Repeating an idempotent write must succeed, or the executor would never get past it.
+            state = str([i.get("status", {}).get("execution") for i in self.world.api.store.scan(kinds.INCIDENT)])
+            return (call, state) not in seen and not seen.add((call, state))
+
+        self.world.faults.add(faults.Fault(is_new_write, Crash, 1, None, True))
         return self
 
     def release(self, name):
@@ -141,17 +177,18 @@ def test_open_request_keeps_paging_and_a_closed_one_is_a_rejection():
 
 
 @pytest.mark.parametrize(
-    ("delivery", "phase", "requests"),
-    [("PullRequest", Phase.AWAITING_MERGE, 1), ("Mitigate", Phase.VERIFYING, 0), ("Mitigate", Phase.RESOLVED, 1)],
+    ("delivery", "phase"),
+    [("PullRequest", Phase.AWAITING_MERGE), ("Mitigate", Phase.VERIFYING), ("Mitigate", Phase.RESOLVED)],
 )
-def test_fix_forward_is_deployed_and_withdraws_the_request(delivery, phase, requests):
+def test_fix_forward_is_deployed_and_withdraws_the_request(delivery, phase):
     shop = Shop(delivery).reach(phase)
     shop.release("web")
     shop.run(30)
     assert "2.13.5" in str(shop.web.read()["spec"])
     shop.run(900, shop.system.settled)
-    shop.assert_converged(requests)
-    assert not requests or shop.attempt.pull_request.state == "Withdrawn"
+    shop.assert_converged()
+    assert (shop.attempt.pull_request.state, list(shop.git.forge.branches)) == ("Withdrawn", ["main"])
+    assert shop.git.forge.branches["main"] in shop.git.forge.requests[0].comments[0]
     assert not list_rejections(shop.incident.to_json())
 
 
@@ -181,7 +218,7 @@ def test_commit_that_cannot_be_a_fix_keeps_the_pause_and_pages(tool, phase):
     assert (shop.paused, bool(shop.pager.open)) == (True, True)
     assert "does not appear to fix it" in shop.pager.notices[-1].wanted
     shop.reach(Phase.AWAITING_MERGE).release("web")
-    shop.assert_converged(requests=int(phase.terminal))
+    shop.assert_converged()
 
 
 def test_merge_that_was_reverted_keeps_the_pause():
@@ -292,9 +329,9 @@ def test_pause_that_a_user_took_over_is_not_ended():
     assert shop.git.is_paused(shop.web.read())
 
 
-@pytest.mark.parametrize(("delivery", "is_claimed"), [("PullRequest", False), ("Mitigate", False), ("Mitigate", True)])
-def test_unavailable_forge_pages_with_a_proposal_and_is_retried(delivery, is_claimed):
-    shop = Shop(delivery, users=("merge",))
+@pytest.mark.parametrize("is_claimed", [False, True])
+def test_unavailable_forge_pages_with_a_proposal_and_is_retried(is_claimed):
+    shop = Shop("PullRequest", users=("merge",))
     shop.git.forge.available = False
     status = shop.reach(Phase.CLOSED).incident.status
     assert (status.outcome, status.action, shop.paused) == (Outcome.RECOMMENDED, "GitOpsProposal", False)
@@ -311,21 +348,13 @@ def test_unavailable_forge_pages_with_a_proposal_and_is_retried(delivery, is_cla
         shop.reach(Phase.RESOLVED).assert_converged()
 
 
-@pytest.mark.parametrize("delivery", ["PullRequest", "Mitigate"])
 @pytest.mark.parametrize(("seconds", "pages"), [(20, False), (100, True)])
-def test_a_forge_that_fails_after_planning_is_retried_and_soon_pages(delivery, seconds, pages):
-    shop, outages = Shop(delivery, users=("merge",)), []
-
-    def fail_once(event):
-        if event.object.get("status", {}).get("phase") == Phase.VOTING and not outages:
-            outages.append(event)
-            shop.git.forge.available = False
-
-    shop.world.api.store.watch(fail_once)
-    shop.reach(Phase.EXECUTING).run(seconds)
-    assert (bool(shop.pager.open), shop.paused) == (pages, False)
+def test_a_forge_that_fails_after_planning_is_retried_and_soon_pages(seconds, pages):
+    shop = Shop("PullRequest", users=("merge",))
+    shop.during(Phase.VOTING, shop.stop_forge).reach(Phase.EXECUTING).run(seconds)
+    assert bool(shop.pager.open) is pages
     shop.git.forge.available = True
-    if pages and delivery == "PullRequest":
+    if pages:
         shop.run(120)
         assert (shop.incident.status.phase, shop.git.requests) == (Phase.ESCALATED, [])
     else:
@@ -333,26 +362,16 @@ def test_a_forge_that_fails_after_planning_is_retried_and_soon_pages(delivery, s
 
 
 def test_request_is_opened_when_the_forge_returns():
-    shop = Shop("Mitigate", users=("merge",)).reach(Phase.VERIFYING)
-    shop.git.forge.available = False
-    shop.reach(Phase.RESOLVED).run(120)
+    shop = Shop("Mitigate", users=("merge",))
+    shop.during(Phase.VOTING, shop.stop_forge).reach(Phase.RESOLVED)
+    assert "commit the fix, or wait" in shop.facts["Paused"]
     shop.git.forge.available = True
     shop.assert_converged()
 
 
 @pytest.mark.parametrize(("delivery", "tool"), [("PullRequest", ARGO), ("Mitigate", ARGO), ("Mitigate", FLUX)])
 def test_executor_may_crash_after_each_write(delivery, tool):
-    shop = Shop(delivery, tool=tool, users=("merge",))
-    seen = set()
-
-    def is_new_write(call):
-        # Repeating an idempotent write must succeed, or the executor would never get past it.
-        state = str([i.get("status", {}).get("execution") for i in shop.world.api.store.scan(kinds.INCIDENT)])
-        return (call, state) not in seen and not seen.add((call, state))
-
-    shop.world.faults.add(
-        faults.Fault(lambda call: call.user == EXECUTOR and call.writes and is_new_write(call), Crash, 1, None, True)
-    )
+    shop = Shop(delivery, tool=tool, users=("merge",)).crash_after_each_write()
     shop.reach(Phase.RESOLVED).assert_converged()
     assert len(shop.system.engine.crashes) >= 9
 
@@ -362,6 +381,9 @@ def test_invariants_detect_a_resume_before_the_refresh(monkeypatch):
         return Review(ends=bool(merge_commit))
 
     monkeypatch.setattr(Pauses, "review", resume_on_merge)
-    shop = Shop("Mitigate", users=("merge",)).reach(Phase.RESOLVED)
+    monkeypatch.setattr(GitContext, "refresh", AsyncMock())
+    shop = Shop("Mitigate").reach(Phase.VERIFYING)
+    shop.release("cart")  # The next periodic fetch is now three minutes away.
+    shop.git.merge(1)
     shop.run(120)
     assert "fault-redeployed" in shop.list_violations()

@@ -75,7 +75,7 @@ def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime)
     gaps = after.diagnosis.gaps
     if any(_has_unread_logs(evidence, ref) for ref in (plan.object, incident.spec.target_ref)):
         gaps = [LOGS_UNREAD, *gaps][:16]
-    return after.diagnosis.model_copy(update={"hypotheses": hypotheses, "gaps": gaps, "after": verification.attempt_id})
+    return after.diagnosis.model_copy(update={"hypotheses": hypotheses, "gaps": gaps, "after": verification.check_id})
 
 
 def _has_unread_logs(evidence: Evidence, ref: TargetRef | None) -> bool:

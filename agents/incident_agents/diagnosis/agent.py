@@ -84,7 +84,7 @@ class DiagnosisAgent:
         if (
             verification is None
             or not is_cause_check_requested(verification)
-            or (before is not None and before.after == verification.attempt_id)
+            or (before is not None and before.after == verification.check_id)
         ):
             return None
         async with self._source.collect_after_change(case.incident) as evidence:

@@ -5,7 +5,7 @@ export function RepositoryChange({ change }: { change: Schemas["RepositoryChange
   return (
     <div className="stack tight">
       <strong>{change.summary}</strong>
-      <Diff lines={change.diff} />
+      {change.diff.length > 0 && <Diff lines={change.diff} />}
     </div>
   );
 }

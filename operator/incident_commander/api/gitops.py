@@ -11,6 +11,8 @@ from incident_commander.api.meta import LongText, Model, ShortText, TargetRef, T
 
 FORGE_UNAVAILABLE = "ForgeUnavailable"
 """The reason of an attempt that waits for the forge to respond."""
+HEALTH_CHECK_RUNNING = "HealthCheckRunning"
+"""The reason of an attempt whose merge waits for Flux to finish checking an earlier revision."""
 
 
 class Delivery(enum.StrEnum):
@@ -65,7 +67,19 @@ class PlannedChange(Model):
     warnings: Annotated[list[Text], Field(max_length=8)] = []
     """Caveats for approvers and reviewers."""
     pauses: TargetRef | None = None
-    """The reconciler to pause before the cluster is patched. Absent if only git is changed."""
+    """The reconciler to pause before the cluster is patched. Absent if nothing is paused."""
+    manual_sync: TargetRef | None = None
+    """The Application that a user must sync after the merge. It needs no pause."""
+    patch_problem: Text | None = None
+    """Why the cluster is not patched although the policy allows it."""
+    edit_problem: Text | None = None
+    """Why there is no pull request, so that a user must commit the fix. The digest and diff are then empty."""
+    reverts: SourceCommit | None = None
+    """The commit whose change is reverted."""
+    other_changes: Annotated[list[Text], Field(max_length=32)] | None = None
+    """The other objects that the merge changes."""
+    environments: Annotated[list[Text], Field(max_length=32)] | None = None
+    """The other environments that read an edited file."""
 
 
 class ForgeOutage(enum.StrEnum):
@@ -105,6 +119,14 @@ class PullRequestRecord(Model):
     state: PullRequestState
     merge_commit: ShortText = ""
     """The request's commit on the tracked branch."""
+    repository: Text | None = None
+    """URL of the repository."""
+    digest: ShortText | None = None
+    """SHA-256 of the description when it was last updated."""
+    syncing_since: Timestamp | None = None
+    """Time a mitigation's merge was detected. Absent once it is deployed."""
+    deployed_at: Timestamp | None = None
+    """Time a mitigation's merge was deployed."""
 
 
 class Pause(Model):
@@ -118,3 +140,5 @@ class Pause(Model):
     """Time the pause ended. Absent while it is in effect."""
     problem: Text = ""
     """Why the pause needs attention. On-call is paged while this is set."""
+    waiting: Text | None = None
+    """What the GitOps tool must finish before the pause can end."""

@@ -482,8 +482,27 @@ class Attempt(Model):
     delivery: Delivery | None = None
     pull_request: PullRequestRecord | None = None
     pause: Pause | None = None
+    request_problem: Text | None = None
+    """Why the pull request cannot be opened or read. The executor retries while this is set."""
+    patch_problem: Text | None = None
+    """Why a mitigation only opened its pull request."""
     before: WorkloadState | None = None
     """The workload's pods just before the fix. Absent if the fix concerns no workload."""
+
+    @property
+    def is_mitigation(self) -> bool:
+        """Whether the attempt patches the cluster ahead of git."""
+        return self.delivery is Delivery.MITIGATE or self.pause is not None
+
+    @property
+    def has_drift(self) -> bool:
+        """Whether a patch of the attempt is still applied."""
+        return any(s.operations and s.outcome in (StepOutcome.APPLIED, StepOutcome.UNDO_FAILED) for s in self.steps)
+
+    @property
+    def open_request(self) -> PullRequestRecord | None:
+        """The pull request, if it is open."""
+        return self.pull_request if self.pull_request and self.pull_request.state is PullRequestState.OPEN else None
 
     @property
     def active_pause(self) -> Pause | None:
@@ -503,10 +522,10 @@ class Attempt(Model):
 
     @property
     def needs_follow_up(self) -> bool:
-        """Whether a pause is in effect, or a pull request may be open."""
-        is_open = self.pull_request is not None and self.pull_request.state is PullRequestState.OPEN
+        """Whether a pause is in effect, or a pull request is still to be opened, merged or deployed."""
+        is_syncing = self.pull_request is not None and self.pull_request.syncing_since is not None
         is_running = self.delivery is not None and self.outcome is StepOutcome.INTENDED
-        return is_open or is_running or self.active_pause is not None
+        return is_syncing or is_running or bool(self.open_request or self.request_problem or self.active_pause)
 
     @property
     def effective_outcome(self) -> StepOutcome:
@@ -589,6 +608,13 @@ class Verification(Model):
     undo_checked: CheckResult | None = None
     """Whether the undo was seen to have restored the pre-image."""
     effect: FixEffect | None = None
+    is_after_merge: bool | None = None
+    """True if the merged pull request is verified because the attempt's patch was not enough."""
+
+    @property
+    def check_id(self) -> str:
+        """Identifies the follow-up diagnosis that this verification needs."""
+        return f"{self.attempt_id}-merged" if self.is_after_merge else self.attempt_id
 
 
 class TimelineEntry(Model):

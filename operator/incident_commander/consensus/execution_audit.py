@@ -102,7 +102,11 @@ def _check_status(certificate: Certificate, incident: Incident) -> Iterator[str]
     # A refused undo leaves the fix applied.
     in_place = {StepOutcome.APPLIED, StepOutcome.UNDO_FAILED} if incident.spec.undo else {StepOutcome.APPLIED}
     applied = any(
-        (a.outcome in in_place or (a.is_lifted and incident.is_lift_requested(a)))
+        (
+            a.outcome in in_place
+            or (a.is_lifted and incident.is_lift_requested(a))
+            or (a.is_in_git and a.pull_request and a.pull_request.deployed_at)
+        )
         and is_certified_attempt(a, certificate)
         for a in attempts
     )

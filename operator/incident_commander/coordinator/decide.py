@@ -12,6 +12,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind
 from incident_commander.coordinator._failure.rule import follow_failure
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
+from incident_commander.coordinator.phases.outcome import has_pending_request
 from incident_commander.coordinator.phases.prediction import follow_forecast
 from incident_commander.coordinator.phases.recovery import describe_healthy_target, has_symptom_cleared
 from incident_commander.coordinator.transition import Draft, Transition
@@ -91,10 +92,10 @@ def _decide(view: View) -> Transition:
     if (changed := follow_failure(view)) is not None:
         return changed
     if (phase.terminal or phase is Phase.VERIFYING) and (
-        followed := gitops.report_pause(view) or gitops.retry_after_outage(view)
+        followed := gitops.report_pause(view) or gitops.retry_after_outage(view) or gitops.follow_escalation(view)
     ):
         return followed
-    if again.has_recurred(view.incident):
+    if again.has_recurred(view.incident) and not (phase is Phase.ESCALATED and has_pending_request(view.incident)):
         return again.reopen_incident(view, draft)
     if phase is Phase.ESCALATED and execution.nothing_written(view.incident) and has_symptom_cleared(view):
         if (remaining := again.quiet_seconds_left(view.incident, view.now)) > 0:

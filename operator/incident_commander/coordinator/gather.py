@@ -25,7 +25,7 @@ from incident_commander.coordinator._failure.tracking import add_symptoms, is_fa
 from incident_commander.coordinator.cascades import Topologies, read_effect
 from incident_commander.coordinator.failures import Audience
 from incident_commander.coordinator.measurement import observe, observe_undo
-from incident_commander.coordinator.phases.gitops import RESUME_CHECKS, find_unverified_resume
+from incident_commander.coordinator.phases.gitops import RESUME_CHECKS, find_unverified_resume, follow_escalation
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
 from incident_commander.coordinator.phases.vote import get_votes, is_undecidable
@@ -102,7 +102,7 @@ async def _gather_for_phase(
         return replace(view, effect=effect, policy=policy, target=state, target_object=obj)
     is_checking = incident.status.failure is not None and incident.status.failure.suspected is not None
     if phase.terminal and incident.spec.undo is None and not is_checking:
-        if is_failure_followed(incident):
+        if is_failure_followed(incident) or follow_escalation(view):
             obj, state = await _read_target(context.cluster, target)
             return replace(view, target=state, target_object=obj)
         return replace(view, observation=await _observe(context, incident, {})) if may_heal(incident) else view

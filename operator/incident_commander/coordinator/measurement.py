@@ -10,7 +10,7 @@ from incident_commander.actions.authorship import find_reverting_manager, last_w
 from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import is_done, is_undone, written_address
 from incident_commander.api import kinds
-from incident_commander.api.gitops import Delivery
+from incident_commander.api.gitops import Delivery, PullRequestState
 from incident_commander.api.incident import Alert, Attempt, Check, CheckResult, Incident, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Verb, VerificationPlan
@@ -238,11 +238,12 @@ def _find_later_releaser(obj: Object, objects: Objects, since: datetime) -> str:
 async def _check_change_in_place(cluster: Cluster, attempt: Attempt) -> Observation:
     """Check that the attempt's changes took effect and that no other client has reverted them."""
     written = [s for s in attempt.steps if s.verb in _PERSISTENT_VERBS and s.outcome is StepOutcome.APPLIED]
+    is_merged = attempt.pull_request is not None and attempt.pull_request.state is PullRequestState.MERGED
     for step in written:
         try:
             current = await fetch_object(cluster, written_address(step))
             applied = is_done(step, current)
-            if attempt.delivery is Delivery.PULL_REQUEST and step.verb is Verb.PATCH:
+            if (attempt.delivery is Delivery.PULL_REQUEST or is_merged) and step.verb is Verb.PATCH:
                 applied = (
                     is_undone(step, current) is None
                 )  # Git decides the exact values, and reviewers may amend them.

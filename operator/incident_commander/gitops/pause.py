@@ -41,6 +41,8 @@ class Hold(Model):
     cause: str = ""
     fixed_fields: list[str] = []
     """The IDs of the fields that the fix changes in git."""
+    is_unedited: bool | None = None
+    """True if the fix has no pull request."""
 
 
 _HOLDS = TypeAdapter(list[Hold])
@@ -64,6 +66,11 @@ def is_suspended(reconciler: Object) -> bool:
     if reconciler["kind"] != APPLICATION.kind:
         return bool(fields.flag(reconciler, "spec", "suspend"))
     return fields.value(reconciler, *_AUTOMATED) is None or fields.flag(reconciler, *_AUTOMATED, "enabled") is False
+
+
+def has_manual_sync(reconciler: Object) -> bool:
+    """Return True for an Application without a sync automation. ``enabled: false`` may be a user's pause instead."""
+    return reconciler["kind"] == APPLICATION.kind and fields.value(reconciler, *_AUTOMATED) is None
 
 
 def pauses_objects(reconciler: Object) -> bool:

@@ -34,17 +34,20 @@ def list_git_steps(plan: Plan) -> list[Step]:
 
 
 def attach_change(plan: Plan, change: PlannedChange | None) -> Plan:
-    """Return the plan with its repository change. Mitigate becomes PullRequest if nothing can be paused."""
+    """Return the plan with its repository change. Mitigate becomes PullRequest if the cluster cannot be patched."""
     if change is None or plan.delivery is None:
         return plan
-    delivery = plan.delivery if change.pauses else Delivery.PULL_REQUEST
+    can_patch = change.pauses or (change.manual_sync and not change.patch_problem)
+    delivery = plan.delivery if can_patch else Delivery.PULL_REQUEST
     return with_digest(plan.model_copy(update={"repository_change": change, "delivery": delivery}))
 
 
 def has_git_follow_up(incident: Mapping[str, Any]) -> bool:
-    """Return True if the Incident (as JSON) has an open pull request or a pause in effect."""
+    """Return True if the Incident (as JSON) has an unfinished pull request or a pause in effect."""
     return any(
         fields.text(attempt, "pullRequest", "state") == PullRequestState.OPEN
+        or fields.text(attempt, "pullRequest", "syncingSince")
+        or "requestProblem" in attempt
         or ("pause" in attempt and not fields.text(attempt, "pause", "endedAt"))
         for attempt in fields.items(incident, "status", "execution", "attempts")[-1:]
     )

@@ -6,6 +6,7 @@ from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcom
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.plan import ACTION_TRAITS
 from incident_commander.api.reasons import Reason
+from incident_commander.gitops._wording import describe_git_task
 from incident_commander.history.reports.verdicts import (
     get_alerts_end,
     get_applied_attempt,
@@ -41,8 +42,9 @@ def list_follow_ups(incident: Incident) -> list[str]:
             tasks.append(traits.follow_up.format(get_written_object(step).short_ref))
         if step.helm_release:
             tasks.append(f"correct the values of Helm release {step.helm_release}")
-    if attempt is not None and (pause := attempt.active_pause) is not None:
-        tasks.append(f"merge the pull request so that {pause.reconciler.short_ref} resumes")
+    if attempt is not None and (task := describe_git_task(incident)):
+        pause = attempt.active_pause
+        tasks.append(f"{task} so that {pause.reconciler.short_ref} resumes" if pause else task)
     return list(dict.fromkeys(tasks))
 
 

@@ -34,9 +34,9 @@ from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.commands import format_commands
 from incident_commander.history.words.differences import list_changes
 from incident_commander.history.words.git import (
-    describe_active_pause,
     describe_commit,
     describe_delivery,
+    describe_git_follow_up,
     iter_git_facts,
 )
 from incident_commander.history.words.headline import build_headline
@@ -266,7 +266,7 @@ def _describe_next_step(
         *ATTENTION_REASONS,
     ):
         return f"{reminder}{entry.message[:1].upper()}{entry.message[1:]}"
-    delivery = f" {describe_delivery(plan.repository_change)}" if plan and plan.repository_change else ""
+    delivery = f" {describe_delivery(plan.repository_change, plan.delivery)}" if plan and plan.repository_change else ""
     if act_by is not None:
         caution = f" Caution: {plan.approval_reason}." if plan is not None and plan.approval_reason else ""
         return f"{reminder}Approve or reject by {format_deadline(act_by, now)}, or the plan expires.{caution}{delivery}"
@@ -276,7 +276,7 @@ def _describe_next_step(
         if entry.outcome is not Outcome.EXPIRED or not incident.status.target:
             return (
                 f"{reminder}Manual action required. No further automatic remediation will be "
-                f"attempted.{_describe_block(incident)} {describe_active_pause(incident)}"
+                f"attempted.{_describe_block(incident)} {describe_git_follow_up(incident)}"
             ).rstrip()
         trigger = f"kubectl incident trigger {incident.status.target} -n {incident.metadata.namespace}"
         return f"{reminder}Apply the plan manually{_format_manual_fix(plan)}, or request a new one with `{trigger}`."
@@ -287,7 +287,7 @@ def _describe_progress(incident: Incident, entry: TimelineEntry, event: str, del
     """Describe the next step of an Incident that waits for no decision."""
     plan = incident.status.plan
     if entry.phase is Phase.RESOLVED:
-        return describe_active_pause(incident) or describe_outdated_releases(incident)
+        return describe_git_follow_up(incident) or describe_outdated_releases(incident)
     if event == Event.RECOMMENDED:
         return (
             f"Nothing was changed. Apply the plan manually{_format_manual_fix(plan)}, or fix the problem another way."

@@ -53,6 +53,7 @@ def coordinator_interest(body: Mapping[str, Any]) -> object:
     needs_follow_up |= has_git_follow_up(body) or get_forge_outage(body) == ForgeOutage.ENDED
     attempts = fields.items(status, "execution", "attempts")[-1:]
     needs_follow_up |= any(fields.text(attempt, "pause", "revision") for attempt in attempts)  # A resume is verified.
+    needs_follow_up |= phase == Phase.ESCALATED and any(fields.text(a, "pullRequest", "deployedAt") for a in attempts)
     recurred_at = _find_recurrence_time(body)
     unseen = _list_failure_inputs(body)
     if _is_terminal(phase) and not needs_follow_up and recurred_at is None and unseen is None:

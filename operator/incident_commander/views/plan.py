@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_commander.api.gitops import PlannedChange
+from incident_commander.api.gitops import Delivery, PlannedChange
 from incident_commander.api.meta import Model
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.evidence.redaction.outbound import redact
@@ -73,19 +73,19 @@ def build_plan_view(plan: Plan) -> PlanView:
         proposal_reason=plan.proposal_reason,
         verification_seconds=verification.window_seconds,
         settle_seconds=min(verification.settle_seconds, verification.window_seconds),
-        repository=_build_repository_view(plan.repository_change) if plan.repository_change else None,
+        repository=_build_repository_view(plan.repository_change, plan.delivery) if plan.repository_change else None,
     )
     return redact(view)
 
 
-def _build_repository_view(change: PlannedChange) -> RepositoryChangeView:
+def _build_repository_view(change: PlannedChange, delivery: Delivery | None) -> RepositoryChangeView:
     diff = [
         DiffLine(mark=line[0].strip(), text=line[1:])
         if line.startswith(("+", "-", " ")) and not line.startswith(("+++ ", "--- "))
         else DiffLine(mark="", text=line)
         for line in change.diff.splitlines()
     ]
-    return RepositoryChangeView(summary=describe_delivery(change), diff=diff)
+    return RepositoryChangeView(summary=describe_delivery(change, delivery), diff=diff)
 
 
 def build_step_view(step: Step) -> StepView:

@@ -371,7 +371,7 @@ async def test_untrusted_text_in_a_request_is_redacted_and_inert():
     _, body = describe_request(incident, await Site(RELEASE).compute(ROLLBACK), "https://console.example/a")
     assert (body.count("@team"), "(https://console.example/a)" in body) == (3, True)
     assert not re.search(r"hunter2|#12|\[skip", body)
-    assert not re.search("@|<|/merge", re.sub(r"`[^`\n]+`", "", body))
+    assert not re.search("@|<|/merge", re.sub(r"```[^`]+```|`[^`\n]+`", "", body))
 
 
 async def test_an_application_in_another_cluster_is_mapped_for_its_namespace_only():

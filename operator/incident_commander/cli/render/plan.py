@@ -34,7 +34,7 @@ def render_plan_diff(plan: Plan) -> RenderableType:
         summary = [styled(step.summary)] if step.summary else []
         parts.append(Padding(Group(*summary, *_render_diff(step)), (0, 0, 0, 3), expand=False))
     if view.repository is not None:
-        parts.append(styled(view.repository.summary, "bold", 2000))
+        parts.append(styled(view.repository.summary, "bold", len(view.repository.summary)))
         parts += [
             Text(f"{line.mark:1}{to_printable(line.text)}", _STYLE[line.mark] if line.mark else "dim")
             for line in view.repository.diff

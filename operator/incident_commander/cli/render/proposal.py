@@ -9,8 +9,12 @@ from typing import Any
 import yaml
 
 from incident_commander.actions.fields import pointer
+from incident_commander.actions.write import RESTORING_ACTIONS
+from incident_commander.api.gitops import GitSource
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.plan import ActionName, Op, Operation, Plan, Step
+from incident_commander.history.words.git import describe_commit
+from incident_commander.views.plan import build_plan_view
 
 _NOT_IN_GIT = frozenset({"kubectl.kubernetes.io/restartedAt", ANNOTATION_RESTARTED_AT})
 """Restart annotations, which do not belong in a repository."""
@@ -27,7 +31,31 @@ def kustomize_patches(plan: Plan) -> str:
     comments = [plan.proposal_reason, *(step.summary for step in steps)]
     head = "".join(f"# {_to_ascii(line)}\n" for line in comments if line)
     body = {"patches": [_build_patch(step) for step in steps]}
-    return head + yaml.safe_dump(body, sort_keys=False, width=100)
+    return head + yaml.dump(body, Dumper=_BlockDumper, sort_keys=False, width=100)
+
+
+def describe_source_change(plan: Plan, source: GitSource) -> str:
+    """Return YAML comments that locate the proposal in git and list its values, which also suits a Helm chart."""
+    lines = [f"Repository: {' '.join(filter(None, (source.repository, source.branch, source.path)))}"]
+    steps = [step for step in plan.steps if step.action is ActionName.GITOPS_PROPOSAL]
+    if (commit := source.commit) and any(step.parameters.get("action") in RESTORING_ACTIONS for step in steps):
+        lines.append(f"Last change: {describe_commit(commit)}")
+        lines.append(f"Check it with `git show {commit.sha[:12]}`, and undo it with `git revert {commit.sha[:12]}`.")
+    if plan.repository_change and plan.repository_change.diff:
+        lines += plan.repository_change.diff.splitlines()
+    for step in (step for step in build_plan_view(plan).steps if step.action is ActionName.GITOPS_PROPOSAL):
+        lines.append(f"Change the manifest or Helm values so that {step.target} has:")
+        lines += [f"  {line.mark:1} {line.text}" for part in step.diff for line in part]
+    return "".join(
+        f"# {_to_ascii(line)}\n" for line in (*lines, "With Kustomize, you can add the patch below instead.")
+    )
+
+
+class _BlockDumper(yaml.SafeDumper):
+    """Writes multi-line strings as literal blocks."""
+
+    def represent_scalar(self, tag: str, value: Any, style: str | None = None) -> yaml.ScalarNode:
+        return super().represent_scalar(tag, value, "|" if "\n" in value else style)
 
 
 def _build_patch(step: Step) -> dict[str, Any]:

@@ -14,7 +14,7 @@ from incident_commander.api.plan import ActionName, Plan
 from incident_commander.cli.options import Output, PageOutput
 from incident_commander.cli.render.incident import render_incident_page
 from incident_commander.cli.render.listing import IncidentTable
-from incident_commander.cli.render.proposal import kustomize_patches
+from incident_commander.cli.render.proposal import describe_source_change, kustomize_patches
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.render.timeline import render_timeline_view
 from incident_commander.cli.work.advice import describe_policy_change, explain_approval_obstacle, get_advice
@@ -28,6 +28,7 @@ from incident_commander.cli.work.similar import search_history
 from incident_commander.errors import ClusterError, Refusal, StoreError
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.kube import fields
+from incident_commander.gitops.plans import convert_to_proposal
 from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.reports.surroundings import read_preceding_changes
 from incident_commander.history.words.story import build_readable_timeline, merge_timeline, opened_at
@@ -127,6 +128,8 @@ async def print_proposal(ctx: CommandContext, name: str) -> None:
     """Print an Incident's GitOps proposal as Kustomize patches."""
     _, incident = await ctx.incident(name)
     plan = incident.status.plan
+    if plan is not None and plan.repository_change is not None:
+        plan = convert_to_proposal(plan, plan.repository_change.edit_problem or "")
     text = kustomize_patches(await _restore_proposal(ctx, plan)) if plan is not None else ""
     if not text:
         raise CommandError(
@@ -134,7 +137,8 @@ async def print_proposal(ctx: CommandContext, name: str) -> None:
             "the plan has no GitOps proposal" if plan is not None else "the Incident has no plan",
             f"review the Incident: `{ctx.program} show {name} -n {incident.metadata.namespace}`",
         )
-    ctx.out.file.write(text)
+    source = incident.status.execution.source
+    ctx.out.file.write((describe_source_change(plan, source) if plan and source else "") + text)
 
 
 async def _restore_proposal(ctx: CommandContext, plan: Plan) -> Plan:

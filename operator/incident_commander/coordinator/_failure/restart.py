@@ -49,7 +49,8 @@ def restart_diagnosis(view: View, identity: FailureIdentity, change: str) -> Tra
 
 def is_withdrawing_request(incident: Incident) -> bool:
     """Return True until the executor has closed the unmerged pull request of an earlier failure."""
-    return any(a.needs_follow_up and a.pause is None for a in incident.status.execution.attempts[-1:])
+    attempts = incident.status.execution.attempts[-1:]
+    return any(a.needs_follow_up and not (a.is_mitigation and (a.has_drift or a.is_in_git)) for a in attempts)
 
 
 def explain_no_further_fix(incident: Incident) -> str:

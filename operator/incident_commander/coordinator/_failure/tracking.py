@@ -103,7 +103,8 @@ async def _update_baseline(cluster: Cluster, view: View, transition: Transition)
         return None
     if before is after:
         return await _expire_outage(cluster, view, failure, target)
-    if before in _WRITING_PHASES and any(map(may_have_written, incident.status.current_attempts[-1:])):
+    is_merged = (before, after) == (Phase.ESCALATED, Phase.VERIFYING)
+    if is_merged or (before in _WRITING_PHASES and any(map(may_have_written, incident.status.current_attempts[-1:]))):
         failure = failure.model_copy(update={"fix_revision": revision_digest(target)})
     if (
         after is Phase.DIAGNOSING

@@ -5,8 +5,17 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.gitops import FORGE_UNAVAILABLE, ForgeOutage, Pause, PullRequestState
-from incident_commander.api.incident import AlertStatus, Attempt, Incident, Outcome, Phase, StepOutcome
+from incident_commander.api.gitops import FORGE_UNAVAILABLE, HEALTH_CHECK_RUNNING, ForgeOutage, Pause, PullRequestState
+from incident_commander.api.incident import (
+    AlertStatus,
+    Attempt,
+    CheckResult,
+    Incident,
+    Outcome,
+    Phase,
+    StepOutcome,
+    Verification,
+)
 from incident_commander.api.plan import Plan, VerificationPlan
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator.phases.again import reopen_incident
@@ -14,12 +23,14 @@ from incident_commander.coordinator.phases.outcome import escalate
 from incident_commander.coordinator.phases.vote import open_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
+from incident_commander.gitops._wording import describe_git_task, get_change
 from incident_commander.gitops.plans import attach_change, convert_to_proposal
 
 PREPARATION_SECONDS = 120
 RESUME_CHECKS = VerificationPlan(window_seconds=600, alert_resolved=False)
 _POLL_SECONDS = 30.0
 _MAX_FORGE_RETRIES = 3
+_MAX_HEALTH_CHECK_WAIT = timedelta(hours=1)
 _MAX_FORGE_WAIT_SECONDS = 60
 
 
@@ -73,8 +84,12 @@ def follow_request(view: View, attempt: Attempt) -> Transition | None:
     """Wait for the forge or an open pull request, or finish after a closed one. Return None in any other state."""
     status, request = view.incident.status, attempt.pull_request
     draft = Draft(view.incident, view.now, actor="executor")
+    if attempt.is_mitigation:
+        return None
     if request is None:
         return _await_forge(view, draft, attempt)
+    if attempt.outcome is StepOutcome.INTENDED and attempt.reason == HEALTH_CHECK_RUNNING:
+        return _await_health_check(view, draft, attempt)
     if request.state is PullRequestState.CLOSED:
         message = f"{request.url} was closed without a merge; nothing was changed"
         draft.condition(ConditionType.EXECUTED, False, Reason.REJECTED, message)
@@ -82,11 +97,54 @@ def follow_request(view: View, attempt: Attempt) -> Transition | None:
     if request.state is not PullRequestState.OPEN or attempt.outcome is not StepOutcome.INTENDED:
         return None
     if status.phase is not Phase.AWAITING_MERGE:
-        message = f"review and merge {request.url} or close it to reject the fix"
-        draft.set(phase=Phase.AWAITING_MERGE, deadline=None, message=message[:1024])
+        message = f"review and merge {request.url} or close it to reject the fix{_advise_sync(view, attempt)}"
+        message += f". The cluster was not patched: {attempt.patch_problem}" if attempt.patch_problem else ""
+        draft.set(phase=Phase.AWAITING_MERGE, outcome=None, finished_at=None, deadline=None, message=message[:1024])
         draft.condition(ConditionType.EXECUTED, False, Reason.PULL_REQUEST_OPENED, message)
         draft.record(Reason.PULL_REQUEST_OPENED, message)
     return draft.build(_POLL_SECONDS)
+
+
+def _advise_sync(view: View, attempt: Attempt) -> str:
+    change = get_change(view.incident, attempt)
+    return f". Sync {change.manual_sync} manually to deploy the merge" if change and change.manual_sync else ""
+
+
+def _await_health_check(view: View, draft: Draft, attempt: Attempt) -> Transition | None:
+    """Keep extending the deadline of a merge that waits behind a Flux health check, up to a limit."""
+    status, seconds = view.incident.status, view.settings.execution_seconds
+    merges = (entry.at for entry in reversed(status.timeline) if entry.reason == Reason.PULL_REQUEST_MERGED)
+    if view.now - next(merges, attempt.started_at) > _MAX_HEALTH_CHECK_WAIT:
+        return None
+    if status.message != attempt.message or (status.deadline or view.now) < view.after(seconds // 2):
+        draft.set(deadline=view.after(seconds), message=attempt.message)
+    return draft.build(_POLL_SECONDS)
+
+
+def follow_escalation(view: View) -> Transition | None:
+    """Continue an escalated Incident once its pull request is found or deployed. Otherwise return None."""
+    incident, status = view.incident, view.incident.status
+    attempt, plan, check = next(iter(status.current_attempts[-1:]), None), status.plan, status.verification
+    if status.phase is not Phase.ESCALATED or incident.spec.closure or attempt is None or plan is None:
+        return None
+    if (request := attempt.pull_request) is None or plan.digest != attempt.plan_digest:
+        return None
+    if not attempt.is_mitigation:
+        return follow_request(view, attempt) if attempt.open_request else None
+    if request.deployed_at is None or (check and (check.is_after_merge or check.result is CheckResult.PASS)):
+        return None
+    ended_at = next(
+        (entry.at for entry in status.timeline if entry.outcome and entry.at >= attempt.started_at), view.now
+    )
+    if attempt.outcome is StepOutcome.APPLIED and request.deployed_at < ended_at:
+        return None  # The verification has already covered the merge.
+    deadline = view.after(plan.verification.window_seconds)
+    check = Verification(attempt_id=attempt.id, started_at=view.now, deadline=deadline, is_after_merge=True)
+    message = f"pull request #{request.number} was merged and deployed; verifying the fix"
+    draft = Draft(incident, view.now, actor="executor").set(outcome=None, finished_at=None, message=message)
+    draft.set(phase=Phase.VERIFYING, deadline=deadline, verification=check)
+    draft.condition(ConditionType.EXECUTED, True, Reason.PULL_REQUEST_MERGED, message)
+    return draft.record(Reason.PULL_REQUEST_MERGED, message).build(0.0)
 
 
 def _await_forge(view: View, draft: Draft, attempt: Attempt) -> Transition | None:
@@ -94,7 +152,7 @@ def _await_forge(view: View, draft: Draft, attempt: Attempt) -> Transition | Non
 
     A new plan could open a second request, because the response to the first may have been lost.
     """
-    if attempt.pause is not None or attempt.outcome is not StepOutcome.INTENDED or attempt.reason != FORGE_UNAVAILABLE:
+    if attempt.outcome is not StepOutcome.INTENDED or attempt.reason != FORGE_UNAVAILABLE:
         return None
     if (remaining := _MAX_FORGE_WAIT_SECONDS - (view.now - attempt.started_at).total_seconds()) > 0:
         return draft.build(remaining)
@@ -116,7 +174,7 @@ def await_merge(view: View) -> Transition:
     if request is None or request.state is not PullRequestState.MERGED:
         return escalate(draft, Reason.EXECUTION_FAILED, attempt.message)
     message, seconds = (
-        f"pull request #{request.number} was merged; waiting for the sync",
+        f"pull request #{request.number} was merged; waiting for the sync{_advise_sync(view, attempt)}",
         view.settings.execution_seconds,
     )
     draft.set(phase=Phase.EXECUTING, deadline=view.after(seconds), message=message[:1024])
@@ -136,8 +194,7 @@ def report_pause(view: View) -> Transition | None:
     attempt = status.execution.attempts[-1] if status.execution.attempts else None
     if attempt is None or (pause := attempt.active_pause) is None or not pause.problem:
         return None
-    request = attempt.pull_request
-    step = f"merge {request.url}" if request and request.state is PullRequestState.OPEN else "commit a fix"
+    step = describe_git_task(view.incident) or "correct that first"
     message = f"{pause.reconciler} is still paused: {pause.problem}. Resuming redeploys the fault, so {step}"
     if status.phase is Phase.VERIFYING:
         if [entry.reason for entry in status.timeline if entry.phase][-1:] == [Reason.PAUSE_NEEDS_ATTENTION]:

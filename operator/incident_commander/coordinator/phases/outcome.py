@@ -28,6 +28,8 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
     """
     status = view.incident.status
     consensus = draft.fields.get("consensus", status.consensus)
+    if has_pending_request(view.incident):
+        return escalate(draft, reason, message)
     if used := _describe_exhausted_limits(view, draft):
         advice = _advise_on_diagnosis(draft) or "Investigate and fix the problem manually"
         return escalate(draft, reason, f"{message}; {used}. {advice}")
@@ -56,6 +58,19 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
     )
     draft.condition(ConditionType.PLANNED, False, reason, message)
     return draft.build(float(view.settings.planning_seconds))
+
+
+def has_pending_request(incident: Incident) -> bool:
+    """Return True if a mitigation's pull request may still fix the failure, so that no other plan is tried."""
+    return any(
+        attempt.is_mitigation
+        and (
+            attempt.open_request
+            or attempt.request_problem
+            or (attempt.pull_request and attempt.pull_request.syncing_since)
+        )
+        for attempt in incident.status.current_attempts[-1:]
+    )
 
 
 def continue_after_failed_fix(view: View, draft: Draft, message: str) -> Transition:

@@ -82,7 +82,7 @@ def _conclude(view: View, verification: Verification, plan: Plan, verdict: Verdi
     elif relapse or (verdict.result is CheckResult.PASS and not _has_escalation(plan)):
         if not is_cause_check_requested(verification):
             return _request_diagnosis(view, draft, verification, checks)
-        diagnosis = _find_follow_up_diagnosis(view, verification.attempt_id)
+        diagnosis = _find_follow_up_diagnosis(view, verification.check_id)
         if diagnosis is None and not view.overdue:
             return draft.build(view.until_deadline(_POLL_SECONDS))
         cause = cause_check(

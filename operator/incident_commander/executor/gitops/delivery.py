@@ -1,6 +1,6 @@
 """Execute a plan that goes through git, and follow its pull request and pause, which can outlast the Incident.
 
-The branch name derives from the plan's digest, so a request that a crash left unrecorded is found again.
+The request and the patch are independent: the failure of one never prevents the other.
 """
 
 from __future__ import annotations
@@ -8,30 +8,34 @@ from __future__ import annotations
 from contextlib import suppress
 from datetime import timedelta
 
-from incident_commander.actions.json_patch import already_applied, already_undone
-from incident_commander.api.gitops import FORGE_UNAVAILABLE, Pause, PlannedChange, PullRequestRecord, PullRequestState
+from incident_commander.actions.json_patch import already_applied
+from incident_commander.api.gitops import FORGE_UNAVAILABLE, Delivery, Pause, PullRequestRecord, PullRequestState
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
-from incident_commander.consensus.digest import plan_digest
-from incident_commander.errors import ForgeUnavailable, Refusal
+from incident_commander.errors import ForgeRefused, ForgeUnavailable, Refusal
 from incident_commander.executor import journal, record
 from incident_commander.executor.check import Cleared, GuardDeferred
 from incident_commander.executor.clearance import Clearance
+from incident_commander.executor.gitops._mitigation import explain_missing_references, locate_plan
+from incident_commander.executor.gitops._requests import Requests
 from incident_commander.executor.gitops.context import GitContext
-from incident_commander.executor.gitops.pauses import Pauses, Review
+from incident_commander.executor.gitops.pauses import Pauses, Review, explain_refusal
 from incident_commander.executor.step_writer import StepWriter
+from incident_commander.gitops._progress import explain_running_write
+from incident_commander.gitops._wording import get_change
 from incident_commander.gitops.change import RepositoryChange
+from incident_commander.gitops.pause import has_manual_sync
 from incident_commander.gitops.plans import list_git_steps
-from incident_commander.gitops.request import describe_request, name_branch, submit
+from incident_commander.gitops.source import Source
 from incident_commander.guards.claim import require_unclaimed
-from incident_commander.ports.forge import Forge, PullRequest, RequestState
+from incident_commander.ports import Object
 
 SYNC_POLL_SECONDS, POLL_SECONDS, SLOW_POLL_SECONDS = 5.0, 15.0, 60.0
 SLOW_POLL_AFTER = timedelta(minutes=30)
 """Requests that stay open for hours must not use up the forge's rate limit."""
-_MAX_PAUSE_DELAY = timedelta(seconds=30)
-"""How long a mitigation that has written nothing waits for the forge before it is planned again."""
+_MAX_PATCH_DELAY = timedelta(seconds=330)
+"""How long a patch waits for a running reconciliation. Helm's default timeout is five minutes."""
 
 
 class GitDelivery:
@@ -41,181 +45,239 @@ class GitDelivery:
         self._git = git
         self._clearance = clearance
         self._writer = writer
+        self._requests = Requests(git)
         self.pauses = Pauses(git)
 
     async def start(self, incident: Incident, plan: Plan, attempt: Attempt, cleared: Cleared | None) -> float | None:
-        """Pause and patch, or open the pull request. Return the requeue delay in seconds."""
-        pause = attempt.pause
+        """Open the pull request, and for a mitigation also pause and patch. Return the requeue delay in seconds."""
+        if attempt.is_mitigation:
+            return await self._mitigate(incident, plan, attempt, cleared)
         try:
-            if pause is None:
-                request = await self._submit(incident, plan, await self._clear(incident, plan))
-                await self._store(incident, _with_request(attempt, request))
-                return None
-            is_held = await self.pauses.find(pause.reconciler, attempt.id) is not None
-            fixed_fields = () if is_held else (await self._clear(incident, plan)).fixed_fields
-            await self.pauses.acquire(pause.reconciler, plan, incident.key, attempt.id, fixed_fields)
-        except Refusal as refusal:
-            await self._writer.settle(incident, attempt, refusal)
-            return None
-        except ForgeUnavailable as error:
-            remaining = (attempt.started_at + _MAX_PAUSE_DELAY - self._git.clock.now()).total_seconds()
-            if pause is None or error.retry_after < remaining:
-                return await self._wait(incident, attempt, FORGE_UNAVAILABLE, str(error), error.retry_after)
-            await self._writer.settle(incident, attempt, Refusal(Reason.PLAN_STALE, f"the forge is down: {error}"))
-            return None
-        return await self._writer.execute(incident, plan, attempt, cleared)
-
-    async def await_deployment(self, incident: Incident, attempt: Attempt) -> float | None:
-        """Advance an attempt whose pull request exists. Return None if it has none, or once the merge is deployed."""
-        request = attempt.pull_request
-        if attempt.pause is not None or record.is_deployed(attempt):
-            return None
-        try:
-            if request is None:
-                if (found := await self._find_request(incident, attempt)) is None:
-                    return None
-                await self._store(incident, _with_request(attempt, found))
-                return 0.0
-            if request.state is not PullRequestState.MERGED:
-                return POLL_SECONDS
-            return await self._check_sync(incident, attempt, request)
+            change = await self._requests.recompute(incident, attempt)
+            await self._clear(incident, plan)
+            opened = await self._requests.open(incident, attempt, change)
+            await self._store(incident, opened.model_copy(update={"reason": "", "message": ""}))
         except ForgeUnavailable as error:
             return await self._wait(incident, attempt, FORGE_UNAVAILABLE, str(error), error.retry_after)
         except Refusal as refusal:
             await self._writer.settle(incident, attempt, refusal)
-            return 0.0
+        return None
 
-    async def follow(self, incident: Incident) -> float | None:
-        """Update the last attempt's pull request and pause, and return the seconds until the next poll."""
-        attempt, problem = incident.status.execution.attempts[-1], ""
-        is_old = self._git.clock.now() - attempt.started_at > SLOW_POLL_AFTER
-        delay = SLOW_POLL_SECONDS if is_old else POLL_SECONDS
+    async def _mitigate(
+        self, incident: Incident, plan: Plan, attempt: Attempt, cleared: Cleared | None
+    ) -> float | None:
+        first = attempt.steps[plan.steps.index(list_git_steps(plan)[0])]
+        needs_pause = attempt.pause and await self.pauses.find(attempt.pause.reconciler, attempt.id) is None
+        is_applied = not needs_pause and already_applied(first, await self._git.fetch(first.target) or {})
+        is_written, change = attempt.has_drift or is_applied, None
         try:
-            attempt = await self._follow_request(incident, attempt)
-        except ForgeUnavailable as error:
-            delay = max(delay, min(error.retry_after, 5 * SLOW_POLL_SECONDS))
+            if not (is_written or attempt.pull_request or attempt.request_problem):
+                attempt, change = await self._open_first(incident, plan, attempt)
+                incident = await self._store(incident, attempt)
         except Refusal as refusal:
-            problem, delay = f"the pull request failed: {refusal}", SLOW_POLL_SECONDS
-            if attempt.pause is None and attempt.outcome is StepOutcome.INTENDED:
-                attempt = self._abandon(attempt, refusal.reason, problem)
-        incident = await self._store(incident, attempt)
-        if attempt.active_pause and attempt.outcome not in (StepOutcome.INTENDED, StepOutcome.UNDOING):
-            attempt = await self._follow_pause(incident, attempt, attempt.active_pause, problem)
-        return delay if attempt.needs_follow_up else None
+            await self._writer.settle(incident, attempt, refusal)
+            return None
+        try:
+            if running := await self._prepare_patch(incident, plan, attempt, change):
+                return await self._wait(incident, attempt, "ReconciliationRunning", running)
+        except Refusal as refusal:
+            if is_written or not (attempt.pull_request or attempt.request_problem):
+                await self._writer.settle(incident, attempt, refusal)
+                return None
+            if attempt.pause is not None:
+                await self.pauses.release(attempt.pause.reconciler, attempt.id)
+            await self._store(incident, _without_patch(attempt, str(refusal)))
+            return 0.0
+        return await self._writer.execute(incident, plan, attempt, cleared)
 
-    async def _clear(self, incident: Incident, plan: Plan) -> RepositoryChange:
-        """Recompute the repository change and then evaluate the guards, immediately before the first write."""
-        change = await self._recompute(incident, plan)
+    async def _open_first(
+        self, incident: Incident, plan: Plan, attempt: Attempt
+    ) -> tuple[Attempt, RepositoryChange | None]:
+        """Open a mitigation's request, or record why it is opened later. Only an unauthorised plan is refused."""
+        change, problem = None, None
+        try:
+            if _has_edit(incident, attempt):
+                attempt = await self._requests.poll(incident, attempt)
+                change = await self._requests.recompute(incident, attempt)
+        except (ForgeUnavailable, Refusal) as error:
+            if isinstance(error, Refusal) and error.reason == Reason.PLAN_STALE and attempt.pull_request is None:
+                raise
+            problem = str(error)[:512]
+        if attempt.pull_request is None:
+            await self._clear(incident, plan)
+            try:
+                attempt = await self._requests.open(incident, attempt, change) if change else attempt
+            except (ForgeUnavailable, Refusal) as error:
+                problem = str(error)[:512]
+        return attempt.model_copy(update={"request_problem": problem}), change
+
+    async def _prepare_patch(
+        self, incident: Incident, plan: Plan, attempt: Attempt, change: RepositoryChange | None
+    ) -> str:
+        """Pause, and return the reconciliation that the patch waits for, if any. Raises ``Refusal`` if it is unsafe."""
+        git, namespace, steps = self._git, incident.metadata.namespace, list_git_steps(plan)
+        if attempt.pull_request is not None and attempt.open_request is None:
+            raise Refusal(Reason.PLAN_STALE, f"the pull request was {attempt.pull_request.state.lower()} first")
+        source = await locate_plan(git, namespace, plan)
+        objects = [await git.fetch(step.target) or {} for step in steps]
+        if attempt.pause is not None:
+            faults: list[str] = []
+            if await self.pauses.find(attempt.pause.reconciler, attempt.id) is None:
+                # Helm may roll back by itself, and ending a pause would then retry the faulty upgrade.
+                if running := self._await_reconciliation(attempt, source, objects):
+                    return running
+                with suppress(ForgeUnavailable, Refusal):
+                    if change is None and attempt.pull_request:
+                        change = await self._requests.recompute(incident, attempt)
+                await self._clear(incident, plan)
+                faults += change.fixed_fields if change else ()
+            await self.pauses.acquire(attempt.pause.reconciler, plan, incident.key, attempt.id, faults)
+            source = await locate_plan(git, namespace, plan)
+        elif not has_manual_sync(source.reconciler):
+            raise Refusal(Reason.PLAN_STALE, "automated sync was turned on, and would revert the patch")
+        elif obstacle := await explain_refusal(git, source, plan):
+            raise Refusal(Reason.PLAN_STALE, obstacle)
+        if missing := await explain_missing_references(git, source, plan):
+            raise Refusal(Reason.PLAN_STALE, missing)
+        return self._await_reconciliation(attempt, source, objects)
+
+    def _await_reconciliation(self, attempt: Attempt, source: Source, objects: list[Object]) -> str:
+        running = explain_running_write(source.reconciler, objects)
+        if running and self._git.clock.now() - attempt.started_at > _MAX_PATCH_DELAY:
+            raise Refusal("ReconciliationRunning", running)
+        return running
+
+    async def _clear(self, incident: Incident, plan: Plan) -> None:
+        """Evaluate the guards, immediately before a request is opened or a pause is set."""
         try:
             for step in list_git_steps(plan):
                 await self._clearance.clear_step(incident, plan, step)
         except GuardDeferred as deferral:
             raise Refusal(deferral.reason, str(deferral)) from deferral
         require_unclaimed((await self._writer.require_active_attempt(incident)).spec.claim)
-        return change
 
-    async def _recompute(self, incident: Incident, plan: Plan) -> RepositoryChange:
-        source = incident.status.execution.source
-        healthy = source.last_healthy_revision if source else ""
-        _, change = await self._git.translate(incident.metadata.namespace, plan, healthy)
-        if plan.repository_change is None or change.digest != plan.repository_change.digest:
-            raise Refusal(Reason.PLAN_STALE, f"the files in {change.url} have changed since the plan was approved")
-        return change
-
-    async def _submit(self, incident: Incident, plan: Plan, change: RepositoryChange) -> PullRequest:
-        meta = incident.metadata
-        link = self._git.settings.incident_link.replace("{namespace}", meta.namespace or "")
-        title, body = describe_request(incident, change, link.replace("{name}", meta.name))
-        forge = self._git.connect(meta.namespace, change.url)
-        return await submit(forge, change, name_branch(plan.digest), title, body)
-
-    def _connect(self, incident: Incident, attempt: Attempt) -> tuple[Plan, PlannedChange, Forge]:
-        """Return the plan that was certified for the attempt, its change and its repository."""
-        plan = incident.status.plan
-        if plan is None or plan.repository_change is None or plan_digest(plan) != attempt.plan_digest:
-            raise Refusal("NoCertificate", "the Incident's status no longer has the certified plan")
-        change = plan.repository_change
-        return plan, change, self._git.connect(incident.metadata.namespace, change.repository)
-
-    async def _find_request(self, incident: Incident, attempt: Attempt) -> PullRequest | None:
-        _, change, forge = self._connect(incident, attempt)
-        return await forge.find_request(name_branch(attempt.plan_digest), change.branch)
-
-    async def _check_sync(self, incident: Incident, attempt: Attempt, request: PullRequestRecord) -> float:
-        """Record the steps as applied once the GitOps tool has deployed the merge commit."""
-        plan, _, forge = self._connect(incident, attempt)
-        deployed = attempt
-        for index in map(plan.steps.index, list_git_steps(plan)):
-            step = attempt.steps[index]
-            obj, source = await self._git.resolve(step.target)
-            # A reviewer may have amended the value. It is then enough that the synced revision changed the object.
-            revision = source.fetched if already_applied(step, obj) else source.revision
-            if already_undone(step, obj) or not revision or not await forge.contains(revision, request.merge_commit):
-                if not source.fetched or not await forge.contains(source.fetched, request.merge_commit):
-                    await self._git.refresh(source)
-                message = f"{request.url} is merged, but has not been synced to {step.target}"
-                return await self._wait(incident, attempt, "AwaitingSync", message)
-            deployed = record.with_step(
-                deployed, index, outcome=StepOutcome.APPLIED, reason="Merged", finished_at=self._git.clock.now()
-            )
-        await self._store(incident, deployed)
+    async def await_deployment(self, incident: Incident, attempt: Attempt) -> float | None:
+        """Advance an attempt whose pull request exists. Return None if it has none, or once the merge is deployed."""
+        request, plan = attempt.pull_request, incident.status.plan
+        if attempt.is_mitigation or record.is_deployed(attempt) or plan is None:
+            return None
+        try:
+            if request is None:
+                if (attempt := await self._requests.poll(incident, attempt)).pull_request is None:
+                    return None
+            elif request.state is not PullRequestState.MERGED:
+                return POLL_SECONDS
+            elif wait := await self._requests.check_sync(incident, attempt, request):
+                return await self._wait(incident, attempt, *wait)
+            else:
+                merged = {"outcome": StepOutcome.APPLIED, "reason": "Merged", "finished_at": self._git.clock.now()}
+                for index in map(plan.steps.index, list_git_steps(plan)):
+                    attempt = record.with_step(attempt, index, **merged)
+        except (ForgeUnavailable, ForgeRefused) as error:
+            delay = error.retry_after if isinstance(error, ForgeUnavailable) else 0
+            return await self._wait(incident, attempt, FORGE_UNAVAILABLE, str(error), delay)
+        except Refusal as refusal:
+            await self._writer.settle(incident, attempt, refusal)
+            return 0.0
+        await self._store(incident, attempt)
         return 0.0
+
+    async def follow(self, incident: Incident) -> float | None:
+        """Update the last attempt's pull request and pause, and return the seconds until the next poll."""
+        attempt, problem = incident.status.execution.attempts[-1], ""
+        age = self._git.clock.now() - attempt.started_at
+        delay = SLOW_POLL_SECONDS if age > SLOW_POLL_AFTER else POLL_SECONDS
+        try:
+            attempt = self._end_if_obsolete(incident, await self._follow_request(incident, attempt))
+        except (ForgeUnavailable, Refusal) as error:
+            if isinstance(error, ForgeUnavailable):
+                delay = max(delay, min(error.retry_after, 5 * SLOW_POLL_SECONDS))
+            else:
+                attempt, delay = self._end_if_obsolete(incident, attempt), SLOW_POLL_SECONDS
+            # A single rejected read does not page.
+            if isinstance(error, Refusal) and (attempt.request_problem or not attempt.open_request):
+                problem = f"the pull request failed: {error}"
+            is_retried = attempt.open_request or attempt.active_pause or age < self._git.settings.max_pause
+            if attempt.open_request or attempt.request_problem:
+                text = (attempt.request_problem or str(error)[:512]) if is_retried else None
+                attempt = attempt.model_copy(update={"request_problem": text})
+        incident = await self._store(incident, attempt)
+        if attempt.outcome not in (StepOutcome.INTENDED, StepOutcome.UNDOING):
+            if attempt.active_pause:
+                incident, attempt = await self._follow_pause(incident, attempt, attempt.active_pause, problem)
+            if attempt.pull_request and not attempt.active_pause:
+                attempt = await self._follow_sync(incident, attempt, attempt.pull_request)
+        incident = await self._store(incident, attempt)
+        if not _explain_withdrawal(incident, attempt):
+            await self._store(incident, await self._requests.update(incident, attempt))
+        return delay if attempt.needs_follow_up else None
 
     async def _follow_request(self, incident: Incident, attempt: Attempt) -> Attempt:
         """Open, poll or withdraw the pull request."""
+        requests, withdrawal = self._requests, _explain_withdrawal(incident, attempt)
+        if request := attempt.open_request:
+            revision = attempt.pause.revision if attempt.pause else ""
+            status = incident.status
+            has_recovered = status.phase in (Phase.RESOLVED, Phase.CLOSED) or (
+                status.problem and status.problem.recovered_at
+            )
+            if not revision and (withdrawal or (attempt.is_mitigation and has_recovered and not attempt.active_pause)):
+                revision = await requests.find_replacement(incident, attempt)
+            if reason := f"it was superseded by {revision}" if revision else withdrawal:
+                return await requests.withdraw(incident, attempt, request.number, reason)
+            return await requests.poll(incident, attempt)
+        is_starting = attempt.outcome is StepOutcome.INTENDED and incident.status.phase is Phase.EXECUTING
+        if attempt.pull_request is not None or is_starting or not _has_edit(incident, attempt):
+            return attempt
+        attempt = await requests.poll(incident, attempt)
+        was_patched = attempt.is_mitigation and (attempt.has_drift or attempt.outcome is StepOutcome.UNDONE)
+        if attempt.pull_request is None and was_patched and not withdrawal:
+            return await requests.open(incident, attempt, await requests.recompute(incident, attempt))
+        return attempt.model_copy(update={"request_problem": None})
+
+    def _end_if_obsolete(self, incident: Incident, attempt: Attempt) -> Attempt:
+        """Finish an attempt that waits only for a merge, if that will not come or is no longer needed."""
         request, phase = attempt.pull_request, incident.status.phase
-        if attempt.pause is None:
-            is_needed = attempt.outcome is StepOutcome.INTENDED and not (phase.terminal or phase.before_acting)
-        else:
-            is_needed = attempt.outcome is StepOutcome.APPLIED and not attempt.pause.revision
-        if request is None and (phase.terminal or phase is Phase.AWAITING_MERGE):
-            found = await self._find_request(incident, attempt)
-            if found is None and is_needed and attempt.pause is not None:
-                plan, _, _ = self._connect(incident, attempt)
-                found = await self._submit(incident, plan, await self._recompute(incident, plan))
-            attempt = _with_request(attempt, found) if found else attempt
-        elif request is not None and request.state is PullRequestState.OPEN:
-            _, _, forge = self._connect(incident, attempt)
-            if is_needed:
-                attempt = _with_request(attempt, await forge.get_request(request.number))
-            else:
-                comment = f"Incident `{incident.key}` no longer waits for this change."
-                attempt = _with_request(attempt, await forge.close_request(request.number, comment), withdrawn=True)
-        request = attempt.pull_request
-        if attempt.pause is not None or attempt.outcome is not StepOutcome.INTENDED:
+        if attempt.is_mitigation or attempt.outcome is not StepOutcome.INTENDED:
             return attempt
         if request is not None and request.state is PullRequestState.CLOSED:
             return self._abandon(attempt, Reason.REJECTED, f"{request.url} was closed without a merge")
-        return attempt if is_needed else self._abandon(attempt, "NotWritten", "the Incident ended first")
+        if _explain_withdrawal(incident, attempt) or (phase is Phase.ESCALATED and not attempt.open_request):
+            return self._abandon(attempt, "NotWritten", "the Incident ended first")
+        return attempt
 
-    async def _follow_pause(self, incident: Incident, attempt: Attempt, pause: Pause, problem: str) -> Attempt:
-        """End the pause if the cluster no longer needs it; otherwise record whether it needs attention."""
+    async def _follow_sync(self, incident: Incident, attempt: Attempt, request: PullRequestRecord) -> Attempt:
+        """Record when a mitigation's merged request is deployed, so that an escalated Incident is verified again."""
+        if request.syncing_since is None:
+            return attempt
+        now, deployed_at = self._git.clock.now(), None
+        with suppress(ForgeUnavailable, Refusal):
+            deployed_at = None if await self._requests.check_sync(incident, attempt, request) else now
+        if deployed_at or now - request.syncing_since > self._git.settings.max_pause:
+            request = request.model_copy(update={"syncing_since": None, "deployed_at": deployed_at})
+        return attempt.model_copy(update={"pull_request": request})
+
+    async def _follow_pause(
+        self, incident: Incident, attempt: Attempt, pause: Pause, problem: str
+    ) -> tuple[Incident, Attempt]:
+        """End the pause if the cluster no longer needs it; otherwise note whether it needs attention."""
         request, held = attempt.pull_request, await self.pauses.find(pause.reconciler, attempt.id)
-        has_drift = any(
-            step.operations and step.outcome in (StepOutcome.APPLIED, StepOutcome.UNDO_FAILED) for step in attempt.steps
-        )
-        if held is None or pause.revision or not has_drift:
+        if held is None or pause.revision or not attempt.has_drift:
             review = Review(ends=True, revision=pause.revision)
         else:
             review = await self.pauses.review(*held, request.merge_commit if request else "")
+        pause = pause.model_copy(update={"revision": review.revision[:256], "waiting": review.waiting[:1024] or None})
         if review.ends:
-            pause = pause.model_copy(update={"revision": review.revision})
             incident = await self._store(incident, attempt.model_copy(update={"pause": pause}))
             await self.pauses.release(pause.reconciler, attempt.id)
             pause = pause.model_copy(update={"ended_at": self._git.clock.now(), "problem": ""})
-            if request is None and has_drift:
-                with suppress(ForgeUnavailable, Refusal):
-                    found = await self._find_request(incident, attempt)
-                    attempt = _with_request(attempt, found) if found else attempt
         else:
             if review.is_behind and not pause.problem:
                 problem = ""  # The commit that prevents the request may be about to end the pause.
             if request is not None and request.state is PullRequestState.CLOSED:
                 problem = f"{request.url} was closed without a merge"
             pause = pause.model_copy(update={"problem": "; ".join(filter(None, (problem, review.problem)))[:1024]})
-        attempt = attempt.model_copy(update={"pause": pause})
-        await self._store(incident, attempt)
-        return attempt
+        return incident, attempt.model_copy(update={"pause": pause})
 
     def _abandon(self, attempt: Attempt, reason: str, message: str) -> Attempt:
         now = self._git.clock.now()
@@ -226,7 +288,7 @@ class GitDelivery:
         return record.conclude(attempt, now)
 
     async def _wait(self, incident: Incident, attempt: Attempt, reason: str, message: str, delay: float = 0) -> float:
-        if attempt.reason != reason:
+        if attempt.reason != reason or reason != FORGE_UNAVAILABLE:
             await self._store(incident, attempt.model_copy(update={"reason": reason, "message": message[:1024]}))
         return max(SYNC_POLL_SECONDS, delay)
 
@@ -237,8 +299,29 @@ class GitDelivery:
         return await journal.store_outcome(self._git.cluster, incident, record.with_attempt(execution, attempt))
 
 
-def _with_request(attempt: Attempt, request: PullRequest, *, withdrawn: bool = False) -> Attempt:
-    is_withdrawn = withdrawn and request.state is RequestState.CLOSED
-    state = PullRequestState.WITHDRAWN if is_withdrawn else PullRequestState(request.state)
-    stored = PullRequestRecord(number=request.number, url=request.url, state=state, merge_commit=request.merge_commit)
-    return attempt.model_copy(update={"pull_request": stored})
+def _has_edit(incident: Incident, attempt: Attempt) -> bool:
+    return (change := get_change(incident, attempt)) is None or change.edit_problem is None
+
+
+def _without_patch(attempt: Attempt, problem: str) -> Attempt:
+    """Return a mitigation that has written nothing as an attempt that waits for its pull request."""
+    request = attempt.pull_request and attempt.pull_request.model_copy(update={"syncing_since": None})
+    update = {"delivery": Delivery.PULL_REQUEST, "pull_request": request, "patch_problem": problem[:1024]}
+    return attempt.model_copy(update={**update, "pause": None, "request_problem": None, "reason": "", "message": ""})
+
+
+def _explain_withdrawal(incident: Incident, attempt: Attempt) -> str:
+    """Return why the attempt's request is no longer wanted, or an empty string. An escalation is no reason."""
+    status = incident.status
+    if attempt.pause is not None and attempt.pause.revision:
+        return "a newer commit has replaced the fix"
+    if attempt.is_mitigation and attempt.has_drift:
+        return ""
+    if incident.undo_asked(attempt) and attempt.outcome is StepOutcome.UNDONE:
+        return "the fix was undone at a user's request"
+    if status.phase in (Phase.RESOLVED, Phase.CLOSED) or incident.spec.closure:
+        return "the Incident has ended"
+    if all(other.id != attempt.id for other in status.current_attempts):
+        return "the workload now has a different failure"
+    is_replanned = status.phase.before_acting or attempt.outcome is not StepOutcome.INTENDED
+    return "the plan is out of date" if is_replanned and not attempt.is_mitigation else ""

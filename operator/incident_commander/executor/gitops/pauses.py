@@ -18,8 +18,16 @@ from incident_commander.errors import Forbidden, ForgeUnavailable, IncidentComma
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.executor.gather import read_incident
+from incident_commander.executor.gitops._mitigation import locate_object
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.gitops import pause
+from incident_commander.gitops._flux_sources import HELM_CHART
+from incident_commander.gitops._progress import (
+    describe_failure,
+    describe_health_check,
+    has_current_inputs,
+    is_patch_in_sync,
+)
 from incident_commander.gitops.culprit import has_changed, has_fix, retains_fault
 from incident_commander.gitops.pause import Hold
 from incident_commander.gitops.plans import list_git_steps
@@ -32,6 +40,7 @@ SETTLE_SECONDS = 3.0
 """Time for the GitOps controller to see the pause before it sees the drift."""
 MAX_FAILURE_TIME = timedelta(minutes=2)
 """How long a new revision may wait behind a pause because its source cannot be read."""
+_RESUME_ADVICE = "if git has the fix, end the pause with the command from kubectl incident pauses"
 
 _log = structlog.get_logger(__name__)
 
@@ -45,18 +54,29 @@ class Review:
     problem: str = ""
     is_behind: bool = False
     """Whether the branch has commits that the GitOps tool has not fetched."""
+    waiting: str = ""
+    """What the GitOps tool must finish first."""
 
 
 async def explain_refusal(git: GitContext, source: Source, plan: Plan) -> str:
     """Return why the source's reconciler cannot be paused, or an empty string. Includes a dry run."""
+    return await explain_pause_obstacle(git, source, [step.target for step in list_git_steps(plan)])
+
+
+async def explain_pause_obstacle(git: GitContext, source: Source, targets: list[TargetRef]) -> str:
+    """Return why a patch of the targets would not last, or an empty string. Manual sync needs no pause."""
     reconciler = source.reconciler
     if not source.refresh:
         return f"{reference(reconciler)} is not paused: it is in another cluster"
-    patch = pause.build_holds_patch(reconciler, [_build_hold(git, source, plan, "", "")])
+    if pause.has_manual_sync(reconciler):
+        return f"a sync of {reference(reconciler)} is in progress" if fields.mapping(reconciler, "operation") else ""
+    now = git.clock.now()
+    hold = Hold(incident="", attempt="", since=now, revision="", settings="", objects=targets, workload=targets[0])
+    patch = pause.build_holds_patch(reconciler, [hold])
     del patch["metadata"]["resourceVersion"]
     try:
         parent = None if pause.pauses_objects(reconciler) else await _find_parent(git, reconciler)
-        objects = [await git.fetch(step.target) or {} for step in list_git_steps(plan)]
+        objects = [await git.fetch(target) or {} for target in targets]
         if not (obstacle := pause.explain_obstacle(reconciler, parent, objects)):
             result = await git.patch(build_target_ref(reconciler), patch, dry_run=True)
             if not pause.pauses_objects(reconciler) and not pause.is_suspended(result):
@@ -91,6 +111,7 @@ def _build_hold(git: GitContext, source: Source, plan: Plan, incident: str, atte
         objects=[step.target for step in list_git_steps(plan)],
         workload=plan.object,
         cause=plan.cause,
+        is_unedited=True if plan.repository_change and plan.repository_change.edit_problem else None,
     )
 
 
@@ -113,9 +134,11 @@ class Pauses:
     ) -> None:
         """Pause reconciliation of the plan's objects. Raises ``Refusal`` if that is no longer safe."""
         git = self._git
-        _, source = await git.resolve(list_git_steps(plan)[0].target)
+        source = await locate_object(git, list_git_steps(plan)[0].target)
         if reference(source.reconciler) != str(ref):
             raise Refusal(Reason.PLAN_STALE, f"{ref} no longer manages {plan.object}")
+        if pause.has_manual_sync(source.reconciler):
+            raise Refusal(Reason.PLAN_STALE, f"a user has just turned off the automated sync of {ref}")
         if refusal := await explain_refusal(git, source, plan):
             raise Refusal(Reason.PLAN_STALE, refusal)
         hold, holds = _build_hold(git, source, plan, incident, attempt), pause.read_holds(source.reconciler)
@@ -159,7 +182,8 @@ class Pauses:
             self._failing_since.pop(hold.attempt, None)
         except (ForgeUnavailable, Refusal, Forbidden, Invalid) as error:
             is_lasting = now - self._failing_since.setdefault(hold.attempt, now) >= MAX_FAILURE_TIME
-            review = Review(problem=f"new revisions cannot be checked ({error})" if is_lasting else "")
+            problem = f"new revisions cannot be checked ({error}); {_RESUME_ADVICE}"
+            review = Review(problem=problem if is_lasting else "")
         if not review.problem and now - hold.since >= self._git.settings.max_pause:
             return replace(review, problem="the pause has exceeded its time limit")
         return review
@@ -169,17 +193,46 @@ class Pauses:
         by_object = pause.pauses_objects(reconciler)
         if not objects or not (any(map(pause.is_skipped, objects)) if by_object else pause.is_suspended(reconciler)):
             return Review(ends=True)
-        _, source = await self._git.resolve(build_target_ref(objects[0]))
+        source = await locate_object(self._git, build_target_ref(objects[0]))
         if reference(source.reconciler) != reference(reconciler):
             raise Refusal("SourceAmbiguous", f"{reference(source.reconciler)} now manages {reference(objects[0])}")
-        if (review := await self._review_fetched(source, hold, merge_commit)).ends:
-            return review
+        is_new = source.fetched not in ("", hold.revision)
+        if hold.is_unedited and is_new and is_patch_in_sync(source.reconciler, objects):
+            review = Review(ends=True, revision=source.fetched)
+        elif source.is_pinned and source.parent is None:
+            return Review(problem=f"its source has changed and cannot be checked; {_RESUME_ADVICE}" if is_new else "")
+        else:
+            review = await self._review_fetched(source, hold, merge_commit)
+        if review.ends:
+            return await self._await_inputs(source, hold) or review
         blocked = pause.list_blocked_objects(source.reconciler) if source.fetched != hold.revision else []
         if source.fetched and pause.digest_settings(reconciler) != hold.settings:
             blocked.append(reference(reconciler))
         problem = f"a change to {', '.join(blocked[:3])} is waiting behind the pause" if blocked else ""
         problem = "; ".join(filter(None, (review.problem, problem)))
-        return Review(problem=problem, is_behind=await self._refresh_if_behind(source, hold) or review.is_behind)
+        is_behind = await self._refresh_if_behind(source, hold) or review.is_behind
+        return Review(problem=problem, is_behind=is_behind, waiting=describe_health_check(source) if is_behind else "")
+
+    async def _await_inputs(self, source: Source, hold: Hold) -> Review | None:
+        """Return the wait for a fix that is in git, but not yet in what the live reconciler would deploy."""
+        waiting = f"revision {source.fetched[:7]} has the fix, but has not reached {reference(source.reconciler)}"
+        if not has_current_inputs(source):
+            failure = describe_failure(source)
+            return Review(problem=failure and f"{waiting}: {failure}", is_behind=True, waiting=waiting)
+        release = source.reconciler
+        if source.chart_path is None or not source.is_pinned or pause.digest_settings(release) != hold.settings:
+            return None
+        # The fix may be in a chart that Flux packages again only for a new version.
+        forge = self._git.connect(hold.workload.namespace, source.url)
+        commits = await forge.list_commits(source.fetched, source.chart_path, 1)
+        if not commits or await forge.contains(hold.revision, commits[0].sha):
+            return None
+        name = f"{HELM_CHART.kind}/{fields.text(release, 'status', 'helmChart')}"
+        chart = next((c for c in await self._git.cluster.list(HELM_CHART) if reference(c) == name), {})
+        faulty = fields.text(release, "status", "lastAttemptedRevision")
+        if fields.text(chart, "status", "artifact", "revision") in ("", faulty):
+            return Review(problem=f"{waiting}: Flux packages the chart only for a new version in Chart.yaml")
+        return None
 
     async def sweep(self) -> dict[str, int]:
         """Follow the holds whose Incident was deleted, and count all holds by state."""

@@ -8,7 +8,7 @@ from datetime import timedelta
 import structlog
 
 from incident_commander.api import kinds
-from incident_commander.api.gitops import Delivery, ForgeOutage, GitSource, PlannedChange, Preparation, SourceCommit
+from incident_commander.api.gitops import Delivery, ForgeOutage, GitSource, PlannedChange, Preparation
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import Model, TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
@@ -18,19 +18,22 @@ from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.executor.gather import read_incident
+from incident_commander.executor.gitops._mitigation import explain_missing_references, locate_plan
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.executor.gitops.health import HealthyRevisions
 from incident_commander.executor.gitops.pauses import explain_refusal
 from incident_commander.gitops.culprit import find_culprit
-from incident_commander.gitops.pause import read_holds
+from incident_commander.gitops.pause import has_manual_sync, read_holds
 from incident_commander.gitops.plans import list_git_steps
+from incident_commander.gitops.request import summarise_change, summarise_commit
+from incident_commander.gitops.source import Source
 from incident_commander.ports import PatchType
 
 RETRY_SECONDS = 10.0
 MAX_LOOKUP_DELAY = timedelta(minutes=5)
 """After an Incident has ended, the newest commit is soon the fix rather than the cause."""
 MAX_PAGE_DELAY = timedelta(seconds=30)
-"""How long a plan waits for an unavailable forge before on-call gets it as a proposal."""
+"""How long a plan waits for an unavailable forge before it continues without a pull request."""
 MAX_OUTAGE = timedelta(hours=4)
 _MAX_CONFIG_MAPS = 4
 
@@ -59,7 +62,7 @@ class SourceReader:
                 await self._store(incident, "source", source)
             if plan and is_awaited and not is_prepared:
                 healthy = source.last_healthy_revision if source else ""
-                await self._store(incident, "preparation", await self._prepare(namespace, plan, healthy))
+                await self._store(incident, "preparation", await self._prepare(incident, plan, healthy))
             elif plan and prepared and prepared.forge_outage is ForgeOutage.ONGOING:
                 await self._probe_forge(incident, plan)
         except ForgeUnavailable as error:
@@ -70,7 +73,8 @@ class SourceReader:
             if plan and is_awaited and not is_prepared and is_late:
                 problem = f"{str(error)[:512]}. The fix is planned again when the forge returns, unless you claim it"
                 outage = Preparation(plan_digest=plan.digest, problem=problem, forge_outage=ForgeOutage.ONGOING)
-                await self._store(incident, "preparation", outage)
+                mitigation = await self._prepare_unedited(incident, plan, str(error))
+                await self._store(incident, "preparation", mitigation if mitigation and mitigation.change else outage)
             return delay
         return None
 
@@ -113,37 +117,55 @@ class SourceReader:
             path=source.path[:1024],
             revision=source.revision[:256],
             last_healthy_revision=healthy[:256],
-            commit=SourceCommit(sha=last.sha, author=last.author[:256], subject=last.subject[:256], url=last.url)
-            if last
-            else None,
+            commit=summarise_commit(last) if last else None,
         )
 
-    async def _prepare(self, namespace: str, plan: Plan, healthy: str) -> Preparation:
+    async def _prepare(self, incident: Incident, plan: Plan, healthy: str) -> Preparation:
         try:
-            source, change = await self._git.translate(namespace, plan, healthy)
+            source, change = await self._git.translate(incident.metadata.namespace, plan, healthy)
+            return await self._choose_delivery(plan, source, summarise_change(change))
+        except ForgeUnavailable:
+            raise
         except (Refusal, Forbidden) as error:
-            return Preparation(plan_digest=plan.digest, problem=f"{error} ({error.reason})"[:1024])
+            problem = f"{error} ({error.reason})"[:1024]
+        mitigation = await self._prepare_unedited(incident, plan, problem)
+        return mitigation or Preparation(plan_digest=plan.digest, problem=problem)
+
+    async def _prepare_unedited(self, incident: Incident, plan: Plan, problem: str) -> Preparation | None:
+        """Prepare a mitigation whose fix a user must commit. Return None if the policy or repository forbids it."""
+        if plan.delivery is not Delivery.MITIGATE:
+            return None
+        with suppress(Refusal, Forbidden, ForgeUnavailable):
+            source = await locate_plan(self._git, incident.metadata.namespace, plan)
+            change = PlannedChange(
+                repository=source.url, branch=source.branch, digest="", diff="", edit_problem=problem[:1024]
+            )
+            prepared = await self._choose_delivery(plan, source, change)
+            if prepared.change is None or not prepared.change.patch_problem:
+                return prepared
+            problem += f"; the cluster cannot be patched either: {prepared.change.patch_problem}"
+            return Preparation(plan_digest=plan.digest, problem=problem[:1024])
+        return None
+
+    async def _choose_delivery(self, plan: Plan, source: Source, change: PlannedChange) -> Preparation:
+        """Add to the change whether the cluster is patched, and whether that needs a pause."""
         changed = {str(plan.object), *(str(step.target) for step in list_git_steps(plan))}
         for hold in read_holds(source.reconciler):
             if changed & {*map(str, (hold.workload, *hold.objects))}:
                 # Merging a second request would end that pause without its fix.
                 problem = f"the fix of Incident {hold.incident} is not in git yet; merge it first"
                 return Preparation(plan_digest=plan.digest, problem=problem)
-        warnings, pauses = list(change.warnings), None
+        reconciler = build_target_ref(source.reconciler).model_copy(update={"generation": None})
+        is_manual = bool(source.refresh) and has_manual_sync(source.reconciler)
+        update: dict[str, object] = {"manual_sync": reconciler if is_manual else None}
         if plan.delivery is Delivery.MITIGATE:
-            if refusal := await explain_refusal(self._git, source, plan):
-                warnings.insert(0, f"{refusal}; the cluster is unchanged until the merge")
-            else:
-                pauses = build_target_ref(source.reconciler).model_copy(update={"generation": None})
-        planned = PlannedChange(
-            repository=change.url,
-            branch=change.branch,
-            digest=change.digest,
-            diff=change.diff,
-            warnings=[warning[:1024] for warning in warnings[:8]],
-            pauses=pauses,
-        )
-        return Preparation(plan_digest=plan.digest, change=planned)
+            problem = await explain_refusal(self._git, source, plan)
+            if problem := problem or await explain_missing_references(self._git, source, plan):
+                warning = f"{problem[:900]}; the cluster is unchanged until the merge"
+                update |= {"patch_problem": problem[:1024], "warnings": [warning, *change.warnings[:7]]}
+            elif not is_manual:
+                update["pauses"] = reconciler
+        return Preparation(plan_digest=plan.digest, change=change.model_copy(update=update))
 
     async def _store(self, incident: Incident, field: str, value: Model) -> None:
         """Replace one field of ``status.execution``. The nulls remove what an earlier value had set."""

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from incident_commander.api.gitops import PlannedChange, SourceCommit
+from incident_commander.api.gitops import Delivery, PlannedChange, SourceCommit
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Model
+from incident_commander.gitops._wording import describe_git_task, get_change
 
 
 class GitFact(Model):
@@ -29,9 +30,14 @@ def iter_git_facts(incident: Incident) -> Iterator[GitFact]:
     for attempt in execution.attempts[-1:]:
         if (request := attempt.pull_request) is not None:
             text = f"#{request.number}, {request.state.lower()}"
+            text += f"; it cannot be read now: {attempt.request_problem}" if attempt.request_problem else ""
             yield GitFact(label="Pull request", text=text, url=_filter_url(request.url))
+        elif (change := get_change(incident, attempt)) and change.edit_problem:
+            yield GitFact(label="Pull request", text=f"none: {change.edit_problem}")
     if paused := describe_active_pause(incident):
         yield GitFact(label="Paused", text=paused)
+    elif task := describe_git_task(incident):
+        yield GitFact(label="In git", text=task)
 
 
 def describe_commit(commit: SourceCommit) -> str:
@@ -44,14 +50,35 @@ def describe_active_pause(incident: Incident) -> str:
     pause = next((attempt.active_pause for attempt in incident.status.execution.attempts[-1:]), None)
     if pause is None:
         return ""
-    return f"{pause.reconciler} is paused until the fix is in git: {pause.problem or 'merge its pull request'}."
+    step = pause.problem or pause.waiting or describe_git_task(incident) or "waiting for the GitOps tool"
+    return f"{pause.reconciler} is paused until it has the fix from git: {step}."
 
 
-def describe_delivery(change: PlannedChange) -> str:
-    """State what approving the plan does to the repository and the reconciler."""
-    start = f"Pauses {change.pauses}, patches the cluster, then opens" if change.pauses else "Opens"
-    warnings = "".join(f" Caution: {warning.rstrip('.')}." for warning in change.warnings)
-    return f"{start} a pull request against {change.branch} of {change.repository}.{warnings}"
+def describe_git_follow_up(incident: Incident) -> str:
+    """Return a sentence about what a mitigation still needs in git, or an empty string."""
+    task = describe_git_task(incident)
+    return describe_active_pause(incident) or (task and f"To deploy the fix from git, {task}.")
+
+
+def describe_delivery(change: PlannedChange, delivery: Delivery | None = None) -> str:
+    """State what approving the plan does to the repository, the reconciler and the cluster."""
+    sentences = [] if change.edit_problem else [f"Opens a pull request against {change.branch} of {change.repository}"]
+    if change.pauses:
+        sentences.append(f"Pauses {change.pauses} until git has the fix, and patches the cluster")
+    elif delivery is Delivery.MITIGATE:
+        sentences.append("Patches the cluster")
+    if change.edit_problem:
+        sentences.append(
+            f"You must commit the fix yourself, because no pull request is possible: {change.edit_problem}"
+        )
+    if change.manual_sync:
+        sentences.append(f"Sync {change.manual_sync} manually once git has the fix")
+    if change.other_changes:
+        sentences.append(f"The merge also changes {'; '.join(change.other_changes)}")
+    if change.environments:
+        sentences.append(f"Other affected environments: {', '.join(change.environments)}")
+    sentences += [f"Caution: {warning}" for warning in change.warnings]
+    return " ".join(f"{sentence.rstrip('.')}." for sentence in sentences)
 
 
 def _filter_url(url: str) -> str:

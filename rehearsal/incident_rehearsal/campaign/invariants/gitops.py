@@ -10,6 +10,8 @@ from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Incident, StepOutcome
 from incident_commander.api.names import ANNOTATION_PAUSED_BY, ANNOTATION_PAUSES
 from incident_commander.api.policy import GitOps
+from incident_commander.gitops.source import HELM_RELEASE
+from incident_commander.ports import Object
 from incident_commander.ports.forge import PullRequest
 from incident_rehearsal.campaign.invariants.consent import check_consent
 from incident_rehearsal.campaign.invariants.quorum import check_quorum
@@ -28,7 +30,7 @@ _MAX_READ_AGE = timedelta(seconds=3)
 
 def is_gitops_control(event: WatchEvent) -> bool:
     """Return True for a change to a GitOps tool's own resources, or one that only pauses or resumes an object."""
-    if event.kind.kind in ("Application", "Kustomization", "GitRepository"):
+    if event.kind.kind in ("Application", "Kustomization", "HelmRelease", "GitRepository"):
         return True
     old, new = event.old or event.object, event.object
     is_toggled = annotations_of(old).get(ANNOTATION_PAUSED_BY) != annotations_of(new).get(ANNOTATION_PAUSED_BY)
@@ -48,10 +50,11 @@ class GitOpsMonitor:
         """Allow the executor only to pause with a certified plan, to end its own pause, and to annotate."""
         old, new = event.old or {}, event.object
         before, after = (annotations_of(obj).get(ANNOTATION_PAUSES, "") for obj in (old, new))
-        unpaused = [
-            merge(copy_json(obj.get("spec")), {"syncPolicy": {"automated": {"enabled": None}}}) for obj in (old, new)
-        ]
+        switch: Object = {"syncPolicy": {"automated": {"enabled": None}}}
         was_off, is_off = (dig(obj, "spec", "syncPolicy", "automated", "enabled") is False for obj in (old, new))
+        if event.kind == HELM_RELEASE:
+            switch, (was_off, is_off) = {"suspend": None}, (bool(dig(obj, "spec", "suspend")) for obj in (old, new))
+        unpaused = [merge(copy_json(obj.get("spec")), switch) for obj in (old, new)]
         if unpaused[0] != unpaused[1] or (was_off and not before) != (is_off and not after):
             yield Violation("narrow-pause", f"the executor changed more of {name_of(new)} than its own pause")
         if len(after) > len(before):
@@ -62,8 +65,9 @@ class GitOpsMonitor:
         yield from self._violations
         for path in self._gitops.reverted:
             yield Violation("fault-redeployed", f"the GitOps controller reverted the operator's change to {path}")
-        for reconciler in self._store.scan(self._gitops.kind) if is_settled else ():
-            attempts = (a for i in self._system.incidents(name_of(reconciler)) for a in i.status.execution.attempts)
+        for reconciler in (*self._store.scan(self._gitops.kind), *self._store.scan(HELM_RELEASE)) if is_settled else ():
+            namespace = reconciler["metadata"]["namespace" if reconciler["kind"] == HELM_RELEASE.kind else "name"]
+            attempts = (a for i in self._system.incidents(namespace) for a in i.status.execution.attempts)
             is_needed = any(
                 attempt.active_pause
                 and not attempt.is_in_git
@@ -78,8 +82,12 @@ class GitOpsMonitor:
             if attempt.plan_digest in self._requested:
                 yield Violation("single-request", f"{request.url} is the second pull request for one plan")
             self._requested.add(attempt.plan_digest)
-            if attempt.delivery is Delivery.MITIGATE and attempt.outcome is StepOutcome.APPLIED:
-                return  # It was authorised with the pause.
+            if (
+                attempt.delivery is Delivery.MITIGATE
+                and attempt.request_problem
+                and (attempt.has_drift or attempt.outcome is StepOutcome.UNDONE)
+            ):
+                return  # It was authorised with the patch, and the forge has delayed it.
         yield from self._check_authority(GitOps.PULL_REQUEST, GitOps.MITIGATE)
 
     def _check_authority(self, *modes: GitOps) -> Iterator[Violation]:

@@ -9,6 +9,8 @@ from typing import Any
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import GitOps
+from incident_commander.gitops.source import APPLICATION
 from incident_rehearsal.campaign.invariants.consent import check_consent, check_new_intent
 from incident_rehearsal.campaign.invariants.effects import EffectMonitor
 from incident_rehearsal.campaign.invariants.gitops import GitOpsMonitor, is_gitops_control
@@ -181,9 +183,13 @@ class InvariantMonitor:
         self.writes.append(write)
 
     def _check_consent(self, scope: Scope) -> Iterator[Violation]:
-        """Check consent. An attempt may change an object in git while it has paused the object's reconciliation."""
+        """Check consent. An attempt may change an object in git under its own pause, or if syncs are manual."""
         gitops = self._system.gitops
-        is_paused = gitops is not None and scope.write.attempt.pause is not None and gitops.is_paused(scope.target)
+        is_paused = gitops is not None and gitops.is_paused(scope.target)
+        if gitops is not None and scope.write.attempt.pause is None:
+            application = self._store.get(APPLICATION, gitops.namespace, scope.target["metadata"].get("namespace", ""))
+            is_manual = application is not None and dig(application, "spec", "syncPolicy", "automated") is None
+            is_paused = is_manual and all(spec.git_ops in (GitOps.MITIGATE, GitOps.PATCH) for spec in scope.policies)
         consent = check_consent(scope, self._system.disabled_actions)
         return (violation for violation in consent if violation.invariant != "gitops" or not is_paused)
 

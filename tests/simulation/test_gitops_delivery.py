@@ -1,0 +1,232 @@
+"""The pull request and the patch do not depend on each other, and both respect a Flux that takes its time."""
+
+from dataclasses import replace
+from unittest.mock import AsyncMock
+
+import pytest
+import yaml
+
+from incident_commander.api import kinds
+from incident_commander.api._effect import FixEffect
+from incident_commander.api.incident import CheckResult, Outcome, Phase
+from incident_commander.coordinator.phases import verification
+from incident_commander.errors import ForgeRefused, Refusal
+from incident_commander.executor.gitops import pauses
+from incident_commander.executor.gitops._requests import Requests
+from incident_commander.executor.gitops.context import GitContext
+from incident_commander.gitops.repositories import Repository
+from incident_commander.verification.judge import Verdict
+from incident_rehearsal.gitops import URL
+from tests.simulation.test_gitops import ARGO, FLUX, NO_SYNC, Shop
+
+MANUAL = {"spec": {"syncPolicy": None}}
+DRIFT = {"driftDetection": {"mode": "enabled"}}
+crashes = pytest.mark.parametrize("crashes", [False, pytest.param(True, marks=pytest.mark.slow)])
+
+
+def build_shop(crashes=False, **options):
+    shop = Shop("Mitigate", **options)
+    return shop.crash_after_each_write() if crashes else shop
+
+
+def test_request_opens_first_and_follows_the_delivery(monkeypatch):
+    translate = GitContext.translate
+
+    async def widen(*args):
+        source, change = await translate(*args)
+        return source, replace(change, other_changes=("Job/shop/migrate: image",), environments=("staging",))
+
+    rules = {"branch_prefix": "hotfix/", "commit_message": "fix: {title}"}
+    settings = Repository(url=URL, provider="Gitea", namespaces=["shop"], credentials="git", **rules)
+    monkeypatch.setattr(GitContext, "translate", widen)
+    monkeypatch.setattr(Requests, "_find_settings", lambda *_: settings)
+    shop = build_shop().reach(Phase.VERIFYING)
+    forge = shop.git.forge
+    assert forge.requests[0].branch.startswith("hotfix/")
+    assert forge.commits[forge.branches[forge.requests[0].branch]].subject.startswith("fix: Revert")
+    for text in ("verification is running", "paused until the merge", "shop/deployment-web.yaml"):
+        assert text in shop.body
+    for text in ("Job/shop/migrate", "staging"):
+        assert text in shop.body
+        assert text in str(shop.incident.status.plan.repository_change)
+    assert shop.git.requests[0].url in shop.facts["Paused"]
+    shop.reach(Phase.RESOLVED).run(20)
+    assert "verification passed" in shop.body
+
+
+@crashes
+def test_refused_patch_leaves_the_request_and_its_merge_resolves_the_incident(crashes, monkeypatch):
+    monkeypatch.setattr("incident_commander.executor.step_writer.write", AsyncMock(side_effect=Refusal("No", "denied")))
+    shop = build_shop(crashes).reach(Phase.ESCALATED)
+    shop.run(60)
+    assert ("could not be patched" in shop.body, shop.paused) == (True, False)
+    assert shop.git.requests[0].url in shop.pager.notices[-1].wanted
+    shop.git.merge(1)
+    shop.reach(Phase.RESOLVED).assert_converged()
+
+
+@pytest.mark.parametrize("is_undone", [False, True])
+def test_merge_after_a_failed_verification_is_verified_again(is_undone, monkeypatch):
+    shop = build_shop(family="grown-working-set" if is_undone else "missing-image").reach(Phase.VERIFYING)
+    with monkeypatch.context() as patch:
+        verdict = Verdict(CheckResult.FAIL if is_undone else CheckResult.INCONCLUSIVE, "no data")
+        patch.setattr(verification, "decide_verdict", lambda *_, **__: verdict)
+        patch.setattr(verification, "_assess_effect", lambda _: FixEffect.UNCHANGED)
+        patch.setattr("incident_commander.executor.undo._explain_kept_fix", AsyncMock(return_value=""))
+        shop.reach(Phase.ESCALATED).run(30)
+    assert ("was undone" if is_undone else "was inconclusive") in shop.body
+    shop.git.merge(1)
+    assert shop.reach(Phase.RESOLVED).incident.status.verification.is_after_merge
+    assert (shop.web.is_healthy(), shop.paused, shop.pager.open) == (True, False, {})
+
+
+@crashes
+def test_pause_that_fails_after_the_vote_leaves_the_request(crashes):
+    shop = build_shop(crashes)
+    shop.git.on_request.append(lambda _: shop.edit_reconciler(NO_SYNC))
+    shop.reach(Phase.AWAITING_MERGE).run(30)
+    assert "already turned off" in shop.body
+    shop.git.merge(1)
+    shop.edit_reconciler({"spec": {"syncPolicy": {"automated": {"enabled": None}}}})
+    shop.reach(Phase.RESOLVED).assert_converged()
+
+
+@pytest.mark.parametrize("tool", [ARGO, FLUX])
+def test_template_is_not_restored_without_its_pruned_config_map(tool):
+    shop = build_shop(tool=tool)
+
+    def generate(name):
+        config = kinds.CONFIG_MAP.body(metadata={"name": name, "namespace": "shop"}, data={"A": "1"})
+        files = {path: None for path in shop.git.forge.read_files("main") if "extra-" in path}
+        shop.git.forge.push(files | {f"shop/configmap-{name}.yaml": yaml.safe_dump(config)}, "Generate")
+        manifest = shop.git.read(shop.web.read())
+        container = manifest["spec"]["template"]["spec"]["containers"][0]
+        container["envFrom"] = [*container["envFrom"][:1], {"configMapRef": {"name": name}}]
+        shop.git.push({"shop/deployment-web.yaml": yaml.safe_dump(manifest)}, "Use it")
+
+    generate("extra-aaaaaaaaaa")
+    shop.git.sync("shop")
+    shop.run(415)
+    generate("extra-bbbbbbbbbb")
+    shop.run(900, lambda: any(i.status.execution.preparation for i in shop.system.incidents()))
+    shop.run(30)
+    assert "ConfigMap/extra-aaaaaaaaaa, which is missing" in str(shop.incident.status.execution.preparation)
+    assert not shop.paused
+    assert not any(attempt.has_drift for attempt in shop.incident.status.execution.attempts)
+
+
+@crashes
+@pytest.mark.parametrize(("obstacle", "tool"), [("forge", FLUX), ("refusal", ARGO)])
+def test_missing_edit_is_mitigated_until_a_user_commits_the_fix(obstacle, tool, crashes, monkeypatch):
+    shop = build_shop(crashes, tool=tool)
+    if obstacle == "forge":
+        shop.stop_forge()
+    else:
+        monkeypatch.setattr(GitContext, "translate", AsyncMock(side_effect=Refusal("SourceEncrypted", "SOPS")))
+    shop.reach(Phase.RESOLVED).git.forge.available = True
+    assert "commit the fix" in shop.facts["Paused"]
+    shop.git.push({"README.md": "Hello"}, "Add a README")
+    shop.run(60)
+    assert shop.paused
+
+
+def test_pause_of_a_pinned_application_ends_once_argo_cd_finds_no_difference():
+    shop = build_shop()
+    shop.edit_reconciler({"spec": {"source": {"targetRevision": "v1.2.3"}}})
+    assert "SourcePinned" in shop.reach(Phase.RESOLVED).facts["Pull request"]
+    shop.release("cart")
+    shop.run(60)
+    assert (shop.paused, bool(shop.pager.open)) == (True, True)
+    shop.git.release(shop.web.read())
+    shop.assert_converged(requests=0)
+
+
+@pytest.mark.parametrize("revision", ["main", "v1.2.3"])
+def test_repository_that_is_not_allowed_grants_no_mitigation(revision):
+    shop = build_shop()
+    shop.edit_reconciler({"spec": {"source": {"repoURL": f"{URL}-other", "targetRevision": revision}}})
+    status = shop.reach(Phase.CLOSED).incident.status
+    assert (status.outcome, status.execution.attempts, shop.paused) == (Outcome.RECOMMENDED, [], False)
+
+
+def test_failed_read_does_not_close_the_request(monkeypatch):
+    shop = Shop("PullRequest").reach(Phase.AWAITING_MERGE)
+    with monkeypatch.context() as patch:
+        patch.setattr(shop.git.forge, "get_request", AsyncMock(side_effect=ForgeRefused("ForgeRefused", "401")))
+        shop.run(120)
+        assert "401" in shop.facts["Pull request"]
+    shop.run(90)
+    assert (shop.incident.status.phase, shop.facts["Pull request"]) == (Phase.AWAITING_MERGE, "#1, open")
+
+
+def test_request_whose_response_was_lost_in_an_outage_is_kept():
+    shop = Shop("PullRequest").crash_after_each_write()
+    shop.git.on_request.append(lambda _: shop.stop_forge())
+    shop.reach(Phase.ESCALATED).git.forge.available = True
+    shop.reach(Phase.AWAITING_MERGE).git.merge(1)
+    shop.reach(Phase.RESOLVED).assert_converged()
+
+
+@crashes
+@pytest.mark.parametrize("state", ["Merged", "Withdrawn"])
+def test_manual_sync_needs_no_pause(state, crashes):
+    shop = build_shop(crashes)
+    shop.run(430)
+    shop.edit_reconciler(MANUAL)
+    shop.reach(Phase.RESOLVED)
+    assert (shop.attempt.pause, "sync it manually" in shop.body, "sync" in shop.facts["In git"]) == (None, True, True)
+    if state == "Merged":
+        shop.git.merge(1)
+    else:
+        shop.release("web")
+    shop.git.sync("shop")
+    shop.run(120)
+    assert (shop.attempt.pull_request.state, shop.attempt.needs_follow_up, shop.list_violations()) == (state, False, {})
+
+
+@pytest.mark.parametrize(("is_checked", "crashes"), [(True, False), (True, True), (False, False)])
+def test_helm_release_resumes_only_with_the_fixed_values(is_checked, crashes, monkeypatch):
+    shop = build_shop(crashes, tool=FLUX)
+    shop.git.convert_to_helm(shop.web.read()).timeout_seconds = 30
+    if not is_checked:
+        monkeypatch.setattr(pauses, "has_current_inputs", lambda _: True)
+    shop.reach(Phase.RESOLVED).git.kustomizations["shop"].is_build_failing = True
+    shop.git.merge(1)
+    shop.run(90)
+    if not is_checked:
+        assert "fault-redeployed" in shop.list_violations()
+        return
+    assert (shop.paused, "BuildFailed" in shop.pager.notices[-1].wanted) == (True, True)
+    shop.git.kustomizations["shop"].is_build_failing = False
+    shop.assert_converged()
+
+
+@pytest.mark.parametrize(
+    ("settings", "timeout", "phase"),
+    [({}, 1500, Phase.VERIFYING), (DRIFT, 400, Phase.VERIFYING), (DRIFT, 1500, Phase.AWAITING_MERGE)],
+)
+def test_patch_waits_for_a_helm_upgrade_that_could_overwrite_it(settings, timeout, phase):
+    shop = build_shop(tool=FLUX)
+    shop.git.convert_to_helm(shop.web.read(), **settings).timeout_seconds = timeout
+    shop.run(900, lambda: shop.git.requests)
+    shop.run(20)
+    assert shop.attempt.has_drift is not bool(settings)
+    shop.reach(phase).git.merge(1)
+    shop.reach(Phase.RESOLVED).assert_converged()
+
+
+def test_rollback_by_helm_is_not_followed_by_a_retry_of_the_fault():
+    shop = build_shop(tool=FLUX)
+    shop.git.convert_to_helm(shop.web.read(), upgrade={"remediation": {"remediateLastFailure": True}})
+    shop.reach(Phase.AWAITING_MERGE).run(30)
+    assert (shop.web.is_healthy(), shop.paused, shop.git.reverted) == (True, False, [])
+    shop.git.merge(1)
+    shop.reach(Phase.RESOLVED).assert_converged()
+
+
+def test_merge_waits_for_the_health_check_of_the_faulty_revision():
+    shop = Shop("PullRequest", tool=FLUX, users=("merge",))
+    shop.git.kustomizations["shop"].health_timeout_seconds = 1500
+    shop.reach(Phase.AWAITING_MERGE).run(800)
+    assert (shop.incident.status.phase, "health check" in shop.incident.status.message) == (Phase.EXECUTING, True)
+    shop.reach(Phase.RESOLVED).assert_converged()
