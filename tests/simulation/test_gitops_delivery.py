@@ -128,6 +128,8 @@ def test_missing_edit_is_mitigated_until_a_user_commits_the_fix(obstacle, tool, 
     shop.git.push({"README.md": "Hello"}, "Add a README")
     shop.run(60)
     assert shop.paused
+    shop.release("web")
+    shop.assert_converged(requests=0)
 
 
 def test_pause_of_a_pinned_application_ends_once_argo_cd_finds_no_difference():

@@ -22,6 +22,7 @@ from incident_commander.executor.gitops._requests import Requests
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.executor.gitops.pauses import Pauses, Review, explain_refusal
 from incident_commander.executor.step_writer import StepWriter
+from incident_commander.gitops._faults import identify_faults
 from incident_commander.gitops._progress import explain_running_write
 from incident_commander.gitops._wording import get_change
 from incident_commander.gitops.change import RepositoryChange
@@ -130,7 +131,7 @@ class GitDelivery:
                     if change is None and attempt.pull_request:
                         change = await self._requests.recompute(incident, attempt)
                 await self._clear(incident, plan)
-                faults += change.fixed_fields if change else ()
+                faults += change.fixed_fields if change else identify_faults(list(zip(steps, objects, strict=True)))
             await self.pauses.acquire(attempt.pause.reconciler, plan, incident.key, attempt.id, faults)
             source = await locate_plan(git, namespace, plan)
         elif not has_manual_sync(source.reconciler):
