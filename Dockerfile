@@ -15,6 +15,10 @@ RUN python -m venv /tools \
     && /tools/bin/python -m pip install --quiet --no-deps --require-hashes --requirement requirements/image.txt \
     && python -m venv --without-pip /app \
     && /tools/bin/python -m pip --python /app/bin/python install --quiet --no-compile --no-deps --require-hashes --requirement requirements/base.txt
+# Helm and Kustomize, 83 MB, which only the GitOps renderer runs. RENDER_TOOLS=false omits them.
+ARG RENDER_TOOLS=true
+COPY release/render_tools.py release/
+RUN [ "${RENDER_TOOLS}" = false ] || /tools/bin/python -m release.render_tools install /app
 # The console's pages have their own layer, so that a change to the Python code does not rebuild them.
 COPY release/ release/
 COPY console/ console/
@@ -28,7 +32,8 @@ RUN INCIDENT_COMMANDER_REQUIRE_PAGES=1 /tools/bin/python -m pip wheel --quiet --
     && /tools/bin/python -m release.prune /app/lib/python3*/site-packages \
     && /app/bin/python -m compileall -q -x '/(kubernetes/client/models|pygments/lexers|numpy/(f2py|distutils)|dateparser/data|reportlab/graphics)/[_a-z][a-z0-9]' /app/lib \
     && /tools/bin/cyclonedx-py environment --pyproject pyproject.toml --output-reproducible --output-file /app/sbom.cdx.json /app/bin/python \
-    && /tools/bin/python -m release.npm_sbom /app/sbom.cdx.json console/package-lock.json
+    && /tools/bin/python -m release.npm_sbom /app/sbom.cdx.json console/package-lock.json \
+    && { [ "${RENDER_TOOLS}" = false ] || /tools/bin/python -m release.render_tools sbom /app/sbom.cdx.json; }
 
 FROM ${PYTHON_IMAGE}
 ARG PYTHON_IMAGE

@@ -40,6 +40,7 @@ nav:
           - runbooks.md
           - gitops.md
           - gitops-layouts.md
+          - gitops-rendering.md
       - Set up on-call:
           - notifications.md
           - destinations.md

@@ -7,13 +7,14 @@ from pathlib import Path
 import pytest
 
 from incident_commander.adapters._renderer.local import LocalRenderer
+from release.render_tools import HELM, KUSTOMIZE
 from tests.conda import install_packages
 
 
 def install_tools() -> Path:
     with Path(tempfile.gettempdir(), "incident-commander-render-tools.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        return install_packages("kubernetes-helm==4.2.0", "kustomize==5.8.1") / "bin"
+        return install_packages(f"kubernetes-helm=={HELM}", f"kustomize=={KUSTOMIZE}") / "bin"
 
 
 @pytest.fixture(scope="session")

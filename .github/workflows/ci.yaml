@@ -33,6 +33,7 @@ jobs:
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends pgbouncer postgresql prometheus prometheus-alertmanager
           sudo systemctl disable --now pgbouncer postgresql prometheus prometheus-alertmanager
+      - run: echo "$CONDA/condabin" >> "$GITHUB_PATH"
       - run: make test-all
       - run: make test-campaign
   console:

@@ -319,6 +319,17 @@ gitOps:
   pause: false
   # -- Seconds after which a pause pages on-call. The pause stays in effect.
   maxPauseSeconds: 14400
+  renderer:
+    # -- URL prefixes (https, http or oci) from which the renderer may fetch charts and Kustomize bases; see docs/gitops-rendering.md.
+    sources: []
+    # -- ConfigMap whose ca.crt has additional CA certificates for the sources.
+    caConfigMap: ""
+    # -- Number of renderer pods. They run only if gitOps.repositories is set.
+    replicas: 1
+    # -- Resources of the renderer. Each of its two concurrent tool processes may use 512 MiB.
+    resources:
+      requests: {cpu: 50m, memory: 192Mi}
+      limits: {memory: 1536Mi}
 
 changes:
   # -- Enable the change journal: the detection and verification agents record cluster changes and previous values for a day. Each stores up to 2.5 MiB in ConfigMaps in the release namespace.
@@ -527,6 +538,8 @@ networkPolicies:
   traceStoreTo: []
   # -- NetworkPolicyPeers for the executor's egress to gitOps.repositories. Empty allows all destinations.
   forgesTo: []
+  # -- NetworkPolicyPeers for the renderer's egress to gitOps.renderer.sources. Empty allows all destinations.
+  renderSourcesTo: []
   # -- NetworkPolicyPeers for egress to the log store. Empty allows all destinations.
   logStoreTo: []
   # -- NetworkPolicyPeers for the console's egress to the OIDC provider. Empty allows all destinations.
@@ -547,11 +560,13 @@ networkPolicies:
   memoryPorts: []
   # -- A git server's pod ports, in addition to the port in its URL.
   forgePorts: []
+  # -- Pod ports of gitOps.renderer.sources, in addition to the ports in their URLs.
+  renderSourcePorts: []
   # -- The OIDC provider's pod ports, in addition to the port in its URL.
   oidcPorts: []
   # -- A proxy's pod ports, in addition to the port in its URL.
   proxyPorts: []
-  # -- Additional egress rules for all pods.
+  # -- Additional egress rules for all pods except the renderer.
   extraEgress: []
 
 podDisruptionBudgets:
@@ -570,5 +585,5 @@ priorityClassName: ""
 podAnnotations: {}
 # -- Additional labels for all pods.
 podLabels: {}
-# -- Additional environment variables for all containers, as NAME: value.
+# -- Additional environment variables for all containers, as NAME: value. The renderer gets only the proxy variables.
 extraEnv: {}

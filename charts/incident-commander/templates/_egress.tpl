@@ -16,14 +16,22 @@ A policy selects the components in `only`, or all but those in `except`. A desti
 {{- $release := include "incident-commander.selector" . | fromYaml }}
 {{- $ownPods := list (dict "podSelector" (dict "matchLabels" $release)) | toJson }}
 {{- $silences := dict "urls" (list $values.notifications.alertmanagerUrl) "portsValue" "alertmanagerPorts" "peersValue" (empty $values.networkPolicies.alertmanagerTo | ternary "notificationsTo" "alertmanagerTo") "aws" $sigv4 }}
+{{- $dns := dict "ports" (empty (include "incident-commander.openshift" .) | ternary (list 53) (list 53 5353)) "udp" true "peersValue" "dnsTo" }}
+{{- $proxies := list }}
+{{- range $name, $url := $values.extraEnv }}
+{{- if and $url (has (upper $name) (list "HTTP_PROXY" "HTTPS_PROXY")) }}
+{{- $proxies = append $proxies (dict "urls" (list (toString $url)) "portsValue" "proxyPorts" "peersValue" "proxyTo") }}
+{{- end }}
+{{- end }}
 incident-commander:
+  {{- if ($values.gitOps).repositories }}
+  except: [renderer]
+  {{- end }}
   destinations:
-    - {ports: [53{{ if include "incident-commander.openshift" . }}, 5353{{ end }}], udp: true, peersValue: dnsTo}
+    - {{ toJson $dns }}
     - {portsValue: apiServerPorts, peersValue: apiServerTo, entity: kube-apiserver}
-    {{- range $name, $url := $values.extraEnv }}
-    {{- if and $url (has (upper $name) (list "HTTP_PROXY" "HTTPS_PROXY")) }}
-    - {urls: [{{ quote $url }}], portsValue: proxyPorts, peersValue: proxyTo}
-    {{- end }}
+    {{- range $proxies }}
+    - {{ toJson . }}
     {{- end }}
 test:
   only: [test]
@@ -64,6 +72,21 @@ forges:
   only: [{{ $one | default "executor" }}]
   destinations:
     - {urls: [{{ range . }}{{ .apiUrl | default .url | quote }}, {{ end }}], portsValue: forgePorts, peersValue: forgesTo}
+renderer-clients:
+  only: [{{ $one | default "executor" }}]
+  destinations:
+    - ports: [8082]
+      to: [{podSelector: {matchLabels: {{ merge (dict "app.kubernetes.io/component" "renderer") $release | toJson }}}}]
+renderer:
+  only: [renderer]
+  {{- with ($values.gitOps.renderer).sources }}
+  destinations:
+    - {{ toJson $dns }}
+    - {urls: {{ toJson . }}, portsValue: renderSourcePorts, peersValue: renderSourcesTo}
+    {{- range $proxies }}
+    - {{ toJson . }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- with or ($values.traceStore).jaegerUrl ($values.traceStore).tempoUrl }}
 trace-store:
@@ -77,7 +100,7 @@ log-store:
 {{- end }}
 {{- with ($values.tracing).endpoint }}
 tracing:
-  except: [console, detector, investigator, scanner, setup, test]
+  except: [console, detector, investigator, renderer, scanner, setup, test]
   destinations: [{urls: [{{ quote . }}], portsValue: tracingPorts, peersValue: tracingTo}]
 {{- end }}
 {{- if or $values.notifications.urlSecret.name $values.notifications.destinations }}
@@ -141,7 +164,7 @@ investigator:
 {{- $endpoints := list }}
 {{- range compact $urls }}
 {{- $authority := regexReplaceAll "^[A-Za-z0-9]+://" . "" | regexFind "^[^/?#]*" | regexFind "[^@]*$" }}
-{{- $default := get (dict "https://" 443 "postgres://" 5432 "postgresql://" 5432) (regexFind "^[a-z]+://" (lower .)) | default 80 }}
+{{- $default := get (dict "https://" 443 "oci://" 443 "postgres://" 5432 "postgresql://" 5432) (regexFind "^[a-z]+://" (lower .)) | default 80 }}
 {{- $port := regexFind ":[0-9]+$" $authority | trimPrefix ":" | default $default | int }}
 {{- $ports = append $ports $port }}
 {{- $endpoints = append $endpoints (dict "host" (regexReplaceAll ":[^\\]]*$" $authority "") "port" $port) }}

@@ -6,6 +6,7 @@
 env:
   - {name: INCIDENT_COMMANDER_GITOPS_REPOSITORIES, value: {{ toJson . | quote }}}
   - {name: INCIDENT_COMMANDER_GITOPS_CREDENTIALS_DIR, value: /var/run/incident-commander/forges}
+  - {name: INCIDENT_COMMANDER_GITOPS_RENDERER_URL, value: "http://renderer.{{ $.Release.Namespace }}.svc:8082"}
   - {name: INCIDENT_COMMANDER_GITOPS_ARGO_NAMESPACE, value: {{ $.Values.gitOps.argoNamespace | default "argocd" | quote }}}
   - {name: INCIDENT_COMMANDER_GITOPS_MAX_PAUSE_SECONDS, value: {{ $.Values.gitOps.maxPauseSeconds | default 14400 | int | quote }}}
   {{- if and ($.Values.console).enabled $.Values.console.url (not $.Values.allInOne.enabled) }}

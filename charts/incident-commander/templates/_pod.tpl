@@ -191,7 +191,7 @@ securityContext:
 
 {{/* The components that get neither Prometheus' settings and credentials nor egress to it. */}}
 {{- define "incident-commander.withoutPrometheus" -}}
-[{{ if not (.Values.detector).releaseAnalysis }}detector, {{ end }}executor, gateway, setup]
+[{{ if not (.Values.detector).releaseAnalysis }}detector, {{ end }}executor, gateway, {{ if (.Values.gitOps).repositories }}renderer, {{ end }}setup]
 {{- end }}
 
 {{/* Map of env, volumes and mounts for components that query Prometheus; empty for others. Arguments: {root, component}. */}}

@@ -2,11 +2,13 @@
 {{- if $settings.enabled }}
 {{- $release := include "incident-commander.selector" . | fromYaml }}
 {{- $ownPods := list (dict "podSelector" (dict "matchLabels" $release)) }}
+{{- $executor := merge (dict "app.kubernetes.io/component" (ternary "all-in-one" "executor" .Values.allInOne.enabled)) $release }}
 {{- $metricsFrom := $settings.metricsFrom | default list }}
 {{- /* The gateway serves its metrics on the webhook's port. */}}
 {{- $ingress := dict
   "incident-commander" (dict "port" 8081 "from" (and $metricsFrom (concat $metricsFrom $ownPods)))
   "gateway" (dict "port" 8080 "from" (and $settings.alertsFrom (concat ($settings.alertsFrom | default list) $metricsFrom $ownPods)))
+  "renderer" (dict "port" 8082 "from" (list (dict "podSelector" (dict "matchLabels" $executor))))
   "console" (dict "port" 8090 "from" $settings.consoleFrom) }}
 {{- $policies := include "incident-commander.egress" . | fromYaml }}
 {{- $_ := set $policies "gateway" (dict "only" (list (ternary "all-in-one" "gateway" .Values.allInOne.enabled))) }}
@@ -31,7 +33,7 @@ metadata:
 spec:
   podSelector:
     {{- toYaml $selector | nindent 4 }}
-  policyTypes: [{{ if not (hasKey $ingress $name) }}Egress{{ else if $destinations }}Ingress, Egress{{ else }}Ingress{{ end }}]
+  policyTypes: [{{ if not (hasKey $ingress $name) }}Egress{{ else if or $destinations (eq $name "renderer") }}Ingress, Egress{{ else }}Ingress{{ end }}]
   {{- with get $ingress $name }}
   ingress:
     - ports: [{port: {{ .port }}, protocol: TCP}]

@@ -1,0 +1,87 @@
+{{- if (.Values.gitOps).repositories }}
+{{- $settings := .Values.gitOps.renderer | default dict }}
+# The renderer runs tenants' templates. It has its own pod even in all-in-one mode, with no token and no Secret.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: renderer
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "incident-commander.labels" . | nindent 4 }}
+    app.kubernetes.io/component: renderer
+spec:
+  replicas: {{ $settings.replicas | default 1 }}
+  revisionHistoryLimit: 5
+  selector:
+    matchLabels:
+      {{- include "incident-commander.selector" . | nindent 6 }}
+      app.kubernetes.io/component: renderer
+  template:
+    metadata:
+      labels:
+        {{- with .Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- include "incident-commander.labels" . | nindent 8 }}
+        app.kubernetes.io/component: renderer
+      {{- with .Values.podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      {{- set (include "incident-commander.podSettings" . | fromYaml) "automountServiceAccountToken" false | toYaml | nindent 6 }}
+      serviceAccountName: renderer
+      # The pause container then reaps the Helm processes of a killed Kustomize.
+      shareProcessNamespace: true
+      containers:
+        - name: renderer
+          {{- include "incident-commander.containerSettings" . | nindent 10 }}
+          args:
+            - renderer
+            {{- range $settings.sources }}
+            - {{ print "--source=" . | quote }}
+            {{- end }}
+          env:
+            - {name: INCIDENT_COMMANDER_RENDERER_BIND, value: "0.0.0.0:8082"}
+            {{- range $name, $value := .Values.extraEnv }}
+            {{- if and $settings.sources (has (upper $name) (list "HTTP_PROXY" "HTTPS_PROXY" "NO_PROXY")) }}
+            - {name: {{ $name }}, value: {{ quote $value }}}
+            {{- end }}
+            {{- end }}
+            {{- if $settings.caConfigMap }}
+            - {name: SSL_CERT_FILE, value: /var/run/incident-commander/ca/ca.crt}
+            {{- end }}
+          ports:
+            - {name: render, containerPort: 8082}
+          startupProbe: {httpGet: {path: /healthz, port: 8082}, timeoutSeconds: 5, periodSeconds: 2, failureThreshold: 60}
+          livenessProbe: {httpGet: {path: /healthz, port: 8082}, timeoutSeconds: 5, periodSeconds: 15, failureThreshold: 4}
+          readinessProbe: {httpGet: {path: /readyz, port: 8082}, timeoutSeconds: 5, periodSeconds: 5}
+          {{- /* An upgrade with --reuse-values has no defaults for the renderer. */}}
+          resources: {{ $settings.resources | default (dict "requests" (dict "cpu" "50m" "memory" "192Mi") "limits" (dict "memory" "1536Mi")) | toJson }}
+          volumeMounts:
+            - {name: tmp, mountPath: /tmp}
+            {{- if $settings.caConfigMap }}
+            - {name: ca, mountPath: /var/run/incident-commander/ca, readOnly: true}
+            {{- end }}
+      volumes:
+        - {name: tmp, emptyDir: {sizeLimit: 512Mi}}
+        {{- with $settings.caConfigMap }}
+        - {name: ca, configMap: {name: {{ quote . }}}}
+        {{- end }}
+---
+{{ include "incident-commander.serviceAccount" (dict "root" . "component" "renderer") }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: renderer
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "incident-commander.labels" . | nindent 4 }}
+spec:
+  selector:
+    {{- include "incident-commander.selector" . | nindent 4 }}
+    app.kubernetes.io/component: renderer
+  ports:
+    - {name: render, port: 8082, targetPort: render}
+{{- end }}
