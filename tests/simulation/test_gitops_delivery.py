@@ -14,10 +14,13 @@ from incident_commander.errors import ForgeRefused, Refusal
 from incident_commander.executor.gitops import pauses
 from incident_commander.executor.gitops._requests import Requests
 from incident_commander.executor.gitops.context import GitContext
+from incident_commander.gitops.change import RepositoryChange
 from incident_commander.gitops.repositories import Repository
+from incident_commander.ports.forge import FileEdit
 from incident_commander.verification.judge import Verdict
 from incident_rehearsal.gitops import URL
 from tests.simulation.test_gitops import ARGO, FLUX, NO_SYNC, Shop
+from tests.unit.cli.stage import Stage, words
 
 MANUAL = {"spec": {"syncPolicy": None}}
 DRIFT = {"driftDetection": {"mode": "enabled"}}
@@ -92,8 +95,13 @@ def test_pause_that_fails_after_the_vote_leaves_the_request(crashes):
 
 
 @pytest.mark.parametrize("tool", [ARGO, FLUX])
-def test_template_is_not_restored_without_its_pruned_config_map(tool):
+def test_template_is_not_restored_without_its_pruned_config_map(tool, monkeypatch):
     shop = build_shop(tool=tool)
+
+    async def revert_all(git, namespace, plan, healthy):
+        old, new = ({p: t.encode() for p, t in shop.git.forge.read_files(at).items()} for at in ("main", good))
+        edits = (FileEdit(p, old.get(p), new.get(p)) for p in sorted(old | new) if old.get(p) != new.get(p))
+        return (await git.resolve(plan.object))[1], RepositoryChange(URL, "main", tuple(edits))
 
     def generate(name):
         config = kinds.CONFIG_MAP.body(metadata={"name": name, "namespace": "shop"}, data={"A": "1"})
@@ -106,13 +114,15 @@ def test_template_is_not_restored_without_its_pruned_config_map(tool):
 
     generate("extra-aaaaaaaaaa")
     shop.git.sync("shop")
+    good = shop.git.forge.branches["main"]
+    monkeypatch.setattr(GitContext, "translate", revert_all)
     shop.run(415)
     generate("extra-bbbbbbbbbb")
-    shop.run(900, lambda: any(i.status.execution.preparation for i in shop.system.incidents()))
-    shop.run(30)
-    assert "ConfigMap/extra-aaaaaaaaaa, which is missing" in str(shop.incident.status.execution.preparation)
-    assert not shop.paused
-    assert not any(attempt.has_drift for attempt in shop.incident.status.execution.attempts)
+    shop.reach(Phase.AWAITING_MERGE)
+    assert "`ConfigMap/extra-aaaaaaaaaa`, which is missing" in shop.body
+    assert (shop.paused, shop.attempt.has_drift) == (False, False)
+    shop.git.merge(1)
+    shop.reach(Phase.RESOLVED).assert_converged()
 
 
 @crashes
@@ -125,6 +135,9 @@ def test_missing_edit_is_mitigated_until_a_user_commits_the_fix(obstacle, tool, 
         monkeypatch.setattr(GitContext, "translate", AsyncMock(side_effect=Refusal("SourceEncrypted", "SOPS")))
     shop.reach(Phase.RESOLVED).git.forge.available = True
     assert "commit the fix" in shop.facts["Paused"]
+    proposal = Stage.of(shop.incident).run("proposal", shop.incident.metadata.name).out
+    assert ("Helm values" in proposal, "patch: |" in proposal) == (True, True)
+    assert ("git revert" in proposal) is (obstacle != "forge")
     shop.git.push({"README.md": "Hello"}, "Add a README")
     shop.run(60)
     assert shop.paused
@@ -149,6 +162,8 @@ def test_repository_that_is_not_allowed_grants_no_mitigation(revision):
     shop.edit_reconciler({"spec": {"source": {"repoURL": f"{URL}-other", "targetRevision": revision}}})
     status = shop.reach(Phase.CLOSED).incident.status
     assert (status.outcome, status.execution.attempts, shop.paused) == (Outcome.RECOMMENDED, [], False)
+    page = words(Stage.of(shop.incident).run("show", shop.incident.metadata.name).out)
+    assert page.count("no pull request could be prepared") == 1
 
 
 def test_failed_read_does_not_close_the_request(monkeypatch):

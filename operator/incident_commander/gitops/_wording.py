@@ -32,7 +32,7 @@ def get_change(incident: Incident, attempt: Attempt) -> PlannedChange | None:
     return plan.repository_change if plan and plan.digest == attempt.plan_digest else None
 
 
-def describe_git_task(incident: Incident) -> str:
+def describe_git_task(incident: Incident, *, is_brief: bool = False) -> str:
     """Return what a user must still do so that git has a mitigation's fix, or an empty string."""
     attempt = next(iter(incident.status.execution.attempts[-1:]), None)
     if attempt is None or not attempt.is_mitigation:
@@ -41,14 +41,18 @@ def describe_git_task(incident: Incident) -> str:
     manual = change.manual_sync if change else None
     state = request.state if request else None
     if request and state is PullRequestState.OPEN:
-        task = f"review and merge {request.url}"
+        task = "merge the pull request" if is_brief else f"review and merge {request.url}"
     elif request and state is PullRequestState.MERGED:
         return f"sync {manual} manually" if manual and request.syncing_since else ""
     elif attempt.request_problem:
-        task = f"commit the fix, or wait for the pull request ({attempt.request_problem})"
+        task = (
+            "commit the fix"
+            if is_brief
+            else f"commit the fix, or wait for the pull request ({attempt.request_problem})"
+        )
     elif attempt.has_drift and (attempt.active_pause or manual) and state is not PullRequestState.WITHDRAWN:
         command = f"kubectl incident proposal {incident.metadata.name} -n {incident.metadata.namespace}"
-        task = f"commit the fix (`{command}` prints it)"
+        task = "commit the fix" if is_brief else f"commit the fix (`{command}` prints it)"
     else:
         return ""
     return f"{task} and only then sync {manual} manually" if manual else task

@@ -42,7 +42,7 @@ def list_follow_ups(incident: Incident) -> list[str]:
             tasks.append(traits.follow_up.format(get_written_object(step).short_ref))
         if step.helm_release:
             tasks.append(f"correct the values of Helm release {step.helm_release}")
-    if attempt is not None and (task := describe_git_task(incident)):
+    if attempt is not None and (task := describe_git_task(incident, is_brief=True)):
         pause = attempt.active_pause
         tasks.append(f"{task} so that {pause.reconciler.short_ref} resumes" if pause else task)
     return list(dict.fromkeys(tasks))

@@ -34,11 +34,15 @@ def kustomize_patches(plan: Plan) -> str:
     return head + yaml.dump(body, Dumper=_BlockDumper, sort_keys=False, width=100)
 
 
-def describe_source_change(plan: Plan, source: GitSource) -> str:
+def describe_source_change(plan: Plan, source: GitSource | None) -> str:
     """Return YAML comments that locate the proposal in git and list its values, which also suits a Helm chart."""
-    lines = [f"Repository: {' '.join(filter(None, (source.repository, source.branch, source.path)))}"]
+    lines = [f"Repository: {' '.join(filter(None, (source.repository, source.branch, source.path)))}"] if source else []
     steps = [step for step in plan.steps if step.action is ActionName.GITOPS_PROPOSAL]
-    if (commit := source.commit) and any(step.parameters.get("action") in RESTORING_ACTIONS for step in steps):
+    if (
+        source
+        and (commit := source.commit)
+        and any(step.parameters.get("action") in RESTORING_ACTIONS for step in steps)
+    ):
         lines.append(f"Last change: {describe_commit(commit)}")
         lines.append(f"Check it with `git show {commit.sha[:12]}`, and undo it with `git revert {commit.sha[:12]}`.")
     if plan.repository_change and plan.repository_change.diff:

@@ -138,7 +138,9 @@ async def print_proposal(ctx: CommandContext, name: str) -> None:
             f"review the Incident: `{ctx.program} show {name} -n {incident.metadata.namespace}`",
         )
     source = incident.status.execution.source
-    ctx.out.file.write((describe_source_change(plan, source) if plan and source else "") + text)
+    ctx.out.file.write(
+        (describe_source_change(plan, source) if plan and (source or plan.repository_change) else "") + text
+    )
 
 
 async def _restore_proposal(ctx: CommandContext, plan: Plan) -> Plan:
