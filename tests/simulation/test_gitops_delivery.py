@@ -1,5 +1,6 @@
 """The pull request and the patch do not depend on each other, and both respect a Flux that takes its time."""
 
+import asyncio
 from dataclasses import replace
 from unittest.mock import AsyncMock
 
@@ -143,6 +144,12 @@ def test_missing_edit_is_mitigated_until_a_user_commits_the_fix(obstacle, tool, 
     assert shop.paused
     shop.release("web")
     shop.assert_converged(requests=0)
+
+
+def test_repository_that_never_responds_does_not_block_the_mitigation(monkeypatch):
+    monkeypatch.setattr("incident_commander.executor.gitops._mitigation.MAX_READ_SECONDS", 0)
+    monkeypatch.setattr(GitContext, "translate", lambda *_: asyncio.Event().wait())
+    assert "could not be read within" in build_shop().reach(Phase.VERIFYING).facts["Pull request"]
 
 
 def test_pause_of_a_pinned_application_ends_once_argo_cd_finds_no_difference():

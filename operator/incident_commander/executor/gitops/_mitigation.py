@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 
 from incident_commander.actions.value_sources import restore_step
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
-from incident_commander.errors import Refusal
+from incident_commander.errors import ForgeUnavailable, Refusal
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
@@ -26,6 +29,18 @@ from incident_commander.planning.replacement._references import list_missing_ref
 from incident_commander.ports import Object
 
 _HASH_SUFFIX = re.compile(r"-[a-z0-9]{8,}$")
+MAX_READ_SECONDS = 90.0
+"""Below the coordinator's deadline for a repository change."""
+
+
+@asynccontextmanager
+async def limit_repository_read(spent_seconds: float = 0.0) -> AsyncIterator[None]:
+    """Treat a slow forge or renderer as unavailable, so that it cannot block a mitigation."""
+    try:
+        async with asyncio.timeout(MAX_READ_SECONDS - spent_seconds):
+            yield
+    except TimeoutError:
+        raise ForgeUnavailable(f"the repository could not be read within {MAX_READ_SECONDS:g} s") from None
 
 
 async def locate_plan(git: GitContext, namespace: str | None, plan: Plan) -> Source:

@@ -17,7 +17,11 @@ from incident_commander.errors import ForgeRefused, ForgeUnavailable, Refusal
 from incident_commander.executor import journal, record
 from incident_commander.executor.check import Cleared, GuardDeferred
 from incident_commander.executor.clearance import Clearance
-from incident_commander.executor.gitops._mitigation import explain_missing_references, locate_plan
+from incident_commander.executor.gitops._mitigation import (
+    explain_missing_references,
+    limit_repository_read,
+    locate_plan,
+)
 from incident_commander.executor.gitops._requests import Requests
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.executor.gitops.pauses import Pauses, Review, explain_refusal
@@ -98,8 +102,9 @@ class GitDelivery:
         change, problem = None, None
         try:
             if _has_edit(incident, attempt):
-                attempt = await self._requests.poll(incident, attempt)
-                change = await self._requests.recompute(incident, attempt)
+                async with limit_repository_read():
+                    attempt = await self._requests.poll(incident, attempt)
+                    change = await self._requests.recompute(incident, attempt)
         except (ForgeUnavailable, Refusal) as error:
             if isinstance(error, Refusal) and error.reason == Reason.PLAN_STALE and attempt.pull_request is None:
                 raise
@@ -129,7 +134,8 @@ class GitDelivery:
                     return running
                 with suppress(ForgeUnavailable, Refusal):
                     if change is None and attempt.pull_request:
-                        change = await self._requests.recompute(incident, attempt)
+                        async with limit_repository_read():
+                            change = await self._requests.recompute(incident, attempt)
                 await self._clear(incident, plan)
                 faults += change.fixed_fields if change else identify_faults(list(zip(steps, objects, strict=True)))
             await self.pauses.acquire(attempt.pause.reconciler, plan, incident.key, attempt.id, faults)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from datetime import timedelta
 
 import structlog
@@ -18,7 +18,11 @@ from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.executor.gather import read_incident
-from incident_commander.executor.gitops._mitigation import explain_missing_references, locate_plan
+from incident_commander.executor.gitops._mitigation import (
+    explain_missing_references,
+    limit_repository_read,
+    locate_plan,
+)
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.executor.gitops.health import HealthyRevisions
 from incident_commander.executor.gitops.pauses import explain_refusal
@@ -56,19 +60,22 @@ class SourceReader:
         source, prepared = execution.source, execution.preparation
         is_awaited = status.phase is Phase.PLANNING and plan and plan.delivery and not plan.repository_change
         is_prepared = plan and prepared and prepared.plan_digest == plan.digest
+        since = status.timeline[-1].at if status.timeline else now
+        spent = (now - since).total_seconds() if is_awaited else 0.0
+        can_mitigate = plan is None or plan.delivery is Delivery.MITIGATE
         try:
             is_recent = now - (status.finished_at or now) < MAX_LOOKUP_DELAY
-            if source is None and is_recent and (source := await self._find_source(incident)) is not None:
-                await self._store(incident, "source", source)
-            if plan and is_awaited and not is_prepared:
-                healthy = source.last_healthy_revision if source else ""
-                await self._store(incident, "preparation", await self._prepare(incident, plan, healthy))
-            elif plan and prepared and prepared.forge_outage is ForgeOutage.ONGOING:
-                await self._probe_forge(incident, plan)
+            async with limit_repository_read(spent) if can_mitigate else nullcontext():
+                if source is None and is_recent and (source := await self._find_source(incident)) is not None:
+                    await self._store(incident, "source", source)
+                if plan and is_awaited and not is_prepared:
+                    healthy = source.last_healthy_revision if source else ""
+                    await self._store(incident, "preparation", await self._prepare(incident, plan, healthy))
+                elif plan and prepared and prepared.forge_outage is ForgeOutage.ONGOING:
+                    await self._probe_forge(incident, plan)
         except ForgeUnavailable as error:
             _log.warning("The forge is unavailable; will retry", incident=incident.key, error=str(error))
             delay = max(RETRY_SECONDS, error.retry_after)
-            since = status.timeline[-1].at if status.timeline else now
             is_late = self._git.clock.now() + timedelta(seconds=delay) - since > MAX_PAGE_DELAY
             if plan and is_awaited and not is_prepared and is_late:
                 problem = f"{str(error)[:512]}. The fix is planned again when the forge returns, unless you claim it"
