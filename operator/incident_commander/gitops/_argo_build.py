@@ -101,6 +101,7 @@ async def _add_chart(build: Rendering, source: Source, entry: Object, chart: str
         tuple(parameters),
         fields.text(helm, "kubeVersion"),
         (*fields.get_strings(helm, "apiVersions"), *build.api_versions),
+        skip_schema_validation=helm.get("skipSchemaValidation") is True,
     )
     await build.add_chart(request)
 

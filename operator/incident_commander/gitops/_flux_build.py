@@ -109,6 +109,9 @@ async def render_release(build: Rendering, source: Source, lookup: Lookup) -> No
         tuple(parameters),
         api_versions=build.api_versions,
         post_renderers=tuple(fields.mapping(item, "kustomize") for item in fields.items(spec, "postRenderers")),
+        # Secrets are not read, so values that the schema requires may be missing.
+        skip_schema_validation=fields.mapping(spec, "upgrade").get("disableSchemaValidation") is True
+        or any(item.get("kind") == "Secret" for item in fields.items(spec, "valuesFrom")),
     )
     await build.add_chart(request)
 

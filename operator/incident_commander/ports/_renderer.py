@@ -47,6 +47,7 @@ class HelmRequest:
     api_versions: tuple[str, ...] = ()
     post_renderers: tuple[Mapping[str, Any], ...] = field(default=(), repr=False)
     """Kustomizations without ``resources``, applied to the output in order."""
+    skip_schema_validation: bool = False
     tool: Literal["helm"] = "helm"
 
 

@@ -189,7 +189,8 @@ async def test_kustomize_components_charts_and_remote_references(client, site):
     site.publish(
         {
             "1.2.0": pack(
-                build_chart("print .Values.a .Capabilities.KubeVersion.Minor") | {"values.schema.json": "false"}
+                build_chart("print .Values.a .Capabilities.KubeVersion.Minor")
+                | {"values.schema.json": json.dumps({"$ref": f"{site.url}/private"})}
             )
         }
     )
@@ -328,6 +329,16 @@ async def test_links_and_schema_references_are_not_followed(client, site, tmp_pa
     files = build_chart('.Files.Get "link"') | {"values.schema.json": json.dumps({"$ref": f"{site.url}/private"})}
     site.publish({"1.2.0": pack(files, {"link": tmp_path / "outside"})})
     assert await render(client, {}, site.request_chart()) == {"app": ""}
+
+
+@needs_landlock
+async def test_values_schema_is_enforced_unless_it_is_outside(client, tmp_path):
+    schema = tmp_path / "schema.json"
+    schema.write_text('{"required": ["absent"]}')
+    files = build_chart() | {"values.schema.json": schema.read_text()}
+    await expect_refusal(client, files, HELM, INVALID, "absent")
+    assert await render(client, files, HelmRequest("", "web", "shop", skip_schema_validation=True))
+    assert await render(client, files | {"values.schema.json": json.dumps({"$ref": schema.as_uri()})}, HELM)
 
 
 async def test_plugins_flags_and_environment_are_unavailable(client, monkeypatch):

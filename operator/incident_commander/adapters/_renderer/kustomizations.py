@@ -22,7 +22,6 @@ from incident_commander.adapters._renderer.files import (
     mount_files,
     read_document,
     resolve_path,
-    select_directory,
     unpack_archive,
 )
 from incident_commander.gitops.documents import Node, replace_scalar
@@ -76,10 +75,6 @@ class Localizer:
             archive = await self.charts.fetch(repository, name, version)
             self.files |= mount_files(directory, await asyncio.to_thread(unpack_archive, archive))
             check_size(self.files)
-        # Kustomize cannot pass --skip-schema-validation to Helm.
-        for path in select_directory(self.files, directory):
-            if posixpath.basename(path) == "values.schema.json":
-                del self.files[f"{directory}/{path}"]
 
     async def _fetch(self, directory: str, reference: str, *, is_base: bool) -> str:
         """Download a file or a repository, and return the referenced path."""

@@ -6,7 +6,8 @@ import asyncio
 import json
 import re
 import shutil
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -99,11 +100,15 @@ class LocalRenderer:
             f"values/{index}/{re.sub('[^A-Za-z0-9.-]', '_', name)}": content
             for index, (name, content) in enumerate(values)
         }
-        flags = [f"--namespace={request.namespace}", "--skip-tests", "--skip-schema-validation"]
+        flags = [f"--namespace={request.namespace}", "--skip-tests"]
         flags += [*(f"--values={path}" for path in copies), *map(_format_parameter, request.parameters)]
         flags += _format_versions("--", request)
         inputs = mount_files("chart", chart) | copies
-        return await self._sandbox.run(inputs, "helm", "template", *flags, "--", request.release_name, "./chart")
+        flags += ["--", request.release_name, "./chart"]
+        if self._sandbox.has_landlock and not request.skip_schema_validation:  # A $ref can name any file.
+            with _ignore_unloadable_schema():
+                return await self._sandbox.run(inputs, "helm", "template", *flags)
+        return await self._sandbox.run(inputs, "helm", "template", "--skip-schema-validation", *flags)
 
     async def _run_kustomize(self, files: dict[str, bytes], request: KustomizeRequest) -> bytes:
         directory = resolve_path(_CHECKOUT, request.path)
@@ -112,7 +117,21 @@ class LocalRenderer:
         if self._sandbox.has_landlock:  # Without it, only Kustomize's own restrictions confine reads.
             flags += ["--load-restrictor=LoadRestrictionsNone", "--enable-helm"]
             flags += [f"--helm-command={self._sandbox.tools / 'helm'}", *_format_versions("--helm-", request)]
+        with _ignore_unloadable_schema():
+            return await self._sandbox.run(files, "kustomize", "build", *flags, f"./{directory}")
+        # Kustomize cannot pass --skip-schema-validation to Helm.
+        files = {path: content for path, content in files.items() if not path.endswith("/values.schema.json")}
         return await self._sandbox.run(files, "kustomize", "build", *flags, f"./{directory}")
+
+
+@contextmanager
+def _ignore_unloadable_schema() -> Iterator[None]:
+    """Suppress Helm's error for a values schema whose ``$ref`` the sandbox denies."""
+    try:
+        yield
+    except RenderRefusal as refusal:
+        if "failing loading" not in str(refusal):
+            raise
 
 
 def _read_values(files: Files, root: str, path: str) -> tuple[str, bytes]:
