@@ -39,6 +39,7 @@ nav:
           - rehearse.md
           - runbooks.md
           - gitops.md
+          - gitops-checks.md
           - gitops-layouts.md
           - gitops-rendering.md
       - Set up on-call:
@@ -135,6 +136,7 @@ nav:
       - runbooks/alerts/IncidentCommanderPauseOverdue.md
       - runbooks/alerts/IncidentCommanderPollingFailing.md
       - runbooks/alerts/IncidentCommanderPrometheusUnreachable.md
+      - runbooks/alerts/IncidentCommanderRepositoryAccess.md
       - runbooks/alerts/IncidentCommanderQueueStuck.md
       - runbooks/alerts/IncidentCommanderReconcilesCrashing.md
       - runbooks/alerts/IncidentCommanderRightsMissing.md

@@ -95,7 +95,15 @@ OPERATIONS = Dashboard(
                     "Fixes that are not in git yet (incident-commander pauses).",
                     Unit.SHORT,
                     [Target(most(incidents.GITOPS_PAUSES, ("state",)), "{{state}}")],
-                    width=24,
+                    width=12,
+                    stack=True,
+                ),
+                Panel(
+                    "Repository access",
+                    "GitOps repositories by the state of their credentials.",
+                    Unit.SHORT,
+                    [Target(most(incidents.GITOPS_REPOSITORIES, ("state",)), "{{state}}")],
+                    width=12,
                     stack=True,
                 ),
                 Panel(

@@ -124,6 +124,10 @@
   labels: {state: Orphaned}
   fires: ['incident_commander_gitops_pauses{state="Orphaned"} 0x40 1x20']
   quiet: ['incident_commander_gitops_pauses{state="Overdue"} 0x60', 'incident_commander_gitops_pauses{state="Active"} 2x60']
+- alert: IncidentCommanderRepositoryAccess
+  labels: {state: Rejected}
+  fires: ['incident_commander_gitops_repositories{state="Rejected"} 0x20 1x40']
+  quiet: ['incident_commander_gitops_repositories{state="Unavailable"} 0x45 1x15', 'incident_commander_gitops_repositories{state="Valid"} 2x60']
 - alert: IncidentCommanderNotificationsFailing
   labels: {result: Failed}
   fires: ['incident_commander_notifications_total{result="Failed"} 0+1x60', 'incident_commander_notifications_total{result="Sent"} 0+1x60']

@@ -275,6 +275,14 @@ groups:
           runbook_url: docs/runbooks/alerts/IncidentCommanderPauseOverdue.md
           summary: GitOps reconciliation is still paused for a fix that is not in git.
           description: "{{ $value }} pauses are {{ $labels.state }}. Run kubectl incident pauses."
+      - alert: IncidentCommanderRepositoryAccess
+        expr: max by (state) (incident_commander_gitops_repositories{state!="Valid"}) > 0
+        for: 18m
+        labels: {severity: warning}
+        annotations:
+          runbook_url: docs/runbooks/alerts/IncidentCommanderRepositoryAccess.md
+          summary: The executor cannot open pull requests, or its token expires soon.
+          description: "Access to {{ $value }} repositories is {{ $labels.state }}. Run kubectl incident doctor -n NAMESPACE."
       - alert: IncidentCommanderNotificationsFailing
         expr: sum by (result) (increase(incident_commander_notifications_total{result!="Sent"}[15m])) > 0
         for: 5m

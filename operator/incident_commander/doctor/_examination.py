@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import partial
 
@@ -11,6 +11,7 @@ from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.doctor import cluster_checks, inhibition, monitoring_checks, series
+from incident_commander.doctor._gitops import WorkloadChecks, read_workload_checks
 from incident_commander.doctor._preview.gather import WORKLOAD_KINDS, Preview, preview_namespace
 from incident_commander.doctor._prometheus import PrometheusReader
 from incident_commander.doctor._setup.discovery import discover_stack
@@ -33,6 +34,7 @@ class Examination:
     facts: Facts
     setup: Setup | None = None
     preview: Preview | Unread | None = None
+    write_back: WorkloadChecks | Unread = field(default_factory=dict)
 
 
 async def examine_cluster(
@@ -58,7 +60,10 @@ async def examine_cluster(
         access = await choose_prometheus_access(cluster, facts, wanted, facts.prometheus)
         prometheus = PrometheusReader(web, facts.prometheus, access, facts.cluster_labels)
     return Examination(
-        facts, setup, await read(partial(preview_namespace, cluster, facts, wanted.workload_namespace, prometheus))
+        facts,
+        setup,
+        await read(partial(preview_namespace, cluster, facts, wanted.workload_namespace, prometheus)),
+        await read(partial(read_workload_checks, cluster, facts, wanted.workload_namespace)),
     )
 
 

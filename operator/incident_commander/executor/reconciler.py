@@ -84,7 +84,7 @@ class Executor:
             self._cluster, clock, self.ledger, self.claims, self._gate, namespace, disabled, history
         )
         self._step_writer = StepWriter(self._cluster, clock, self._clearance, self._telemetry)
-        git = GitContext(self._cluster, clock, self._settings.gitops)
+        git = self.git = GitContext(self._cluster, clock, self._settings.gitops)
         self.sources = SourceReader(git)
         self.delivery = GitDelivery(git, self._clearance, self._step_writer)
         self.wake: Callable[[str, str], None] | None = None

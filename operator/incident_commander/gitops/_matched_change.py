@@ -43,7 +43,8 @@ async def edit_by_matching(source: Source, head: Tree, intents: Sequence[Intent]
 async def _require_applied(head: Tree, source: Source, obj: Object) -> None:
     applied = await take_snapshot(await head.checkout(source.revision), source, obj)
     if not applied.layers:
-        raise Refusal("SourceUnknown", f"no manifest in {source.path or '.'} declares {reference(obj)}")
+        location = "git" if source.pin else source.path or "."
+        raise Refusal("SourceUnknown", f"no manifest in {location} declares {reference(obj)}")
     if not is_same_definition(applied.layers, (await take_snapshot(head, source, obj)).layers):
         raise Refusal("SourceChanged", f"the branch has a newer change to {reference(obj)} that is not deployed yet")
 

@@ -18,7 +18,7 @@ from incident_commander.api.names import ANNOTATION_PAUSED_BY, ANNOTATION_PAUSES
 from incident_commander.consensus.canonical import compute_digest
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
-from incident_commander.gitops.source import APPLICATION, HELM_RELEASE, KUSTOMIZATION
+from incident_commander.gitops.source import APPLICATION, APPLICATION_SET, HELM_RELEASE, KUSTOMIZATION
 from incident_commander.ports import Object
 
 RECONCILER_KINDS = {kind.kind: kind for kind in (APPLICATION, KUSTOMIZATION, HELM_RELEASE)}
@@ -124,13 +124,28 @@ def explain_obstacle(reconciler: Object, parent: Object | None, objects: Sequenc
     if fields.mapping(reconciler, "operation"):
         return "a sync is in progress and would overwrite the fix"
     if parent is not None and not pauses_objects(reconciler) and not _keeps_pause(parent, reconciler):
-        return f"{reference(parent)} manages it and would undo the pause"
+        return f"{reference(parent)} manages it and would undo the pause; {_advise_on_parent(parent, reconciler)}"
     return ""
+
+
+def _locate_switch(child: Object) -> str:
+    return "/spec/syncPolicy/automated/enabled" if child["kind"] == APPLICATION.kind else "/spec/suspend"
+
+
+def _advise_on_parent(parent: Object, child: Object) -> str:
+    switch = _locate_switch(child)
+    return {
+        KUSTOMIZATION.kind: f"remove {switch} from the manifest in git",
+        APPLICATION.kind: f"add {switch} to the parent's ignoreDifferences, with the sync option"
+        " RespectIgnoreDifferences=true",
+        APPLICATION_SET.kind: f"add {switch} to its ignoreApplicationDifferences, and the label {LABEL_PAUSED} and"
+        f" the annotation {ANNOTATION_PAUSES} to its preservedFields",
+    }.get(parent["kind"], "no setting prevents that")
 
 
 def _keeps_pause(parent: Object, child: Object) -> bool:
     """Return True if the parent is known to leave the pause and its record in place."""
-    switch = "/spec/syncPolicy/automated/enabled" if child["kind"] == APPLICATION.kind else "/spec/suspend"
+    switch = _locate_switch(child)
     if parent["kind"] == KUSTOMIZATION.kind:  # Server-side apply resets only the fields that git declares.
         path = [f"f:{name}" for name in switch.split("/")[1:]]
         applied = (e for e in fields.items(child, "metadata", "managedFields") if e.get("operation") == "Apply")

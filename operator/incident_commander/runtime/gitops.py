@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from incident_commander.adapters.telemetry.gauges import PauseGauge
+from incident_commander.adapters.telemetry.gauges import PauseGauge, RepositoryGauge
 from incident_commander.errors import ConfigurationError
+from incident_commander.executor.gitops._probe import ReadinessProbe
 from incident_commander.executor.gitops.context import GitOpsSettings
 from incident_commander.executor.reconciler import Executor
 from incident_commander.ports._renderer import Renderer
@@ -66,8 +67,9 @@ def add_gitops(process: Process, executor: Executor, lease: LeaseHold) -> None:
     """Add the work queues. Without repositories, they only report that none is configured."""
     is_configured = process.settings.gitops_repositories is not None
     interest = source_interest if is_configured else preparation_interest
-    process.add("executor-sources", executor.sources.reconcile, interest, lease)
-    process.add("executor-git", executor.reconcile, git_interest, lease)
+    probe = ReadinessProbe(executor.git, RepositoryGauge(process.registry, lease.is_held).show)
+    process.add("executor-sources", probe.yield_to(executor.sources.reconcile), interest, lease)
+    process.add("executor-git", probe.yield_to(executor.reconcile), git_interest, lease)
     gauge = PauseGauge(process.registry, lease.is_held)
 
     async def sweep() -> float:
@@ -78,3 +80,4 @@ def add_gitops(process: Process, executor: Executor, lease: LeaseHold) -> None:
     if is_configured:
         process.repeat("executor-pauses", sweep, lease)
         process.repeat("executor-revisions", executor.sources.healthy.record, lease)
+        process.repeat("executor-checks", probe.step, lease)

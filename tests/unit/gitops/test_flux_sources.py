@@ -13,7 +13,7 @@ MONOREPO = {"@git/apps/base/**": "base/", "@git/apps/prod/**": "prod/"}
 
 
 class Flux:
-    """A cluster in which every object is called shop/web."""
+    """A cluster whose objects are called shop/web by default."""
 
     def __init__(self):
         self.objects = []
@@ -23,7 +23,7 @@ class Flux:
 
     def add(self, kind, spec, child=None, name="web", **status):
         if child:
-            child["metadata"]["labels"] = {f"{kind.group}/name": "web", f"{kind.group}/namespace": "shop"}
+            child["metadata"]["labels"] = {f"{kind.group}/name": name, f"{kind.group}/namespace": "shop"}
             status["inventory"] = {"entries": [{"id": f"shop_web_g_{child['kind']}"}]}
         self.objects.append(kind.body(metadata={"name": name, "namespace": "shop"}, spec=spec, status=status))
         return self.objects[-1]
@@ -43,7 +43,7 @@ class Flux:
         return [obj for obj in self.objects if obj["kind"] == kind.kind]
 
     async def get(self, kind, namespace, name):
-        return (await self.list(kind))[0]
+        return next(obj for obj in await self.list(kind) if obj["metadata"]["name"] == name)
 
     async def resolve(self):
         return await resolve_source(self, self.web)

@@ -17,6 +17,7 @@ from incident_commander.adapters.telemetry.gauges import (
     Council,
     IncidentGauges,
     PauseGauge,
+    RepositoryGauge,
 )
 from incident_commander.adapters.telemetry.instruments.catalogue import CATALOGUE, CHAPTERS
 from incident_commander.adapters.telemetry.instruments.instrument import Instrument
@@ -40,6 +41,7 @@ def everything() -> CollectorRegistry:
     AgentGauges(registry)
     BreakerGauge(registry)
     PauseGauge(registry, lambda: True)
+    RepositoryGauge(registry, lambda: True)
     PredictionGauge(registry)
     ScannerMetrics(registry)
     ReleaseMetrics(registry)

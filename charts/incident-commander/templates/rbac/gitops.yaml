@@ -7,6 +7,10 @@ metadata:
   labels:
     {{- include "incident-commander.labels" . | nindent 4 }}
 rules:
+  # Publish dry-run results for doctor. The admission policy executor-gitops-events-only allows no other Event.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create, patch]
   # Find a workload's source, record the last healthy revision, refresh, pause and resume.
   - apiGroups: [argoproj.io]
     resources: [applications]
@@ -15,6 +19,10 @@ rules:
   - apiGroups: [argoproj.io]
     resources: [applicationsets]
     verbs: [get]
+  # Find the workloads for the dry run.
+  - apiGroups: [argoproj.io]
+    resources: [rollouts]
+    verbs: [list]
   # As for Applications.
   - apiGroups: [helm.toolkit.fluxcd.io]
     resources: [helmreleases]

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-from prometheus_client import CollectorRegistry
+from prometheus_client import CollectorRegistry, Gauge
 
 from incident_commander.adapters.telemetry.instruments import consensus, incidents
 from incident_commander.adapters.telemetry.instruments.instrument import OPEN_PHASES
@@ -101,16 +101,30 @@ class BreakerGauge:
                 self._tripped.labels(state).set(now)
 
 
-class PauseGauge:
-    """The number of GitOps pauses by state. A former leader reports zero, since its counts are stale."""
+class _LeaderGauge:
+    """Counts by state. A former leader reports zero, since its counts are stale."""
 
-    def __init__(self, registry: CollectorRegistry, is_leader: Callable[[], bool]) -> None:
-        self._gauge = incidents.GITOPS_PAUSES.make(registry)
+    def __init__(self, gauge: Gauge, is_leader: Callable[[], bool]) -> None:
+        self._gauge = gauge
         self._is_leader = is_leader
 
     def show(self, state: str, count: int) -> None:
         """Update the count of one state."""
         self._gauge.labels(state).set_function(lambda: count if self._is_leader() else 0)
+
+
+class PauseGauge(_LeaderGauge):
+    """The number of GitOps pauses by state."""
+
+    def __init__(self, registry: CollectorRegistry, is_leader: Callable[[], bool]) -> None:
+        super().__init__(incidents.GITOPS_PAUSES.make(registry), is_leader)
+
+
+class RepositoryGauge(_LeaderGauge):
+    """The number of repositories by the state of their credentials."""
+
+    def __init__(self, registry: CollectorRegistry, is_leader: Callable[[], bool]) -> None:
+        super().__init__(incidents.GITOPS_REPOSITORIES.make(registry), is_leader)
 
 
 def _unix(at: datetime | None) -> float:

@@ -71,7 +71,8 @@ def examine_cluster(
     Before installation, finds Prometheus, Alertmanager, Grafana and Argo CD or Flux, and prints chart values and the
     helm install command. INCIDENT_COMMANDER_PROMETHEUS_URL is then the default for --prometheus-url.
 
-    With -n and an application's namespace, shows each workload's policy, its alerts and what would block a fix.
+    With -n and an application's namespace, shows each workload's policy, its alerts and what would block a fix. With
+    git write-back, also shows the last check of the token and push rules, and what can be edited and paused.
 
     Checks versions, CRDs, RBAC, admission policies, heartbeats, keys, clock skew, the gateway and its token,
     Prometheus, kube-state-metrics, the Alertmanager route, the console and language models, and suggests a fix for each

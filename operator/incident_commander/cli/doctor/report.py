@@ -15,6 +15,7 @@ from rich.text import Text
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
+from incident_commander.cli.doctor._gitops import print_workload_checks
 from incident_commander.cli.doctor._preview import PreviewPrinter
 from incident_commander.cli.doctor._setup import DEFAULT_VALUES_FILE, print_setup, write_values
 from incident_commander.cli.options import Output, PageOutput
@@ -24,6 +25,7 @@ from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import Session, create_console, fail
 from incident_commander.doctor import cluster_checks, install_checks, monitoring_checks
 from incident_commander.doctor._examination import Examination, check_before_installation, examine_cluster
+from incident_commander.doctor._gitops import check_write_back
 from incident_commander.doctor.facts import Facts, Unread
 from incident_commander.doctor.finding import Finding, Verdict, unknown
 from incident_commander.doctor.inputs import DoctorOptions
@@ -104,9 +106,13 @@ def run_doctor(
             unknown("Workloads", preview.message, "check the namespace, and your read access to it and to policies")
         )
         preview = None
+    findings += check_write_back(result.write_back, now := facts.server_time or facts.now)
+    write_back = {} if isinstance(result.write_back, Unread) else result.write_back
     command = setup.format_command(str(wanted.values_file or DEFAULT_VALUES_FILE), kubeconfig, context) if setup else ""
     if output in (PageOutput.TABLE, PageOutput.WIDE):
         console.print(report(facts, findings, wide=output is PageOutput.WIDE))
+        if write_back:
+            print_workload_checks(console, write_back, now, wide=output is PageOutput.WIDE)
         if preview:
             PreviewPrinter(console, preview, wide=output is PageOutput.WIDE).print()
         if setup and (wanted.values_file or wanted.image or not preview):
@@ -120,6 +126,8 @@ def run_doctor(
             data["install"] = {"components": setup.components, "values": setup.values, "command": command}
         if preview:
             data["preview"] = json.loads(json.dumps(asdict(preview)))  # YAML cannot represent enums.
+        if write_back:
+            data["gitOps"] = {name: check.to_json() if check else None for name, check in write_back.items()}
         print_data(console, data, Output(output))
     return ExitCode.DONE if is_healthy(findings) else ExitCode.NO
 

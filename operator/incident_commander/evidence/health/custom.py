@@ -103,7 +103,7 @@ def _is_retained_canary(pod: Object, rollout: Object) -> bool:
         return False
     if fields.mapping(rollout, "spec", "strategy", "canary", "trafficRouting"):
         return fields.integer(status, "canary", "weights", "canary", "weight") == 0
-    return fields.value(status, "blueGreen", "activeSelector") == stable
+    return bool(stable) and fields.text(status, "blueGreen", "activeSelector") == stable
 
 
 def _awaits_replacement(pod: Object, rollout: Object) -> bool:

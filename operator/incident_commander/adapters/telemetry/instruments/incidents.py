@@ -201,6 +201,12 @@ GITOPS_PAUSES = gauge(
     "Pauses of GitOps reconciliation. Overdue ones exceed the time limit, and Orphaned ones have no Incident.",
     state=("Active", "Overdue", "Orphaned"),
 )
+GITOPS_REPOSITORIES = gauge(
+    "gitops_repositories",
+    Source.EXECUTOR,
+    "Repositories by the state of their credentials, checked every 15 minutes. Expiring means within 14 days.",
+    state=("Valid", "Expiring", "Rejected", "Unavailable"),
+)
 NAMESPACE_BREAKERS = gauge(
     "namespace_circuit_breakers",
     Source.EXECUTOR,
