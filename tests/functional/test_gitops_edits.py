@@ -6,7 +6,10 @@ import textwrap
 
 import pytest
 import yaml
+from aiohttp import web
+from aiohttp.test_utils import TestServer
 
+from incident_commander.adapters._renderer.local import LocalRenderer
 from incident_commander.api.plan import ActionName
 from incident_commander.gitops._dry_run import check_editable
 from incident_commander.gitops.culprit import find_culprit
@@ -331,3 +334,68 @@ async def test_the_dry_run_names_the_file_or_the_obstacle(create):
     site = create(chart("tag: '2'", LIMITS, "web:{{ .Values.tag }}"))
     image, limit = await check_editable(site.forge, await resolve_source(site, site.web), site.web, site.tools)
     assert (image.files, limit.files, "chart template" in limit.problem) == (("prod/values.yaml",), (), True)
+
+
+def declare(create, files, sources):
+    """Return a site whose Application, with these sources, is declared by a parent."""
+    child = {"kind": "Application", "metadata": {"name": "shop"}, "spec": {"sources": sources}}
+    site = create(files | {"apps/shop.yaml": yaml.safe_dump(child, allow_unicode=True)})
+    site.application["spec"] = yaml.safe_load(site.bad["apps/shop.yaml"])["spec"]
+    site.track(site.application, "root", {"source": {"repoURL": URL, "path": "apps", "targetRevision": "main"}})
+    return site
+
+
+@pytest.fixture
+async def charts(render_tools):
+    """Serve versions 1.0.0 and 2.0.0 of a chart, and yield their URL and a site factory."""
+    entries = [{"name": "web", "version": f"{n}.0.0", "urls": [f"web-{n}.0.0.tgz"]} for n in "12"]
+    served = {"index.yaml": yaml.safe_dump({"apiVersion": "v1", "entries": {"web": entries}}).encode()}
+    for n in "12":
+        files = chart("ram: 128Mi", "{limits: {memory: {{ .Values.ram }}}}", f"web:{n}", "web")
+        served[f"web-{n}.0.0.tgz"] = pack(files | {"web/Chart.yaml": METADATA.replace("1", n)})
+
+    async def respond(request):
+        return web.Response(body=served[request.match_info["name"]])
+
+    app = web.Application()
+    app.router.add_get("/{name}", respond)
+    async with TestServer(app) as server:
+        url = str(server.make_url("/"))
+        yield url, lambda files: RenderedSite(files, LocalRenderer(render_tools, sources=[url]))
+
+
+@slow
+@pytest.mark.parametrize(
+    ("version", "values", "step"), [("«1|2».0.0", "", ROLLBACK), ("2.x", "«ram: 256Mi\n|»", RAISE)]
+)
+async def test_a_remote_chart_is_pinned_back_or_overridden(charts, version, values, step):
+    url, create = charts
+    entry = {"repoURL": url, "chart": "web", "targetRevision": version, "helm": {"valueFiles": ["$git/env.yaml"]}}
+    site = declare(create, {"env.yaml": f"a: 1\n{values}"}, [entry, {"repoURL": URL, "ref": "git"}])
+    change = await site.check_fix(step)
+    assert change.is_rendered
+    assert await site.ends_pause(change.fixed_fields, site.good)
+
+
+@slow
+async def test_a_dependency_is_reverted_with_its_lock_file(charts):
+    url, create = charts
+    dependencies = f"dependencies:\n- name: web\n  repository: {url}\n  version: «1|2».0.0\n"
+    files = {"prod/Chart.yaml": METADATA + dependencies, "prod/Chart.lock": dependencies + "digest: sha256:«a|b»\n"}
+    assert (await create(files).check_fix(ROLLBACK)).is_rendered
+
+
+@slow
+async def test_a_chart_at_a_tag_is_rendered_from_that_commit(create):
+    entry = {"repoURL": URL, "path": "prod", "targetRevision": "v1.0.0", "helm": {"valueFiles": ["$git/env.yaml"]}}
+    site = create(chart() | {"env.yaml": f"a: 1\n«{OVERRIDE}|»"})
+    site.application["spec"] = {"sources": [entry, {"repoURL": URL, "ref": "git"}]}
+    site.sync["revisions"] = [site.healthy, site.push(chart(resources=LIMITS))]
+    await site.check_fix(RAISE)
+
+
+@slow
+async def test_a_random_field_in_the_plan_is_no_drift(create):
+    site = create(chart(image="web:«1|2»", extra="          workingDir: /{{ randAlpha 9 }}\n"))
+    change = await site.check_fix(roll_back({"image": "web:1", "workingDir": "/a"}, {"workingDir": "/b"}))
+    assert not await site.ends_pause(change.fixed_fields, {"prod/values.yaml": DEFAULTS + "a: 1"})

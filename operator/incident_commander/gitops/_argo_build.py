@@ -17,6 +17,7 @@ from incident_commander.gitops.tree import Tree
 from incident_commander.ports import Object
 from incident_commander.ports._renderer import HelmRequest, KustomizeRequest, Parameter, RemoteChart
 
+_PINNED = ".pinned/"
 _KUSTOMIZE_KEYS = (
     "namePrefix",
     "nameSuffix",
@@ -30,10 +31,10 @@ _KUSTOMIZE_KEYS = (
 
 async def render_application(build: Rendering, source: Source) -> None:
     """Add the objects of each source to the build."""
-    application, tree = build.reconciler, build.tree
+    application = build.reconciler
     build.namespace = fields.text(application, "spec", "destination", "namespace") or build.namespace
     for entry in list_application_sources(application):
-        url, path = fields.text(entry, "repoURL"), join_path("", fields.text(entry, "path"))
+        url = fields.text(entry, "repoURL")
         if "plugin" in entry:
             raise Refusal("SourceAmbiguous", f"{reference(application)} renders its manifests with a plugin")
         if entry.get("chart") or url.startswith("oci://"):
@@ -42,7 +43,8 @@ async def render_application(build: Rendering, source: Source) -> None:
         if "ref" in entry and not entry.get("path"):
             continue
         if not is_in_branch(source, entry):
-            raise NotRenderable(f"{reference(application)} also reads another repository or revision")
+            entry = await _mount_pinned(build, source, entry)
+        tree, path = build.checkout, join_path("", fields.text(entry, "path"))
         names = (".argocd-source.yaml", f".argocd-source-{fields.name(application)}.yaml")
         for override in await build.read_manifests([p for n in names if (p := join_path(path, n)) in tree.files]):
             entry = merge_values(entry, override)
@@ -52,6 +54,29 @@ async def render_application(build: Rendering, source: Source) -> None:
             await _add_chart(build, source, entry, path)
         else:
             build.add(await build.read_manifests(list_argo_manifests(tree, path, entry)))
+
+
+async def _mount_pinned(build: Rendering, source: Source, entry: Object) -> Object:
+    """Add the commit of a source that is pinned within the repository, and return the source with its paths there."""
+    pin, status = fields.text(entry, "targetRevision"), fields.mapping(build.reconciler, "status")
+    commits = {pin: pin}
+    # The Application's status records the commit that a tag resolved to.
+    for sync in (*fields.items(status, "history"), fields.mapping(status, "sync")):
+        declared = fields.mapping(sync, "comparedTo") or (
+            source.reconciler["spec"] if sync == status.get("sync") else sync
+        )
+        revisions = fields.get_strings(sync, "revisions") or [fields.text(sync, "revision")]
+        for other, revision in zip(list_application_sources({"spec": declared}), revisions, strict=False):
+            if other.get("repoURL") == entry.get("repoURL"):
+                commits[fields.text(other, "targetRevision")] = revision
+    root = _PINNED + commits[pin]
+    mounted = entry | {"targetRevision": source.branch, "path": f"{root}/{join_path('', fields.text(entry, 'path'))}"}
+    if not is_in_branch(source, mounted) or not re.fullmatch(r"[0-9a-f]{40}", commits[pin]):
+        raise NotRenderable(f"{reference(build.reconciler)} also reads another repository or an unknown revision")
+    build.pinned |= {f"{root}/{path}": blob for path, blob in (await build.tree.checkout(commits[pin])).files.items()}
+    if files := fields.get_strings(entry, "helm", "valueFiles"):
+        mounted["helm"] = entry["helm"] | {"valueFiles": [re.sub("^/", f"/{root}/", name) for name in files]}
+    return mounted
 
 
 def list_value_files(tree: Tree, source: Source, application: Object, entry: Object) -> list[str]:
@@ -78,18 +103,18 @@ async def _add_chart(build: Rendering, source: Source, entry: Object, chart: str
     for name in fields.get_strings(helm, "valueFiles"):
         if "://" in name or ((ref := refs.get(name.partition("/")[0])) and not is_in_branch(source, ref)):
             raise NotRenderable(f"{reference(application)} reads a values file from outside the branch")
-    files = list_value_files(build.tree, source, application, entry)
-    missing = [path for path in files if path not in build.tree.files]
+    files = list_value_files(build.checkout, source, application, entry)
+    missing = [path for path in files if path not in build.checkout.files]
     if missing and not helm.get("ignoreMissingValueFiles"):
         raise InvalidSource("SourceUnreadable", f"{missing[0]} is not a regular file in the repository")
-    build.value_files += files
+    build.value_files += [path for path in files if not path.startswith(_PINNED)]
     parameters = [
         Parameter(fields.text(p, "name"), _expand(_read_text(p), application, entry), bool(p.get("forceString")))
         for p in fields.items(helm, "parameters")
     ]
     for item in fields.items(helm, "fileParameters"):
         build.paths.add(path := join_path(fields.text(entry, "path"), fields.text(item, "path")))
-        content = await build.tree.read_bytes(path) or b""
+        content = await build.checkout.read_bytes(path) or b""
         parameters.append(Parameter(fields.text(item, "name"), content.decode(errors="replace"), force_string=True))
     inline = dump_json(helm["valuesObject"]) if helm.get("valuesObject") else fields.text(helm, "values")
     request = HelmRequest(

@@ -58,7 +58,8 @@ class Runner:
             raise NotRenderable("no renderer is installed")
         settings = [getattr(request, name, ()) for name in ("values", "post_renderers")]
         settings += [parameter.value for parameter in getattr(request, "parameters", ())]
-        key = hashlib.sha256(repr((sorted(files.items()), request, settings)).encode()).digest()
+        blobs = sorted((path, hashlib.sha256(content).digest()) for path, content in files.items())
+        key = hashlib.sha256(repr((blobs, request, settings)).encode()).digest()
         if key in self._results and not is_fresh:
             return self._results[key]
         self._count += 1
@@ -107,6 +108,13 @@ class Rendering:
     """The kinds of such objects that could not be read."""
     package_version: str = ""
     """The chart's version, if Flux ignores changes to ``paths`` until the version changes."""
+    pinned: dict[str, str] = field(default_factory=dict)
+    """The blobs of the tags and commits that sources are pinned to, under one directory each. They are not edited."""
+
+    @property
+    def checkout(self) -> Tree:
+        """The tree together with the pinned files."""
+        return replace(self.tree, files={**self.tree.files, **self.pinned}) if self.pinned else self.tree
 
     def iter_builds(self) -> Iterator[Rendering]:
         """Yield this build and those that configure it."""
@@ -139,17 +147,17 @@ class Rendering:
 
     async def read_manifests(self, paths: Sequence[str]) -> list[Object]:
         """Return the maps in YAML files."""
-        self.paths.update(paths)
-        await self.tree.read_many(paths)
+        self.paths |= self.tree.files.keys() & paths
+        await self.checkout.read_many(paths)
         try:
-            documents = [node for path in paths for node in await self.tree.read_documents(path)]
+            documents = [node for path in paths for node in await self.checkout.read_documents(path)]
         except Refusal as refusal:
             raise InvalidSource(refusal.reason, str(refusal)) from refusal
         return [node.value for node in documents if isinstance(node.value, dict)]
 
     async def run_kustomize(self, directory: str, overrides: Object, resources: Sequence[str] = ()) -> list[Object]:
         """Build a directory after editing its kustomization, as both GitOps tools do, or generating one."""
-        path = find_kustomization(self.tree, directory)
+        path = find_kustomization(self.checkout, directory)
         declared = await self.read_manifests([path]) if path else []
         spec = dict(declared[0]) if declared else {"resources": [relate(name, directory) for name in resources]}
         overrides = {key: value for key, value in overrides.items() if value}
@@ -160,7 +168,7 @@ class Rendering:
                 spec[key] = kept + [item for item in value if item not in kept]
             else:
                 spec[key] = merge_values(spec.get(key), value)
-        inputs = Inputs(self.tree, {path})
+        inputs = Inputs(self.checkout, {path})
         await inputs.add_references(Node(path, (), spec), directory)
         files = await self._read(inputs)
         if overrides or not path:
@@ -195,15 +203,15 @@ class Rendering:
         return next(dumps, declared)
 
     async def _read_chart(self, request: HelmRequest) -> dict[str, bytes]:
-        inputs = Inputs(self.tree)
+        inputs = Inputs(self.checkout)
         if isinstance(request.chart, str):
             await inputs.add_chart(request.chart)
         inputs.named.update(request.value_files)
         return await self._read(inputs)
 
     async def _read(self, inputs: Inputs) -> dict[str, bytes]:
-        self.paths |= inputs.paths
-        return await self.tree.read_many(inputs.paths) if self.runner.renderer else {}
+        self.paths |= inputs.paths & self.tree.files.keys()
+        return await self.checkout.read_many(inputs.paths) if self.runner.renderer else {}
 
 
 def dump_json(value: object) -> str:

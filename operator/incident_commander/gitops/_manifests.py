@@ -54,6 +54,8 @@ class Manifests:
 
     base: Rendering
     """The build of the tree that was opened."""
+    views: list[Source]
+    """The source under each name of its branch. The default branch is also ``HEAD``."""
 
     def __init__(self, tools: Tools, source: Source, namespace: str) -> None:
         self.tools, self.source = tools, source
@@ -69,6 +71,10 @@ class Manifests:
 
     async def open(self, tree: Tree, *, is_applied: bool = True) -> Rendering:
         """Render the first tree. If it is the applied one, settings that only live reconcilers have are retained."""
+        names = {"", await tree.forge.get_default_branch()}
+        self.views = (
+            [replace(self.source, branch=name) for name in names] if self.source.branch in names else [self.source]
+        )
         self.source = await self._attach_parents(self.source, tree, is_applied, 0)
         self.base = await self._render(self.source, tree)
         return self.base
@@ -113,14 +119,32 @@ class Manifests:
         if unchecked := self._subtract(old, new).keys() - self._checked:
             # Rendering the base again after the others also reveals values that depend on the time.
             self._checked |= unchecked
-            again = await self._render(self.source, self.base.tree, is_fresh=True)
-            first, second = self.base.objects.keys(), again.objects.keys()
-            for key in first - second:
-                prefixes = (posixpath.commonprefix([key.name, other.name]) for other in second - first)
-                self._random_names.add(key._replace(name=max(prefixes, key=len, default="").rpartition("-")[0]))
-            self._random_fields |= self._subtract(self.base, again).keys()
-            self._stable_names = first & second
+            await self.detect_random_values()
         return self._subtract(old, new)
+
+    async def detect_random_values(self) -> None:
+        """Render the base again, and record the fields and object names that differ."""
+        again = await self._render(self.source, self.base.tree, is_fresh=True)
+        first, second = self.base.objects.keys(), again.objects.keys()
+        self._stable_names = first & second
+        for key in first - second:
+            prefixes = (posixpath.commonprefix([key.name, other.name]) for other in second - first)
+            self._random_names.add(key._replace(name=max(prefixes, key=len, default="").rpartition("-")[0]))
+        self._random_fields |= self._subtract(self.base, again).keys()
+
+    def require_settings_applied(self, build: Rendering) -> None:
+        """Raise ``Refusal`` if the build's new settings come from a reconciler that has not applied them yet.
+
+        ``Source.fetched`` already waits for the parent that ``resolve_source`` found.
+        """
+        sources = [source for _, source in self._live.values() if source]
+        if all(_find_setting(build, key) == _find_setting(self.base, key) for key in self._live):
+            sources = []
+        if self.source.parent and build.reconciler != self.base.reconciler:
+            sources.append(self.source.parent)
+        for source in sources:
+            if source.revision != self.source.fetched:
+                raise Refusal("SourceChanged", f"{identify(source.reconciler)} has not applied the new revision yet")
 
     def _subtract(self, old: Rendering, new: Rendering) -> Differences:
         before, after = self._collect(old), self._collect(new)
@@ -178,7 +202,7 @@ class Manifests:
     async def _look_up(self, build: Rendering, key: Identity) -> Object | None:
         """Read a reconciler's setting from the tree if it is declared there, or else from the cluster."""
         build.settings.add(key)
-        if obj := next((other.objects[key] for other in build.iter_builds() if key in other.objects), None):
+        if obj := _find_setting(build, key):
             return obj
         if key not in self._live:
             obj = await self._fetch(key)
@@ -209,8 +233,12 @@ class Manifests:
         if self.tools.cluster is not None:
             with suppress(Refusal):
                 source = await resolve_source(self.tools.cluster, obj, self.tools.argo_namespace)
-                return source if is_same_branch(self.source, source.url, source.branch) else None
+                return source if any(is_same_branch(view, source.url, source.branch) for view in self.views) else None
         return None
+
+
+def _find_setting(build: Rendering, key: Identity) -> Object | None:
+    return next((other.objects[key] for other in build.iter_builds() if key in other.objects), None)
 
 
 def _rebase(live: Any, old: Any, new: Any) -> Any:

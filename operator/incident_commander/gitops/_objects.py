@@ -34,6 +34,9 @@ _API_DEFAULTS: dict[str | int, tuple[object, ...]] = {
     "terminationMessagePolicy": ("File",),
     "timeoutSeconds": (1,),
 }
+_CLUSTER_SCOPED = re.compile(
+    r"Cluster(Role\w*|Issuer)|\w+(Class|WebhookConfiguration)|Namespace|CustomResourceDefinition"
+)
 _OMITTED_IF_ZERO = re.compile(r"readOnly|host[A-Z]\w+|initialDelaySeconds|stdin|tty")
 
 
@@ -50,7 +53,10 @@ class Identity(NamedTuple):
 
 def identify(obj: Object, namespace: str = "") -> Identity:
     """Return an object's identity. ``namespace`` applies if the object has none."""
-    return Identity(fields.text(obj, "kind"), fields.namespace(obj) or namespace, fields.name(obj))
+    kind = fields.text(obj, "kind")
+    return Identity(
+        kind, "" if _CLUSTER_SCOPED.fullmatch(kind) else fields.namespace(obj) or namespace, fields.name(obj)
+    )
 
 
 def strip_hash(name: str) -> str:

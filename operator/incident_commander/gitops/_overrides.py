@@ -11,6 +11,7 @@ from incident_commander.gitops._build import Rendering
 from incident_commander.gitops._inputs import (
     MANIFEST_SUFFIXES,
     find_kustomization,
+    is_chart,
     is_template,
     parse_valid_documents,
     read_valid_documents,
@@ -40,7 +41,9 @@ async def iter_value_overrides(
     slots.sort(key=lambda slot: (slot.value is None and len(slot.keys) > 1, -_count_shared_keys(slot, values)))
     # A wrapper chart's values file comes before inline values that would have to be created.
     position = sum(slot.value is not None or len(slot.keys) == 1 for slot in slots)
-    slots[position:position] = [await _read_root(tree, defaults)] if defaults else []
+    slots[position:position] = (
+        [await _read_root(tree, defaults)] if isinstance(request.chart, str) and is_chart(tree, request.chart) else []
+    )
     edits = [(slot, values) for slot in slots]
     if parent and key.kind == HELM_RELEASE.kind:
         edits += await _list_new_patches(parent, key, {"spec": {"values": values}})

@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 import posixpath
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from incident_commander.errors import Forbidden, ForgeRefused, NotFound
 from incident_commander.evidence.kube import fields
@@ -24,7 +24,7 @@ from incident_commander.gitops._inputs import (
     read_valid_documents,
 )
 from incident_commander.gitops._manifests import Manifests
-from incident_commander.gitops._objects import Identity, identify
+from incident_commander.gitops._objects import Identity, identify, merge_values
 from incident_commander.gitops.kustomize import KUSTOMIZATION_FILES
 from incident_commander.gitops.pause import RECONCILER_KINDS
 from incident_commander.gitops.source import (
@@ -56,9 +56,9 @@ class _Reader:
 class Readers:
     """The environments of a branch, other than the one that is being fixed."""
 
-    def __init__(self, manifests: Manifests, build: Rendering, branches: Collection[str]) -> None:
+    def __init__(self, manifests: Manifests, build: Rendering) -> None:
         self._manifests, self._build, self._tree = manifests, build, build.tree
-        self._views = [replace(manifests.source, branch=branch) for branch in branches]
+        self._views = manifests.views
         self._own = {identify(other.reconciler) for other in build.iter_builds()}
         self._live: list[Object] = []
         self._others: list[_Reader] = []
@@ -70,15 +70,21 @@ class Readers:
             with suppress(NotFound, Forbidden):
                 self._live += await cluster.list(kind) if (cluster := self._manifests.tools.cluster) else []
         declarations = await self._find_declarations()
+        pending = {key: obj for build in self._build.iter_builds() for key, obj in build.objects.items()}
+        known = set(map(identify, self._live))
+        self._live += [
+            merge_values(obj, {"metadata": {"namespace": key.namespace}})
+            for key, obj in pending.items()
+            if key.kind in RECONCILER_KINDS and key not in known
+        ]
         own = [await self._follow(build.reconciler) for build in self._build.iter_builds()]
         self._others = [await self._follow(obj) for obj in self._live if identify(obj) not in self._own]
         declared = [await self._follow(obj, path) for path, obj in declarations]
         live, inputs = [*own, *self._others], self._build.list_inputs()
         for reader in declared:
             # One declaration describes the live reconciler. A second one belongs to another cluster.
-            is_repeated = sum(_is_same(reader, other) for other in declared) > 1 and reader.file not in inputs
-            is_patched = reader.file in inputs and any(_has_same_name(reader, other) for other in own)
-            if is_repeated or not (is_patched or any(_is_same(reader, other) for other in live)):
+            is_repeated = sum(_is_same(reader, other) for other in declared) > 1
+            if reader.file not in inputs and (is_repeated or not any(_is_same(reader, other) for other in live)):
                 self._others.append(reader)
         if self._is_complete:
             await self._add_undeclared({*inputs, *(path for other in self._others for path in other.inputs.paths)})
@@ -95,10 +101,11 @@ class Readers:
         is_values = any(path in build.value_files for build in self._build.iter_builds())
         readers = [r for r in self._others if path in r.inputs.named or (path in r.inputs.bundled and not is_values)]
         names = {reader.name for reader in readers}
-        if path not in self._build.paths:  # The file configures the reconciler, and so its namesakes too.
+        if path not in self._build.paths:  # The file configures the reconciler, and so its counterparts too.
             own = identify(self._build.reconciler)
-            children = (Identity(*child) for reader in readers for child in list_resources(reader.reconciler))
-            names |= {str(child) for child in children if (child.kind, child.name) == (own.kind, own.name)}
+            for reader in readers:
+                children = [Identity(*child) for child in list_resources(reader.reconciler) if child[0] == own.kind]
+                names |= {str(child) for child in children if child.name == own.name or len(children) == 1}
         is_local = is_values or path.startswith(f"{self._manifests.source.path}/")
         return sorted(names) + ([] if self._is_complete or is_local else [UNKNOWN_READERS])
 
@@ -106,8 +113,7 @@ class Readers:
         """Return the other environments that read an edited file, or whose settings the edit changes."""
         names = {name for path in self._tree.list_changed(edited.tree) for name in self.list_file_readers(path)}
         changed = {key for key, _ in await self._manifests.compare(self._build, edited)}
-        rendered = {key: obj for build in self._build.iter_builds() for key, obj in build.objects.items()}
-        for key, obj in ({identify(obj): obj for obj in self._live} | rendered).items():
+        for key, obj in ((identify(obj), obj) for obj in self._live):
             spec = fields.mapping(obj, "spec")
             refs = [*fields.items(spec, "valuesFrom"), *fields.items(spec, "postBuild", "substituteFrom")]
             refs.append(fields.mapping(spec, "chartRef"))
@@ -200,13 +206,9 @@ class Readers:
         return not is_pinned and any(is_same_branch(view, url, branch) for view in self._views)
 
 
-def _has_same_name(first: _Reader, second: _Reader) -> bool:
-    a, b = identify(first.reconciler), identify(second.reconciler)
-    return (a.kind, a.name) == (b.kind, b.name)
-
-
 def _is_same(first: _Reader, second: _Reader) -> bool:
-    return first.inputs.named == second.inputs.named and _has_same_name(first, second)
+    a, b = identify(first.reconciler), identify(second.reconciler)
+    return (a.kind, a.name, first.inputs.named) == (b.kind, b.name, second.inputs.named)
 
 
 def _iter_reconcilers(document: Object) -> Iterator[Object]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 
@@ -52,10 +52,8 @@ class Draft:
     environments: list[str] = field(default_factory=list)
 
 
-async def edit_by_rendering(
-    tools: Tools, source: Source, head: Tree, branches: Collection[str], intents: Sequence[Intent]
-) -> Draft:
-    """Edit the head of a branch, which has the names ``branches``. Raises ``Refusal``, including ``NotRenderable``."""
+async def edit_by_rendering(tools: Tools, source: Source, head: Tree, intents: Sequence[Intent]) -> Draft:
+    """Edit the head of a branch. Raises ``Refusal``, including ``NotRenderable``."""
     namespace = identify(intents[0].obj).namespace
     manifests, draft = Manifests(tools, source, namespace), Draft(head, is_rendered=True)
     await manifests.open(await head.checkout(source.revision))
@@ -64,7 +62,7 @@ async def edit_by_rendering(
         Goal(manifests, start, identify(intent.obj), await _check_applied(manifests, start, intent))
         for intent in intents
     ]
-    readers = Readers(manifests, start, branches)
+    readers = Readers(manifests, start)
     await readers.load()
     for intent, planned in zip(intents, goals, strict=True):
         goal = Goal(manifests, build, planned.target, planned.changes)
@@ -99,12 +97,16 @@ async def _check_applied(manifests: Manifests, head: Rendering, intent: Intent) 
         raise Refusal("SourceUnknown", f"no manifest in {manifests.source.path or '.'} declares {target}")
     if target in applied.duplicates:
         raise Refusal("SourceAmbiguous", f"{target} is declared more than once")
-    if any(key == target for key, _ in await manifests.compare(applied, head)):
+    scopes = {change.keys[:2] for change in intent.changes}
+    if any(key == target and keys[:2] in scopes for key, keys in await manifests.compare(applied, head)):
         raise Refusal("SourceChanged", f"the branch has a newer change to {target} that is not deployed yet")
     changes = [change for change in intent.changes if has_value(rendered, change.keys, change.old)]
+    if changes != intent.changes:
+        await manifests.detect_random_values()
     for change in intent.changes:
-        # A label or annotation may be random, depend on a lookup, or come from another controller.
-        if change not in changes and not (changes and is_metadata(change.keys)):
+        # A label or annotation may depend on a lookup, or come from another controller.
+        is_incidental = is_metadata(change.keys) or manifests.is_random(target, change.keys)
+        if change not in changes and not (changes and is_incidental):
             raise Refusal(
                 "SourceAmbiguous",
                 f"{change} of {target} differs from what revision {manifests.source.revision[:7]} renders: it was"
@@ -117,7 +119,7 @@ async def _revert(goal: Goal, readers: Readers) -> tuple[Commit | None, Renderin
     """Reverse the bad commit's lines, or write the old values back if that has fewer side effects."""
     culprit, build = await find_revert(goal)
     if build is None:
-        build = await set_values(goal, readers, is_revert=True)
+        build = await set_values(goal, readers, is_revert=culprit is not None)
         replaced = {key.kind for key in goal.start.objects if key.name in [change.old for change in goal.changes]}
         if missing := replaced - {key.kind for key in goal.list_references(build)}:
             raise Refusal(
@@ -145,7 +147,7 @@ def _describe(effects: Differences, namespace: str) -> list[str]:
     entries = [
         f"{redact_and_truncate(str(key))}: {_describe_object(changes)}"
         for key, changes in objects.items()
-        if key.namespace == namespace
+        if key.namespace in (namespace, "")
     ]
     if hidden := len(objects) - len(entries):
         entries.append(f"{hidden} {'object' if hidden == 1 else 'objects'} outside namespace {namespace}")

@@ -95,9 +95,8 @@ async def translate_intents(
     if tools is None or not intents:
         draft = await edit_by_matching(source, head, intents, healthy)
     else:
-        branches = {branch, ""} if branch == await forge.get_default_branch() else {branch}
         try:
-            draft = await edit_by_rendering(tools, source, head, branches, intents)
+            draft = await edit_by_rendering(tools, source, head, intents)
         except NotRenderable as obstacle:
             try:
                 draft = await edit_by_matching(source, head, intents, healthy)

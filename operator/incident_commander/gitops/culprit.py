@@ -101,6 +101,7 @@ async def _compare(
     manifests = Manifests(tools or Tools(), source, identify(objects[0]).namespace if objects else "")
     old = await manifests.open(await Tree(forge).checkout(revisions[0]), is_applied=False)
     new = await manifests.render(await old.tree.checkout(revisions[1]))
+    manifests.require_settings_applied(new)
     await manifests.compare(old, new)
     return [Comparison(manifests, obj, old, new) for obj in objects]
 

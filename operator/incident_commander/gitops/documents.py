@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
@@ -39,7 +40,7 @@ class Node:
         for key in keys:
             value = node.value
             if isinstance(value, list):
-                names = [item.get("name") if isinstance(item, dict) else None for item in value]
+                names = name_list_items(value) if isinstance(key, str) else []
                 key = names.index(key) if isinstance(key, str) and key in names else key
                 value = dict(enumerate(value))
             node = Node(self.file, (*node.keys, key), value.get(key) if isinstance(value, dict) else None)
@@ -70,6 +71,17 @@ class Node:
                 yield from item.iter_leaves((*names, item.text("name") or index))
         else:
             yield names, self
+
+
+def name_list_items(items: list[Any]) -> list[str | int]:
+    """Return each item's name, or else its index. A repeated name, as of two mounts of one volume, is numbered."""
+    seen: Counter[str] = Counter()
+    keys: list[str | int] = []
+    for index, item in enumerate(items):
+        name = item["name"] if isinstance(item, dict) and isinstance(item.get("name"), str) else ""
+        seen[name] += 1
+        keys.append(index if not name else name if seen[name] == 1 else f"{name}#{seen[name]}")
+    return keys
 
 
 def _load(text: str, file: str) -> list[Any]:

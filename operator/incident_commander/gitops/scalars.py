@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -14,7 +13,7 @@ from incident_commander.actions.fields import ABSENT, decode, pointer, same
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.plan import Step
 from incident_commander.evidence.kube import fields
-from incident_commander.gitops.documents import Keys, Node
+from incident_commander.gitops.documents import Keys, Node, name_list_items
 from incident_commander.gitops.layers import Layer, Role, list_chart_keys, normalise_key, read_image_names, split_image
 from incident_commander.gitops.source import list_workloads
 from incident_commander.ports import Object
@@ -66,11 +65,7 @@ def flatten_object(value: Any, keys: Keys = ()) -> dict[Keys, Any]:
     """Return every scalar by its keys. List items are identified by name where they have one."""
     flat: dict[Keys, Any] = {}
     if isinstance(value, list):
-        seen: Counter[str] = Counter()
-        for index, item in enumerate(value):
-            name = fields.text(item, "name")
-            seen[name] += 1
-            key = index if not name else name if seen[name] == 1 else f"{name}#{seen[name]}"
+        for key, item in zip(name_list_items(value), value, strict=True):
             flat |= flatten_object(item, (*keys, key))
     elif isinstance(value, dict) and not withheld.is_reference(value):
         for name, child in value.items():
@@ -86,7 +81,7 @@ def name_items(obj: Object, keys: Keys) -> Keys:
     for key in keys:
         parent = Node("", (), obj).get(*named)
         is_index = isinstance(parent.value, list) and str(key).isdecimal()
-        named.append(parent.text(int(key), "name") or int(key) if is_index else key)
+        named.append(dict(enumerate(name_list_items(parent.value))).get(int(key), int(key)) if is_index else key)
     return tuple(named)
 
 

@@ -5,12 +5,26 @@ from types import SimpleNamespace
 import pytest
 
 from incident_commander.api.causes import Cause
+from incident_commander.errors import Refusal
 from incident_commander.gitops._faults import identify_faults
 from incident_commander.gitops._manifests import Tools
 from incident_commander.gitops.change import compute_change
 from incident_commander.gitops.culprit import retains_fault
 from incident_commander.gitops.source import KUSTOMIZATION, resolve_source
-from tests.unit.gitops.test_change import CHART, FLUX, OLD, OTHER, PATCH, RAISE, RELEASE, ROLLBACK, WEB, Site, roll_back
+from tests.unit.gitops.test_change import (
+    CHART,
+    FLUX,
+    OLD,
+    OTHER,
+    PATCH,
+    RAISE,
+    RELEASE,
+    ROLLBACK,
+    URL,
+    WEB,
+    Site,
+    roll_back,
+)
 
 
 class RenderedSite(Site):
@@ -126,3 +140,32 @@ async def test_without_a_renderer_a_chart_is_matched_by_name():
     faults = identify_faults([(ROLLBACK, site.web)])
     assert not await site.ends_pause(faults, {"prod/values.yaml": "image: {tag: 2}\na: 1"})
     assert await site.ends_pause(faults, site.good)
+
+
+async def test_the_second_mount_of_a_volume_is_a_field_of_its_own():
+    site = RenderedSite(
+        {"prod/web.yaml": WEB + "          volumeMounts: [{name: v, mountPath: /}, {name: v, mountPath: «a|b»}]"}
+    )
+    old, new = ({"volumeMounts": [{"name": "v", "mountPath": path} for path in ("/", last)]} for last in "ab")
+    site.web["spec"]["template"]["spec"]["containers"][0] |= new
+    await site.check_fix(roll_back(old, new))
+
+
+async def test_only_an_undeployed_change_to_the_pod_template_blocks_a_rollback():
+    site = RenderedSite(RELEASE)
+    site.forge.push({"prod/web.yaml": WEB.replace("3", "4")}, "Scale")
+    assert (await site.compute(ROLLBACK)).edits[0].after.decode() == OLD.replace("3", "4")
+    site.forge.push({"prod/web.yaml": WEB.replace("128", "512")}, "Fix")
+    assert await site.get_reason(ROLLBACK) == "SourceChanged"
+
+
+async def test_a_pause_waits_for_the_parent_that_carries_the_fix():
+    child = f"kind: Application\nmetadata: {{name: shop}}\nspec: {{source: {{repoURL: '{URL}', path: «old|prod»}}}}"
+    site = RenderedSite({"old/web.yaml": OLD, "prod/web.yaml": WEB, "apps/shop.yaml": child})
+    root = site.track(site.application, "root", {"source": {"repoURL": URL, "path": "apps"}})
+    faults = (await site.check_fix(ROLLBACK)).fixed_fields
+    root["status"]["sync"] = dict(site.sync)
+    with pytest.raises(Refusal, match="has not applied"):
+        await site.ends_pause(faults, site.good)
+    root["status"]["sync"] = site.sync
+    assert await site.ends_pause(faults, {})
