@@ -399,3 +399,20 @@ async def test_a_random_field_in_the_plan_is_no_drift(create):
     site = create(chart(image="web:«1|2»", extra="          workingDir: /{{ randAlpha 9 }}\n"))
     change = await site.check_fix(roll_back({"image": "web:1", "workingDir": "/a"}, {"workingDir": "/b"}))
     assert not await site.ends_pause(change.fixed_fields, {"prod/values.yaml": DEFAULTS + "a: 1"})
+
+
+@slow
+async def test_the_patch_goes_into_the_innermost_overlay_of_the_environment(create):
+    files = {KUSTOMIZE: "resources: [../shop, ../test]", "test/kustomization.yaml": f"{OVERLAY}namespace: test"}
+    await create(BASE | files | {"shop/kustomization.yaml": f"{OVERLAY}namespace: shop\n«{PATCH}|»"}).check_fix(RAISE)
+
+
+@slow
+async def test_an_override_never_copies_a_value_that_only_the_cluster_has(create):
+    files = chart("{}", "{limits: {memory: {{ (first .Values.apps).memory }}}}", at="chart")
+    site = create_release(create, files, valuesFrom=[{"kind": "ConfigMap", "name": "values"}])
+    data = {"values.yaml": "apps: [{memory: 128Mi, password: hunter2}]"}
+    site.objects.append({"kind": "ConfigMap", "metadata": {"namespace": "shop", "name": "values"}, "data": data})
+    assert await site.get_reason(RAISE) == "SourceAmbiguous"
+    site.push({"chart/values.yaml": "example: {password: hunter2, memory: 128Mi}"})
+    assert await site.compute(RAISE)

@@ -193,7 +193,8 @@ class Rendering:
             values = dump_json({chart.name: declared, "global": fields.mapping(declared, "global")})
             parameters = tuple(replace(p, name=f"{chart.name}.{p.name}") for p in request.parameters)
             request = replace(request, chart="wrapper", value_files=(), values=(values,), parameters=parameters)
-            chart, files, section = "wrapper", {"wrapper/Chart.yaml": dump_json(wrapper).encode()}, [chart.name]
+            section = [chart.name]
+            chart, files = "wrapper", {"wrapper/Chart.yaml": dump_json(wrapper).encode()}
         files[join_path(chart, "templates/effective-values.yaml")] = _VALUES_TEMPLATE
         try:
             objects = await self.runner.run(files, replace(request, post_renderers=()))

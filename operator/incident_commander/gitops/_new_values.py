@@ -20,7 +20,7 @@ from incident_commander.gitops._build import Rendering
 from incident_commander.gitops._goal import Goal
 from incident_commander.gitops._inputs import MANIFEST_SUFFIXES, is_chart, is_template
 from incident_commander.gitops._objects import is_equal, merge_values, nest
-from incident_commander.gitops._overrides import iter_patches, iter_value_overrides
+from incident_commander.gitops._overrides import iter_patches, iter_value_overrides, reveals_live_values
 from incident_commander.gitops._readers import Readers
 from incident_commander.gitops._text_edits import Splice, apply_splices, read_text
 from incident_commander.gitops.documents import Keys, Node, format_scalar
@@ -131,6 +131,8 @@ class _Search:
         request = goal.start.origins.get(goal.target)
         if isinstance(request, HelmRequest):
             async for values in self._find_values(request):
+                if await reveals_live_values(goal.start, request, values, self._change.new):
+                    continue
                 async for edited in iter_value_overrides(goal.start, request, values, self._readers):
                     yield edited
         else:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import AsyncIterator, Iterator
 from typing import Any
 
 from incident_commander.actions.fields import pointer
+from incident_commander.actions.withheld import iter_strings
 from incident_commander.evidence.kube import fields
 from incident_commander.gitops._build import Rendering
 from incident_commander.gitops._inputs import (
     MANIFEST_SUFFIXES,
+    Inputs,
     find_kustomization,
     is_chart,
     is_template,
@@ -20,6 +23,7 @@ from incident_commander.gitops._objects import Identity, identify, merge_values,
 from incident_commander.gitops._readers import Readers
 from incident_commander.gitops._text_edits import MergedList, format_block, merge_yaml, read_text, write_text
 from incident_commander.gitops.documents import Keys, Node
+from incident_commander.gitops.kustomize import KUSTOMIZATION_FILES
 from incident_commander.gitops.scalars import FieldChange, flatten_object
 from incident_commander.gitops.source import HELM_RELEASE, KUSTOMIZATION, join_path
 from incident_commander.gitops.tree import Tree
@@ -49,6 +53,15 @@ async def iter_value_overrides(
         edits += await _list_new_patches(parent, key, {"spec": {"values": values}})
     async for edited in _apply(tree, edits, readers):
         yield edited
+
+
+async def reveals_live_values(build: Rendering, request: HelmRequest, values: Object, new: object) -> bool:
+    """Return True if an override repeats list items that are not in git, and so may have come from a Secret."""
+    inline = [node.value for text in request.values for node in parse_valid_documents(Node("", (), text))]
+    passed = {*iter_strings(inline), *(parameter.value for parameter in request.parameters)}
+    repeated = passed.intersection(iter_strings(values)) - {new}
+    texts = [await read_text(build.tree, path) for path in build.list_inputs()] if repeated else []
+    return not all(any(value in text for text in texts) for value in repeated)
 
 
 async def iter_patches(
@@ -134,21 +147,26 @@ def _shape(node: Node, keys: Keys, value: Any) -> Any:
 
 
 async def _list_new_patches(build: Rendering, key: Identity, body: Any) -> list[tuple[Node, Any]]:
-    """Return an entry for ``patches`` in the build's kustomization, and in the reconciler's own declaration."""
-    origin, owners = build.origins.get(key), []
-    if not isinstance(origin, KustomizeRequest):
+    """Return an entry for ``patches`` in each kustomization around the object, and in the declared reconciler."""
+    if not isinstance(origin := build.origins.get(key), KustomizeRequest):
         return []
-    if path := find_kustomization(build.tree, origin.path):
-        owners.append(await _read_root(build.tree, path))
+    root, files = find_kustomization(build.tree, origin.path), {node.file for node in await _find_documents(build, key)}
+    sizes = {}
+    for path in (path for path in sorted(build.paths) if posixpath.basename(path) in KUSTOMIZATION_FILES):
+        await (inputs := Inputs(build.tree)).add(posixpath.dirname(path))
+        if path == root or files & inputs.named:
+            sizes[path] = len(inputs.named)
+    owners = [await _read_root(build.tree, path) for path in sorted(sizes, key=sizes.__getitem__)]
     if build.parent:
         keys = ("spec",) if build.reconciler["kind"] == KUSTOMIZATION.kind else ("spec", "source", "kustomize")
         owners += [node.get(*keys) for node in await _find_documents(build.parent, identify(build.reconciler))]
     name = key.name
-    for owner in owners:  # Patches apply before the same kustomization's prefix and suffix.
+    for owner in reversed(owners):  # Patches apply before the same kustomization's prefix and suffix.
         name = name.removeprefix(owner.text("namePrefix")).removesuffix(owner.text("nameSuffix"))
     header = {"apiVersion": fields.text(build.find(key), "apiVersion"), "kind": key.kind, "metadata": {"name": name}}
-    target = {"kind": key.kind, "name": name}
-    if sum((other.kind, other.name) == (key.kind, key.name) for other in build.objects) > 1:
-        target["namespace"] = key.namespace
-    entry = {"target": target, "patch": "\n".join(format_block(merge_values(header, body)))}
-    return [(owner, {"patches": MergedList([entry])}) for owner in owners]
+    targets = [{"kind": key.kind, "name": name}]
+    if sum(other.kind == key.kind and name in other.name for other in build.objects) > 1:
+        targets.append({"kind": key.kind, "name": key.name, "namespace": key.namespace})
+    patch = "\n".join(format_block(merge_values(header, body)))
+    entries = [{"target": target, "patch": patch} for target in targets]
+    return [(owner, {"patches": MergedList([entry])}) for entry in entries for owner in owners]

@@ -88,13 +88,15 @@ async def find_revert(goal: Goal) -> tuple[Commit | None, Rendering | None]:
     async for revision in iter_revisions(goal.manifests, goal.target):
         if revision.before and any(change.keys in revision.changed for change in goal.changes):
             revisions.append((revision.before.tree, revision.after.tree))
-            if goal.is_met(revision.before):
-                return revision.commit, await _Revert(goal, revision.before).minimise(revisions)
+            # The parent of a merged commit lacks the branch's other changes, so it need not meet the goal itself.
+            build = await _Revert(goal, revision.before).minimise(revisions)
+            if build or goal.is_met(revision.before):
+                return revision.commit, build
     return None, None
 
 
 class _Revert:
-    """Moves the start of a goal towards the last good build."""
+    """Moves the start of a goal towards an earlier build."""
 
     def __init__(self, goal: Goal, good: Rendering) -> None:
         self._goal, self._good, self._tree = goal, good, goal.start.tree

@@ -59,7 +59,7 @@ class _Composer(yaml.BaseLoader):
     def compose_node(self, parent: Any, index: Any) -> Any:
         if not self.check_event(yaml.AliasEvent):
             return super().compose_node(parent, index)
-        event = self.get_event()
+        event = self.get_event()  # type: ignore[no-untyped-call]
         return yaml.ScalarNode(_ALIAS, "*", event.start_mark, event.end_mark)
 
 
