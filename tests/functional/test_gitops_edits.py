@@ -38,6 +38,7 @@ BASE = test_change.BASE | {"base/web.yaml": WEB}
 LIMITS = "{limits: {memory: 128Mi}}"
 OVERRIDE = "resources:\n  limits:\n    memory: 256Mi\n"
 METADATA = "apiVersion: v2\nname: web\nversion: 1.0.0\n"
+SCHEMA = '{"properties": {"resources": {"const": {"limits": {"memory": "128Mi"}}}}}'
 ENV = {"helm": {"valueFiles": ["../env.yaml"]}}
 PATCH = """patches:
   - target:
@@ -186,6 +187,7 @@ async def test_the_default_of_a_packed_dependency_is_overridden_under_its_alias(
         (chart(), {"helm": {"values": DEFAULTS}}, "SourceAmbiguous"),
         (chart(DEFAULTS.replace("128", "64")), {}, "SourceAmbiguous"),
         (chart(), {}, "SourceShared"),
+        (chart() | {"env.yaml": DEFAULTS, "prod/values.schema.json": SCHEMA}, ENV, "SourceAmbiguous"),
         (chart(resources='{{ fail "no" }}'), {}, "SourceInvalid"),
     ],
 )

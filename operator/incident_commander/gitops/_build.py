@@ -197,7 +197,7 @@ class Rendering:
             chart, files = "wrapper", {"wrapper/Chart.yaml": dump_json(wrapper).encode()}
         files[join_path(chart, "templates/effective-values.yaml")] = _VALUES_TEMPLATE
         try:
-            objects = await self.runner.run(files, replace(request, post_renderers=()))
+            objects = await self.runner.run(files, replace(request, post_renderers=(), skip_schema_validation=True))
         except (InvalidSource, NotRenderable):
             return declared
         dumps = (fields.mapping(obj, "values", *section) for obj in objects if obj.get("kind") == "EffectiveValues")

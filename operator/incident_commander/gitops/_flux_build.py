@@ -107,11 +107,10 @@ async def render_release(build: Rendering, source: Source, lookup: Lookup) -> No
         tuple(path for path in build.value_files if path in build.tree.files),
         (*values, dump_json(fields.mapping(spec, "values"))),
         tuple(parameters),
+        # The schema may require a value that could not be read.
+        skip_schema_validation=bool(build.unread or fields.flag(spec, "upgrade", "disableSchemaValidation")),
         api_versions=build.api_versions,
         post_renderers=tuple(fields.mapping(item, "kustomize") for item in fields.items(spec, "postRenderers")),
-        # Secrets are not read, so values that the schema requires may be missing.
-        skip_schema_validation=fields.mapping(spec, "upgrade").get("disableSchemaValidation") is True
-        or any(item.get("kind") == "Secret" for item in fields.items(spec, "valuesFrom")),
     )
     await build.add_chart(request)
 
