@@ -1124,6 +1124,61 @@ spec:
                             description: Human-readable details.
                             type: string
                             maxLength: 1024
+                          job:
+                            description: >-
+                              The template and parameters of a custom fix. Commands are redacted and only displayed.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [alerts, deadlineSeconds, digest, fix, image, runbook, serviceAccount, template]
+                            properties:
+                              template:
+                                description: Name of the CronJob, in the target's namespace.
+                                type: string
+                                maxLength: 256
+                              digest:
+                                description: Digest of the CronJob's UID, Job template and offer.
+                                type: string
+                                maxLength: 256
+                              runbook:
+                                description: The Runbook to which the template is offered.
+                                type: string
+                                maxLength: 256
+                              alerts:
+                                description: The alerts for which the template is offered.
+                                type: array
+                                maxItems: 32
+                                x-kubernetes-list-type: atomic
+                                items: {type: string, maxLength: 256}
+                              variables:
+                                description: The parameters, by environment variable.
+                                type: object
+                                maxProperties: 16
+                                additionalProperties: {type: string, maxLength: 256}
+                              deadlineSeconds:
+                                description: Time limit of each Job.
+                                type: integer
+                                minimum: 1
+                                maximum: 3600
+                              image:
+                                description: Image of the container.
+                                type: string
+                                maxLength: 1024
+                              serviceAccount:
+                                description: ServiceAccount of the pod.
+                                type: string
+                                maxLength: 256
+                              check:
+                                description: Command that must succeed before the fix starts.
+                                type: string
+                                maxLength: 2048
+                              fix:
+                                description: Command of the fix.
+                                type: string
+                                maxLength: 2048
+                              undo:
+                                description: Command that reverses the fix.
+                                type: string
+                                maxLength: 2048
                     verification:
                       description: How the fix is verified.
                       type: object
@@ -1829,6 +1884,61 @@ spec:
                                 description: Human-readable details.
                                 type: string
                                 maxLength: 1024
+                              job:
+                                description: >-
+                                  The template and parameters of a custom fix. Commands are redacted and only displayed.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [alerts, deadlineSeconds, digest, fix, image, runbook, serviceAccount, template]
+                                properties:
+                                  template:
+                                    description: Name of the CronJob, in the target's namespace.
+                                    type: string
+                                    maxLength: 256
+                                  digest:
+                                    description: Digest of the CronJob's UID, Job template and offer.
+                                    type: string
+                                    maxLength: 256
+                                  runbook:
+                                    description: The Runbook to which the template is offered.
+                                    type: string
+                                    maxLength: 256
+                                  alerts:
+                                    description: The alerts for which the template is offered.
+                                    type: array
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                    items: {type: string, maxLength: 256}
+                                  variables:
+                                    description: The parameters, by environment variable.
+                                    type: object
+                                    maxProperties: 16
+                                    additionalProperties: {type: string, maxLength: 256}
+                                  deadlineSeconds:
+                                    description: Time limit of each Job.
+                                    type: integer
+                                    minimum: 1
+                                    maximum: 3600
+                                  image:
+                                    description: Image of the container.
+                                    type: string
+                                    maxLength: 1024
+                                  serviceAccount:
+                                    description: ServiceAccount of the pod.
+                                    type: string
+                                    maxLength: 256
+                                  check:
+                                    description: Command that must succeed before the fix starts.
+                                    type: string
+                                    maxLength: 2048
+                                  fix:
+                                    description: Command of the fix.
+                                    type: string
+                                    maxLength: 2048
+                                  undo:
+                                    description: Command that reverses the fix.
+                                    type: string
+                                    maxLength: 2048
                         verification:
                           description: How the fix is verified.
                           type: object
@@ -2394,6 +2504,101 @@ spec:
                                     The Helm release whose values this step overrides. Its next upgrade may undo the step.
                                   type: string
                                   maxLength: 256
+                                job:
+                                  description: >-
+                                    The template and parameters of a custom fix. Commands are redacted and only displayed.
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [alerts, deadlineSeconds, digest, fix, image, runbook, serviceAccount, template]
+                                  properties:
+                                    template:
+                                      description: Name of the CronJob, in the target's namespace.
+                                      type: string
+                                      maxLength: 256
+                                    digest:
+                                      description: Digest of the CronJob's UID, Job template and offer.
+                                      type: string
+                                      maxLength: 256
+                                    runbook:
+                                      description: The Runbook to which the template is offered.
+                                      type: string
+                                      maxLength: 256
+                                    alerts:
+                                      description: The alerts for which the template is offered.
+                                      type: array
+                                      maxItems: 32
+                                      x-kubernetes-list-type: atomic
+                                      items: {type: string, maxLength: 256}
+                                    variables:
+                                      description: The parameters, by environment variable.
+                                      type: object
+                                      maxProperties: 16
+                                      additionalProperties: {type: string, maxLength: 256}
+                                    deadlineSeconds:
+                                      description: Time limit of each Job.
+                                      type: integer
+                                      minimum: 1
+                                      maximum: 3600
+                                    image:
+                                      description: Image of the container.
+                                      type: string
+                                      maxLength: 1024
+                                    serviceAccount:
+                                      description: ServiceAccount of the pod.
+                                      type: string
+                                      maxLength: 256
+                                    check:
+                                      description: Command that must succeed before the fix starts.
+                                      type: string
+                                      maxLength: 2048
+                                    fix:
+                                      description: Command of the fix.
+                                      type: string
+                                      maxLength: 2048
+                                    undo:
+                                      description: Command that reverses the fix.
+                                      type: string
+                                      maxLength: 2048
+                                runs:
+                                  description: The Jobs that were started from the template, in order.
+                                  type: array
+                                  maxItems: 3
+                                  x-kubernetes-list-type: atomic
+                                  items:
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                    required: [name, stage, startedAt]
+                                    properties:
+                                      stage:
+                                        description: The purpose of a Job.
+                                        type: string
+                                        enum: [Check, Fix, Undo]
+                                      name:
+                                        description: Name of the Job.
+                                        type: string
+                                        maxLength: 256
+                                      uid:
+                                        description: UID of the Job, once it has been seen.
+                                        type: string
+                                        maxLength: 256
+                                      startedAt:
+                                        description: When the start was recorded.
+                                        type: string
+                                        format: date-time
+                                      result:
+                                        description: >-
+                                          The state of a Job. Running is recorded before it is created. Unknown means that
+                                          it was interrupted or lost.
+                                        type: string
+                                        enum: [Running, Succeeded, Failed, NotStarted, Unknown]
+                                      detail:
+                                        description: Description of the result.
+                                        type: string
+                                        maxLength: 1024
+                                      log:
+                                        description: The redacted end of the container's log.
+                                        type: string
+                                        maxLength: 2048
                           fingerprints:
                             description: >-
                               Alert fingerprints at the time of the attempt. Used with the Runbook name to detect remediation

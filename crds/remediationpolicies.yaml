@@ -135,6 +135,17 @@ spec:
                     enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                       UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume, DeleteJob,
                       RunJob, LimitTraffic, RevertChange, AbortRollout, GitOpsProposal, Escalate]
+                autoRunbooks:
+                  description: >-
+                    Runbooks whose custom fixes mode Auto runs without approval, each as NAME@DIGEST from its approval request.
+                    Editing the Runbook changes the digest.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: set
+                  items:
+                    type: string
+                    maxLength: 286
+                    pattern: ^[a-z0-9.-]+@[0-9a-f]{32}$
                 prevention:
                   description: >-
                     Mode for plans that act on a forecast, before anything has failed. The stricter of this and mode applies.

@@ -74,7 +74,7 @@ def authorize(call: Call) -> None:
         return
     component = call.user.removeprefix(_ACCOUNT_PREFIX)
     if call.verb == "logs":
-        allowed = component in ("agent-diagnosis", "agent-resolution", "agent-verification")
+        allowed = component in ("agent-diagnosis", "agent-resolution", "agent-verification", "executor")
     else:
         allowed = call.resource != "secrets" if call.verb in ("get", "list") else _may_write(component, call)
     if not allowed:

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import copy
 
-from incident_commander.actions.action import Action, StepRequest
+from incident_commander.actions._job_offer import get_offer_text
+from incident_commander.actions._job_template import TTL_SECONDS as TTL_SECONDS
+from incident_commander.actions._job_template import plan_template_job
+from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.objects import (
     MANAGED_BY,
     add_marker,
@@ -22,28 +25,35 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 
-TTL_SECONDS = 86_400
-"""The minimum retention of the finished Job, for inspection and so that a restarted executor sees that it ran."""
 _KUBECTL_MARK = {"cronjob.kubernetes.io/instantiate": "manual"}
 
 
 class RunJob(Action):
-    """No parameters. Like ``kubectl create job --from=cronjob/NAME``, with a name derived from the plan.
+    """Without parameters, like ``kubectl create job --from=cronjob/NAME``, with a name derived from the plan.
 
     The CronJob must have the annotation ``incidentcommander.io/rerun: allowed``, because only its owners know whether
     running twice is safe. A suspended CronJob can serve as a template. The Job is retained for at least a day. Medium
     risk: the undo deletes the Job but cannot reverse its work.
+
+    With ``template``, the step is a custom fix and acts on the affected workload instead. It runs the CronJob of that
+    name within the bounds of its annotation ``incidentcommander.io/offer``. Upper-case parameters become environment
+    variables.
     """
 
     name = ActionName.RUN_JOB
     kinds = frozenset({"CronJob"})
+    takes = Parameters(optional=("template",))
 
     def step(self, request: StepRequest) -> Step:
         """Build the step that creates the Job.
 
         Refuse if reruns are not allowed or ``concurrencyPolicy`` forbids it.
         """
+        if "template" in request.parameters:
+            return plan_template_job(request)
         cron_job = check(request)
+        if get_offer_text(cron_job):
+            raise Refusal("NotOffered", f"{reference(cron_job)} is a template; name it in the parameter 'template'")
         require_rerunnable(cron_job)
         policy = fields.text(cron_job, "spec", "concurrencyPolicy") or "Allow"
         active = fields.items(cron_job, "status", "active")

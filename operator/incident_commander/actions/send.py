@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from incident_commander.actions._job_template import build_stage_job
 from incident_commander.actions.value_sources import restore_values
 from incident_commander.actions.write import Address, Write
+from incident_commander.api import kinds
+from incident_commander.api._jobs import JobStage, PlannedJob
 from incident_commander.api.plan import Verb
 from incident_commander.errors import NotFound
 from incident_commander.ports import Cluster, Object, PatchType, Propagation
@@ -16,6 +19,12 @@ async def fetch_object(cluster: Cluster, at: Address) -> Object | None:
     except NotFound:
         return None
     return at.kind.body(**obj)
+
+
+async def read_stage_job(cluster: Cluster, fix: Address, job: PlannedJob, stage: JobStage) -> Object:
+    """Build a custom fix's Job from its live template. Raises ``Refusal`` if the template has changed."""
+    cron_job = await fetch_object(cluster, Address(kinds.CRON_JOB, fix.namespace, job.template))
+    return build_stage_job(cron_job, job, stage, fix.name)
 
 
 async def send(cluster: Cluster, write: Write, *, dry_run: bool, field_manager: str) -> Object:
@@ -39,6 +48,7 @@ async def send(cluster: Cluster, write: Write, *, dry_run: bool, field_manager: 
             field_manager=field_manager,
         )
     if write.verb is Verb.CREATE:
+        body = await read_stage_job(cluster, at, write.job, JobStage.FIX) if write.job else body
         return await cluster.create(at.kind, at.namespace, body, dry_run=dry_run, field_manager=field_manager)
     if write.verb is Verb.EVICT:
         await cluster.evict(

@@ -20,6 +20,7 @@ from incident_commander.actions.json_patch import (
     undo_patch,
 )
 from incident_commander.api import kinds
+from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.incident import NOTHING_TO_UNDO, StepRecord
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
@@ -62,6 +63,8 @@ class Write:
     subresource: str | None = None
     uid: str | None = None
     resource_version: str | None = None
+    job: PlannedJob | None = None
+    """If set, the body is built from this template."""
 
 
 def get_address(target: TargetRef) -> Address:
@@ -90,7 +93,7 @@ def build_apply_request(step: Step, current: Object) -> Write:
         return _patch_request(step, current, json_patch(step, current), restores=step.action in RESTORING_ACTIONS)
     require_target(step, current)
     if step.verb is Verb.CREATE:
-        return Write(Verb.CREATE, written_address(step), _decode_created_object(step.operations))
+        return Write(Verb.CREATE, written_address(step), _decode_created_object(step.operations), job=step.job)
     if step.verb in (Verb.DELETE, Verb.EVICT):
         uid, version = (fields.text(current, "metadata", key) for key in ("uid", "resourceVersion"))
         return Write(step.verb, get_address(step.target), uid=uid, resource_version=version)
@@ -99,6 +102,8 @@ def build_apply_request(step: Step, current: Object) -> Write:
 
 def is_done(step: Step | StepRecord, live: Object | None) -> bool:
     """Return True if the live object ``live`` (None if missing) shows the step's result."""
+    if step.job is not None:
+        return live is not None
     if step.verb is Verb.CREATE:
         return live is not None and _has_step_marker(_decode_created_object(step.operations), live)
     if step.verb in (Verb.DELETE, Verb.EVICT):

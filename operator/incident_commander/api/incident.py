@@ -14,6 +14,7 @@ from pydantic import Field
 
 from incident_commander.api._effect import FixEffect, WorkloadState
 from incident_commander.api._failure import CurrentFailure
+from incident_commander.api._jobs import JobRun, PlannedJob
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.feedback import Feedback, FollowUp
@@ -443,6 +444,9 @@ class StepRecord(Model):
     """Field manager that reverted this step before the operator did."""
     helm_release: ShortText | None = None
     """The Helm release whose values this step overrides. Its next upgrade may undo the step."""
+    job: PlannedJob | None = None
+    runs: Annotated[list[JobRun], Field(max_length=3)] | None = None
+    """The Jobs that were started from the template, in order."""
 
     @property
     def effective_outcome(self) -> StepOutcome:
@@ -488,6 +492,16 @@ class Attempt(Model):
     """Why a mitigation only opened its pull request."""
     before: WorkloadState | None = None
     """The workload's pods just before the fix. Absent if the fix concerns no workload."""
+
+    @property
+    def job(self) -> PlannedJob | None:
+        """The Job template that the attempt runs, if any."""
+        return self.steps[0].job if self.steps else None
+
+    @property
+    def runs(self) -> list[JobRun]:
+        """The Jobs that were started from the template, in order."""
+        return [run for step in self.steps for run in step.runs or ()]
 
     @property
     def is_mitigation(self) -> bool:

@@ -13,6 +13,7 @@ from typing import Annotated
 
 from pydantic import Field
 
+from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
 from incident_commander.api.gitops import Delivery, PlannedChange
@@ -203,6 +204,12 @@ class Step(Model):
     risk: Risk
     """Low is undoable and local, High interrupts service or cannot be undone."""
     summary: Message = ""
+    job: PlannedJob | None = None
+
+    @property
+    def is_custom_fix(self) -> bool:
+        """Whether the step is a team's own fix, whose effects the operator cannot know."""
+        return self.job is not None
 
     @property
     def changes_pod_template(self) -> bool:
@@ -297,6 +304,11 @@ class Plan(Model):
     repository_change: PlannedChange | None = None
     summary: LongText = ""
     """Human-readable summary. Not included in the digest."""
+
+    @property
+    def job(self) -> PlannedJob | None:
+        """The Job template that the plan runs, if any."""
+        return next((step.job for step in self.steps if step.job), None)
 
     @property
     def rests_on_logs(self) -> bool:

@@ -240,6 +240,15 @@ class RemediationPolicySpec(Model):
     match: PolicyMatch = PolicyMatch()
     actions: Annotated[list[ActionName], Field(max_length=32)] = []
     """Allowed actions. If empty, only Escalate is allowed."""
+    auto_runbooks: (
+        Annotated[
+            list[Annotated[str, Field(max_length=286, pattern="^[a-z0-9.-]+@[0-9a-f]{32}$")]], Field(max_length=64)
+        ]
+        | None
+    ) = None
+    """Runbooks whose custom fixes mode Auto runs without approval, each as NAME@DIGEST from its approval request.
+    Editing the Runbook changes the digest.
+    """
     prevention: Mode = Mode.OBSERVE
     """Mode for plans that act on a forecast, before anything has failed. The stricter of this and mode applies."""
     min_confidence: Percent = 0

@@ -70,6 +70,11 @@ class RunbookStep(Model):
     Serialised as ``actOn``, because YAML 1.1 (kubectl, PyYAML) parses a bare ``on`` as a boolean.
     """
 
+    @property
+    def runs_template(self) -> bool:
+        """Whether the step runs a team's Job template."""
+        return self.action is ActionName.RUN_JOB and "template" in self.parameters
+
 
 class RunbookSpec(Model):
     """Matching rules, remediation steps and verification settings."""

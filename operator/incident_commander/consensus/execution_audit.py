@@ -80,7 +80,7 @@ def _check_steps(attempt: Attempt, plan: Plan) -> Iterator[str]:
 
 def _pair_step_fields(step: Step, record: StepRecord) -> Iterator[tuple[str, object, object]]:
     """Yield the name, planned value and recorded value of each step field that must match."""
-    for name in ("name", "action", "target", "verb", "subresource", "operations"):
+    for name in ("name", "action", "target", "verb", "subresource", "operations", "job"):
         yield name, getattr(step, name), getattr(record, name)
     yield "preImage", step.pre_image, record.pre_image
     yield "undoOperations", step.undo.operations, record.undo_operations

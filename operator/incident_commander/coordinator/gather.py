@@ -10,9 +10,10 @@ from datetime import datetime, timedelta
 from pydantic import ValidationError
 
 from incident_commander.actions.rollouts import require_rolling
-from incident_commander.actions.send import fetch_object
+from incident_commander.actions.send import fetch_object, read_stage_job
 from incident_commander.actions.write import is_undone, written_address
 from incident_commander.api import kinds
+from incident_commander.api._jobs import JobStage
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import TargetRef
@@ -230,6 +231,10 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
             continue
         try:
             obj, step_state = await _read_target(cluster, step.target)
+            if step.job and obj is not None:
+                await read_stage_job(cluster, written_address(step), step.job, JobStage.FIX)
+        except Refusal as refusal:
+            return state, str(refusal)
         except Forbidden:
             continue
         if step_state in (TargetState.MISSING, TargetState.REPLACED):

@@ -240,6 +240,8 @@ async def _check_change_in_place(cluster: Cluster, attempt: Attempt) -> Observat
     written = [s for s in attempt.steps if s.verb in _PERSISTENT_VERBS and s.outcome is StepOutcome.APPLIED]
     is_merged = attempt.pull_request is not None and attempt.pull_request.state is PullRequestState.MERGED
     for step in written:
+        if step.job:
+            continue  # Deleting a finished Job does not revert its work.
         try:
             current = await fetch_object(cluster, written_address(step))
             applied = is_done(step, current)

@@ -11,6 +11,7 @@ from typing import Any
 from pydantic import ValidationError
 
 from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander.api._jobs import TEMPLATE_TARGET_KINDS
 from incident_commander.api.agent import Agent
 from incident_commander.api.conditions import PolicyConditionType, set_condition
 from incident_commander.api.kinds import find_kind_by_name
@@ -143,6 +144,7 @@ def _check_effective(
     if spec.mode is Mode.OBSERVE:
         return False, PolicyReason.OBSERVE_ONLY, "mode Observe: plans are recommended, nothing is changed"
     supported_kinds = {kind for action in spec.actions for kind in CATALOGUE[action].kinds}
+    supported_kinds.update(TEMPLATE_TARGET_KINDS if ActionName.RUN_JOB in spec.actions else ())
     if spec.match.kinds and not supported_kinds & set(spec.match.kinds):
         message = f"none of {', '.join(spec.actions)} supports {', '.join(spec.match.kinds)}"
         return False, PolicyReason.NEVER_MATCHES, message

@@ -10,9 +10,10 @@ from datetime import datetime
 
 from incident_agents.preflight import RulebookReader
 from incident_commander.actions.fields import has_recorded_value
-from incident_commander.actions.send import fetch_object
+from incident_commander.actions.send import fetch_object, read_stage_job
 from incident_commander.actions.write import build_undo_request, is_undone, written_address
 from incident_commander.api import kinds
+from incident_commander.api._jobs import JobStage
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Attempt, Certificate, Incident
 from incident_commander.api.plan import Plan, Verb
@@ -78,6 +79,9 @@ async def check_undo(cluster: Cluster, attempt: Attempt) -> None:
         if not step.undo_possible:
             continue
         try:
+            if step.job:
+                await read_stage_job(cluster, written_address(step), step.job, JobStage.UNDO)
+                continue
             target = await fetch_object(cluster, written_address(step))
             if is_undone(step, target) is None:
                 build_undo_request(step, target)

@@ -15,8 +15,8 @@ from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.names import GROUP
-from incident_commander.errors import Forbidden, NotFound
+from incident_commander.api.names import ANNOTATION_OFFER, GROUP
+from incident_commander.errors import Forbidden, NotFound, NotRecorded
 from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.collect.narrowing import format_exclusion, list_mentioned_hosts, select_skippable
 from incident_commander.evidence.collect.scope import VOTER_SCOPE
@@ -105,10 +105,8 @@ async def read_situation(
         requests |= {kinds.NODE: cluster.list(kinds.NODE), kinds.POD: node_pods}
     if target.kind == "PersistentVolumeClaim":
         requests[kinds.STORAGE_CLASS] = _read_storage_class(cluster, obj)
-    if target.kind in _SCALABLE:
-        requests[kinds.HORIZONTAL_POD_AUTOSCALER] = _read_autoscalers(cluster, target)
     if namespace is not None and kind.namespaced:
-        requests[kinds.POD_DISRUPTION_BUDGET] = cluster.list(kinds.POD_DISRUPTION_BUDGET, namespace)
+        requests |= _request_namespaced_objects(cluster, target)
     responses = await _run_requests(cluster, requests.values())
     ancestors = await _read_owners(cluster, obj)
     related = {requested.resource: items for requested, items in zip(requests, responses, strict=True)}
@@ -304,6 +302,25 @@ async def _run_requests(cluster: Cluster, requests: Collection[_ListRequest]) ->
     finally:
         for request in requests:
             request.close()  # requests after a failed one were never awaited
+
+
+def _request_namespaced_objects(cluster: Cluster, target: TargetRef) -> dict[Kind, _ListRequest]:
+    """Request the autoscalers, disruption budgets and Job templates that may apply to the target."""
+    requests: dict[Kind, _ListRequest] = {}
+    if target.kind in _SCALABLE:
+        requests[kinds.HORIZONTAL_POD_AUTOSCALER] = _read_autoscalers(cluster, target)
+    requests[kinds.POD_DISRUPTION_BUDGET] = cluster.list(kinds.POD_DISRUPTION_BUDGET, target.namespace)
+    if target.kind in (*_HISTORY, "Pod"):
+        requests[kinds.CRON_JOB] = _read_job_templates(cluster, target.namespace)
+    return requests
+
+
+async def _read_job_templates(cluster: Cluster, namespace: str | None) -> list[Object]:
+    """Return the CronJobs that are offered as custom fixes. No other action needs access to them."""
+    with suppress(Forbidden, NotRecorded):
+        listed = await cluster.list(kinds.CRON_JOB, namespace)
+        return [obj for obj in listed if fields.text(obj, "metadata", "annotations", ANNOTATION_OFFER)]
+    return []
 
 
 async def _read_autoscalers(cluster: Cluster, target: TargetRef) -> list[Object]:

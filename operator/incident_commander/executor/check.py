@@ -18,6 +18,7 @@ from incident_commander.executor.write import write
 from incident_commander.guards.chain import CHAIN, evaluate, first_denial, waiting_until
 from incident_commander.guards.gather import TargetContext, read_breaker, read_runbook, read_target_context
 from incident_commander.guards.guard import Breaker, ClaimedIncident, Guard, GuardInput, PastAttempt
+from incident_commander.planning._custom_fixes import explain_custom_fix
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance
@@ -83,8 +84,12 @@ async def verify_plan(cluster: Cluster, incident: Incident, now: datetime) -> Pl
         # stored.
         policy = None
     plan = certified_plan(incident, await gather.read_agents(cluster), policy, now)
-    if record.find_attempt(incident) is None:  # A started attempt is completed as certified.
-        require_provenance(incident, plan, await read_runbook(cluster, plan.runbook))
+    # A started attempt is completed as certified. A check Job changes nothing, so its fix has not started yet.
+    if record.find_attempt(incident) is None or plan.job:
+        runbook = await read_runbook(cluster, plan.runbook)
+        require_provenance(incident, plan, runbook)
+        if runbook and not plan.approval_reason and (reason := explain_custom_fix(plan, runbook, policy)):
+            raise Refusal(Reason.PLAN_STALE, reason)
         prepared = incident.status.execution.preparation
         if plan.delivery and not (prepared and prepared.change and prepared.change == plan.repository_change):
             raise Refusal(Reason.PLAN_STALE, "the plan does not have the repository change that the executor computed")

@@ -24,6 +24,7 @@ from incident_commander.executor.ledger import Ledger
 from incident_commander.guards.chain import AFTER_UNDO, CHAIN
 from incident_commander.guards.gather import read_breaker, read_runbook, read_target_context
 from incident_commander.guards.guard import Guard
+from incident_commander.guards.past_attempts import is_being_written, touches
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.ports import ChangeHistory, Clock, Cluster
@@ -142,6 +143,12 @@ class Clearance:
             raise Refusal("RestartUnwanted", impact.differences[0])
         if impact.replica_data and not bounds.delete_empty_dir_data:
             raise Refusal("LocalData", f"{pod} keeps data in {impact.replica_data[0]}, an emptyDir")
+
+    def is_target_busy(self, attempt: Attempt) -> bool:
+        """Return True if a fix or an undo is running on a target of this finished attempt."""
+        uids = [step.target.uid for step in attempt.steps if step.target.uid]
+        others = (past for past in self._ledger.history() if past.attempt.id != attempt.id)
+        return any(is_being_written(past) and touches(past.attempt, uids) for past in others)
 
     def expired(self, cleared: Cleared) -> bool:
         """Return True if a step's guard checks are too old and must be repeated before the write."""

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 
 import structlog
 
+from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Attempt, GuardResult, Incident, Phase, StepOutcome
@@ -19,6 +20,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict, Refusal, Unavailable
 from incident_commander.executor import breaker, gather, journal, record
+from incident_commander.executor._jobs import JobRunner
 from incident_commander.executor.check import Denied, GuardDeferred, verify_plan
 from incident_commander.executor.claims import Claims
 from incident_commander.executor.clearance import MAX_READ_AGE, Clearance
@@ -85,6 +87,7 @@ class Executor:
         )
         self._step_writer = StepWriter(self._cluster, clock, self._clearance, self._telemetry)
         git = self.git = GitContext(self._cluster, clock, self._settings.gitops)
+        self._jobs = JobRunner(self._cluster, clock, self._clearance, self._telemetry)
         self.sources = SourceReader(git)
         self.delivery = GitDelivery(git, self._clearance, self._step_writer)
         self.wake: Callable[[str, str], None] | None = None
@@ -114,6 +117,11 @@ class Executor:
 
     async def _advance(self, incident: Incident) -> float | None:
         phase = incident.status.phase
+        for last in incident.status.execution.attempts[-1:]:
+            if last.job and (
+                phase is Phase.ROLLING_BACK or last.outcome in (StepOutcome.INTENDED, StepOutcome.UNDOING)
+            ):
+                return await self._run_jobs(incident, last, last.job)
         if phase is Phase.EXECUTING:
             if _needs_follow_up(incident) and record.find_attempt(incident) is None:
                 return record.CONTROLLER_POLL_SECONDS  # The previous attempt's pause and request end first.
@@ -123,6 +131,16 @@ class Executor:
         if phase.terminal and _has_undo_timed_out(incident):
             await note_undone(self._cluster, self._clock, incident)
         return None
+
+    async def _run_jobs(self, incident: Incident, attempt: Attempt, job: PlannedJob) -> float | None:
+        """Advance a custom fix or its undo. A running Job is followed in every phase."""
+        await self._ensure_ledger_loaded()
+        async with self._targets.hold(_list_lock_names(attempt)):
+            delay = await self._jobs.advance(incident, attempt, job)
+        if delay is None:
+            self._wake_next()
+            await self._trip_if_needed()
+        return delay
 
     async def sync_ledger(self) -> float:
         """Load the attempt history once per leadership term, save changes, and return the next delay in seconds."""
@@ -178,6 +196,8 @@ class Executor:
             self.ledger.release(incident, attempt)
             return 0.0
         async with self._targets.hold(_list_lock_names(attempt)):
+            if plan.job:
+                return 0.0
             if plan.delivery:
                 return await self.delivery.start(stored, plan, attempt, cleared[0])
             return await self._step_writer.execute(stored, plan, attempt, cleared[0])
@@ -287,4 +307,4 @@ def _has_undo_timed_out(incident: Incident) -> bool:
     attempts = incident.status.execution.attempts
     resolved = find_condition(incident.status.conditions, ConditionType.RESOLVED)
     undo_failed = resolved is not None and resolved.reason == Reason.UNDO_FAILED
-    return undo_failed and bool(attempts) and attempts[-1].outcome is StepOutcome.APPLIED
+    return undo_failed and bool(attempts) and attempts[-1].outcome is StepOutcome.APPLIED and not attempts[-1].job

@@ -66,6 +66,7 @@ def _build_intent(step: Step, now: datetime) -> StepRecord:
         outcome=StepOutcome.INTENDED,
         message=step.summary,
         intended_at=now,
+        job=step.job,
     )
 
 

@@ -59,7 +59,7 @@ async def undo_last_attempt(
     refusal = explain_late_undo(incident, attempt, now)
     if attempt.outcome is StepOutcome.INTENDED:
         attempt = await _recover_outcomes(cluster, attempt, now)
-    refusal = refusal or _explain_claim_block(incident, attempt)
+    refusal = refusal or explain_claim_block(incident, attempt)
     refusal = refusal or await _explain_kept_fix(cluster, incident, attempt, now, clearance)
     if refusal and is_still_applied(attempt):
         attempt = attempt.model_copy(update={"reason": Reason.NOT_TAKEN_BACK.value, "message": refusal})
@@ -134,7 +134,7 @@ def explain_late_undo(incident: Incident, attempt: Attempt, now: datetime) -> st
     )
 
 
-def _explain_claim_block(incident: Incident, attempt: Attempt) -> str:
+def explain_claim_block(incident: Incident, attempt: Attempt) -> str:
     """Return why a claim prevents the automatic undo of a fully applied attempt, or an empty string."""
     claim = incident.spec.claim
     if claim is None or attempt.outcome is not StepOutcome.APPLIED or incident.undo_asked(attempt):

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from functools import lru_cache
 from typing import Any
 
+from incident_commander.api._jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.gitops import PullRequestState
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome, attempt_id
 from incident_commander.api.meta import TargetRef
@@ -17,7 +18,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.evidence.kube import fields
 from incident_commander.guards import loop
 from incident_commander.guards.guard import PastAttempt
-from incident_commander.guards.past_attempts import WRITE_NOT_FOUND, last_activity_time
+from incident_commander.guards.past_attempts import WRITE_NOT_FOUND, has_unknown_job_result, last_activity_time
 from incident_commander.guards.undone_by_person import (
     PRE_IMAGE_RETENTION,
     compute_pre_image_digests,
@@ -43,7 +44,7 @@ _ATTEMPT_KEYS = (
     "fingerprints",
     "delivery",
 )
-_RETAINED_REASONS = (WRITE_NOT_FOUND, Reason.NOT_TAKEN_BACK, Reason.LIFTED)
+_RETAINED_REASONS = (WRITE_NOT_FOUND, Reason.NOT_TAKEN_BACK, Reason.LIFTED, JOB_RESULT_UNKNOWN)
 _STEP_KEYS = ("name", "action", "target", "verb", "outcome", "finishedAt")
 
 
@@ -127,9 +128,10 @@ def list_rejections(incident: Object) -> list[PastAttempt]:
 def is_relevant_attempt(past: PastAttempt, now: datetime) -> bool:
     """Return True if a guard may still need the attempt.
 
-    Attempts are retained for the loop guard's window, longer if still applied, and permanently if a user undid them.
+    Attempts are retained for the loop guard's window, longer if still applied, and permanently if a user undid them
+    or their result is unknown.
     """
-    if not past.terminal or past.undone_by:
+    if not past.terminal or past.undone_by or has_unknown_job_result(past):
         return True
     window = PRE_IMAGE_RETENTION if past.before and past.attempt.outcome is StepOutcome.APPLIED else loop.WINDOW
     is_refused = past.attempt.outcome is StepOutcome.REFUSED and past.attempt.reason != WRITE_NOT_FOUND
@@ -147,14 +149,21 @@ def can_be_looked_up(incident: Object, past: PastAttempt, operator_namespace: st
     location = fields.namespace(incident), fields.text(incident, "metadata", "labels", LABEL_TARGET_HASH)
     written = [step.target for step in past.attempt.steps if step.verb is not Verb.NONE]
     long_ago = now - last_activity_time(past.attempt) > _CLUSTER_WIDE_WINDOW
-    return long_ago and {locate_incidents(target, operator_namespace) for target in written} == {location}
+    return (
+        long_ago
+        and not has_unknown_job_result(past)
+        and {locate_incidents(target, operator_namespace) for target in written} == {location}
+    )
 
 
 def to_text(history: Iterable[PastAttempt], now: datetime) -> str:
     """Serialise the relevant attempts as JSON, one per line. At the size limit, drop the oldest finished ones."""
     relevant = sorted(
         (p for p in history if is_relevant_attempt(p, now)),
-        key=lambda p: (p.terminal and not p.undone_by, now - last_activity_time(p.attempt)),
+        key=lambda p: (
+            p.terminal and not (p.undone_by or has_unknown_job_result(p)),
+            now - last_activity_time(p.attempt),
+        ),
     )
     lines, size = [], 0
     for past in relevant:

@@ -13,7 +13,8 @@ def check_gitops(inputs: GuardInput) -> GuardVerdict:
     """Deny a patch that Argo CD, Flux or an owning controller would revert, unless ``spec.gitOps`` allows it."""
     managed, owner = find_declared_owner(inputs.target, inputs.related)
     patch = inputs.policy is not None and inputs.policy.spec.git_ops is GitOps.PATCH
-    if owner.kind is OwnershipKind.GITOPS and not causes_drift(inputs.step) and not inputs.plan.proposal_only:
+    is_ignored = inputs.step.job or (owner.kind is OwnershipKind.GITOPS and not causes_drift(inputs.step))
+    if is_ignored and not inputs.plan.proposal_only:
         return allow("NoDrift")
     if (delivery := inputs.plan.delivery) is not None:
         if delivery not in list_deliveries(inputs.policy) and causes_drift(inputs.step):

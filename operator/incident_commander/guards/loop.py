@@ -4,15 +4,24 @@ from __future__ import annotations
 
 from datetime import timedelta
 
+from incident_commander.api._jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.incident import StepOutcome
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
 from incident_commander.guards.past_attempts import (
+    has_unknown_job_result,
     is_of_earlier_revision,
+    last_activity_time,
     list_other_attempts,
     target_uids,
     touches,
 )
-from incident_commander.guards.permission import is_allowed_again
+from incident_commander.guards.permission import (
+    allowed_since,
+    covers,
+    format_allow_command,
+    is_allowed_again,
+    same_object,
+)
 
 MAX_RUNS = 2
 WINDOW = timedelta(days=7)
@@ -26,7 +35,13 @@ def check_loop(inputs: GuardInput) -> GuardVerdict:
 
     Runs match by Runbook and alert fingerprint, or by Runbook and target, because replacement pods have new
     fingerprints. A new release resets the count, because it may have a different fault.
+
+    After a Job with an unknown result, only that annotation allows another custom fix.
     """
+    if inputs.step.is_custom_fix and (unknown := _find_unknown_result(inputs)):
+        summary = f"the result of runbook {unknown.attempt.runbook} in {unknown.incident} is unknown"
+        advice = f"check what its Job changed, then run {format_allow_command(inputs.step.target)}"
+        return deny(JOB_RESULT_UNKNOWN, f"{summary}; {advice}", summary=summary)
     since = inputs.now - WINDOW
     recent = [
         p
@@ -42,6 +57,20 @@ def check_loop(inputs: GuardInput) -> GuardVerdict:
         f"the problem keeps recurring: runbook {inputs.plan.runbook} ran {len(runs)} times for this alert or target "
         f"in {WINDOW.days} days ({incidents}); investigate the root cause manually",
     )
+
+
+def _find_unknown_result(inputs: GuardInput) -> PastAttempt | None:
+    """Return an unreviewed attempt with an unknown result, on this target or by this Runbook in its namespace."""
+    target = inputs.step.target
+    for past in filter(has_unknown_job_result, list_other_attempts(inputs)):
+        is_related = any(
+            same_object(step.target, target)
+            or (past.attempt.runbook, step.target.namespace) == (inputs.plan.runbook, target.namespace)
+            for step in past.attempt.steps
+        )
+        if is_related and not covers(allowed_since(inputs, target), last_activity_time(past.attempt)):
+            return past
+    return None
 
 
 def _is_same_fix(inputs: GuardInput, past: PastAttempt) -> bool:

@@ -7,8 +7,9 @@ from dataclasses import replace
 from datetime import datetime
 
 from incident_commander.actions.authorship import list_editors
+from incident_commander.api._jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.incident import Attempt, StepOutcome
-from incident_commander.api.plan import Verb
+from incident_commander.api.plan import ActionName, Verb
 from incident_commander.evidence.kube import fields
 from incident_commander.guards.guard import GuardInput, PastAttempt
 from incident_commander.intake.revision import revision_digest
@@ -47,6 +48,13 @@ def is_in_progress(past: PastAttempt) -> bool:
         past.attempt.outcome is StepOutcome.FAILED and any(s.outcome is StepOutcome.APPLIED for s in past.attempt.steps)
     )
     return is_being_written(past) or (applied and not past.terminal)
+
+
+def has_unknown_job_result(past: PastAttempt) -> bool:
+    """Return True if a custom fix's Job was interrupted, or its Incident finished or was deleted while it ran."""
+    if past.terminal and past.attempt.outcome in _BEING_WRITTEN:
+        return any(s.action is ActionName.RUN_JOB and s.target.kind != "CronJob" for s in past.attempt.steps)
+    return past.attempt.reason == JOB_RESULT_UNKNOWN
 
 
 def may_have_written(attempt: Attempt) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander.api._jobs import TEMPLATE_TARGET_KINDS
 from incident_commander.api.reasons import Reason
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
@@ -16,7 +17,7 @@ def check_scope(inputs: GuardInput) -> GuardVerdict:
     """
     step, target, incident_namespace = inputs.step, inputs.target, inputs.incident.metadata.namespace
     action = CATALOGUE.get(step.action)
-    if action is None or fields.text(target, "kind") not in action.kinds:
+    if action is None or fields.text(target, "kind") not in (TEMPLATE_TARGET_KINDS if step.job else action.kinds):
         return deny("KindNotAllowed", f"{step.action} does not support {reference(target)}")
     ref = step.target
     actual = (fields.text(target, "kind"), fields.namespace(target), fields.name(target))

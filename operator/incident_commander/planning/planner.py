@@ -35,6 +35,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning import template
 from incident_commander.planning._change_steps import expand_step
+from incident_commander.planning._custom_fixes import explain_custom_fix, require_offered
 from incident_commander.planning._harmful_changes import explain_doubtful_revert
 from incident_commander.planning._rollbacks import explain_unsafe_rollback
 from incident_commander.planning.data import require_data_kept
@@ -328,12 +329,14 @@ def derive(
         delivery=delivery,
         summary=_summarize(steps),
     )
+    require_offered(incident, plan, runbook)
     plan = extend_verification(incident, plan)
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
     require_data_kept(plan, hypothesis, situations, policy)
     require_confidence(plan, hypothesis, situations, policy)
     plan, replacement_reasons = check_replacement(plan, runbook, hypothesis, situations, policy)
     reasons = [
+        explain_custom_fix(plan, runbook, policy),
         check_prevention(incident, plan, policy, (situation.target for situation in situations.values())),
         explain_unsafe_rollback(plan, hypothesis, situations),
         *replacement_reasons,
@@ -368,7 +371,8 @@ def _build_step(
     else:
         situation = _require_situation(situations, ref)
     name = runbook_step.action
-    if name not in (ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL) and _would_be_reverted(situation, policy):
+    edits_target = name not in (ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL) and not runbook_step.runs_template
+    if edits_target and _would_be_reverted(situation, policy):
         name, parameters = ActionName.GITOPS_PROPOSAL, {"action": name.value, **parameters}
     return CATALOGUE[name].plan(
         situation, parameters, bounds=get_bounds(policy), issued_at=now, step_name=runbook_step.name

@@ -20,6 +20,7 @@ from incident_commander.api.runbook import Runbook, RunbookStep
 from incident_commander.errors import Refusal
 from incident_commander.planning import template
 from incident_commander.planning._change_steps import PARAMETER_BY_ACTION, number_step
+from incident_commander.planning._custom_fixes import require_offered
 
 BY_FACT: Mapping[str, tuple[Kind, str]] = {
     "Pod": (kinds.POD, "pod"),
@@ -45,6 +46,7 @@ def require_provenance(incident: Incident, plan: Plan, runbook: Runbook | None) 
         raise _build_refusal(plan, f"the Runbook does not cover kind {plan.object.kind}")
     if match.alerts and not {alert.name for alert in incident.spec.alerts} & set(match.alerts):
         raise _build_refusal(plan, "the Runbook covers other alerts")
+    require_offered(incident, plan, runbook)
     facts: list[tuple[str, str]] = []
     remaining = list(plan.steps)
     for expected in _list_expected_steps(runbook, plan):

@@ -66,6 +66,8 @@ def describe_changed_field(step: Step, current: Object) -> str:
 
 def _describe_change(current: Step, planned: Step) -> str | None:
     """Describe how the step's target has changed since planning, or return None."""
+    if current.job and planned.job and current.job.digest != planned.job.digest:
+        return f"its Job template {planned.job.template} was edited"
     before = {field.path: field.value for field in planned.pre_image}
     for field in current.pre_image:
         if field.path in before and before[field.path] != field.value:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from difflib import get_close_matches
 
+from incident_commander.actions._job_offer import VARIABLE_NAME
 from incident_commander.actions.action import Parameters
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api.plan import ActionName
@@ -44,6 +46,8 @@ def _iter_parameter_errors(step: RunbookStep) -> Iterator[str]:
 
 def _get_accepted_parameters(step: RunbookStep) -> Parameters | None:
     """Return the step's accepted parameters, including those of a proposed action, or None if that is unknown."""
+    if step.runs_template:
+        return Parameters(("template",), optional=tuple(filter(re.compile(VARIABLE_NAME).fullmatch, step.parameters)))
     accepted, inner = CATALOGUE[step.action].takes, step.parameters.get("action", "")
     if step.action is not ActionName.GITOPS_PROPOSAL or not inner or "${" in inner:
         return accepted

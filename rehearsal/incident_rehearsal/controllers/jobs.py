@@ -28,7 +28,7 @@ _FIRST_BACKOFF_SECONDS = 10.0
 
 
 class JobController:
-    """Runs a Job's pods until it completes or exceeds its backoff limit."""
+    """Runs a Job's pods until it completes or exceeds its backoff limit or deadline."""
 
     def __init__(self, api: ApiServer) -> None:
         self._api = api
@@ -54,6 +54,14 @@ class JobController:
         if succeeded >= int(job["spec"]["completions"]):
             self._finish_job(job, "Complete", "CompletionsReached", "Reached expected number of succeeded pods")
             return None
+        if not job["spec"].get("suspend") and job["spec"]["backoffLimit"] == 0:
+            failures += len(running) + succeeded < (dig(job, "status", "active") or 0)  # A deleted pod has failed.
+        remaining = self._get_remaining_seconds(job)
+        if remaining is not None and remaining <= 0:
+            for pod in running:
+                self._pods.delete(job, pod)
+            self._finish_job(job, "Failed", "DeadlineExceeded", "Job was active longer than specified deadline")
+            return None
         if failures > int(job["spec"]["backoffLimit"]):
             for pod in running:
                 self._pods.delete(job, pod)
@@ -62,7 +70,13 @@ class JobController:
             return None
         requeue_seconds = self._sync_pods(job, running, failed)
         self._update_status(job, len(running), succeeded, len(failed), [])
-        return requeue_seconds
+        return min(filter(None, (requeue_seconds, remaining)), default=None)
+
+    def _get_remaining_seconds(self, job: Object) -> float | None:
+        limit, started = job["spec"].get("activeDeadlineSeconds"), dig(job, "status", "startTime")
+        if not limit or not started:
+            return None
+        return float(limit) - (self._api.clock.now() - parse_kube_time(started)).total_seconds()
 
     def _sync_pods(self, job: Object, running: list[Object], failed: list[Object]) -> float | None:
         """Create pods up to the Job's parallelism, or delete them if it is suspended.

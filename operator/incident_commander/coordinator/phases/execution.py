@@ -6,6 +6,7 @@ from datetime import timedelta
 
 from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api._effect import FixEffect
+from incident_commander.api._jobs import JobResult, JobStage
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import (
     AlertStatus,
@@ -96,9 +97,15 @@ def follow(view: View) -> Transition:
         return replan_or_escalate(view, draft, Reason.NO_OP, message)
     if attempt.outcome is StepOutcome.REFUSED:
         return _handle_refusal(view, draft, attempt)
+    return _handle_failed_attempt(view, draft, attempt)
+
+
+def _handle_failed_attempt(view: View, draft: Draft, attempt: Attempt) -> Transition:
     message = f"{attempt.reason}: {attempt.message}"
     draft.condition(ConditionType.EXECUTED, False, Reason.EXECUTION_FAILED, message)
     draft.record(Reason.EXECUTION_FAILED, message, warning=True)
+    if attempt.job:  # The Job may have done part of its work, so no other plan is safe.
+        return escalate(draft, Reason.EXECUTION_FAILED, message)
     if attempt.reason == Reason.PARTLY_APPLIED:
         return roll_back(view, draft, message)
     return replan_or_escalate(view, draft, Reason.EXECUTION_FAILED, message)
@@ -183,16 +190,18 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
 
 def roll_back(view: View, draft: Draft, message: str, reason: Reason = Reason.ROLLING_BACK) -> Transition:
     """Move to RollingBack, which makes the executor undo the last attempt."""
+    attempts = view.incident.status.execution.attempts[-1:]
+    seconds = view.settings.undo_seconds + sum(attempt.job.deadline_seconds for attempt in attempts if attempt.job)
     draft.set(
         phase=Phase.ROLLING_BACK,
         outcome=None,
         finished_at=None,
-        deadline=view.after(view.settings.undo_seconds),
+        deadline=view.after(seconds),
         message=f"undoing: {message}"[:1024],
     )
     draft.condition(ConditionType.RESOLVED, False, Reason.ROLLING_BACK, message)
     draft.record(reason, message, warning=True, event=reason is not Reason.ROLLING_BACK)
-    return draft.build(float(view.settings.undo_seconds))
+    return draft.build(float(seconds))
 
 
 def follow_undo(view: View) -> Transition:
@@ -223,7 +232,8 @@ def follow_undo(view: View) -> Transition:
         return draft.build(60.0)
     if attempt.outcome is not StepOutcome.UNDONE:
         failure = f"{attempt.reason}: {attempt.message}"
-        if _is_undoing_verified_fix(incident):
+        has_run = any(run.stage is JobStage.UNDO and run.result is not JobResult.NOT_STARTED for run in attempt.runs)
+        if _is_undoing_verified_fix(incident) and not has_run:
             # Nothing was reverted, so the verified outcome still holds.
             message = f"the undo was refused and the fix remains applied: {failure}"
             return finish_verified(view, draft.record(Reason.UNDO_FAILED, message, warning=True), message)

@@ -376,9 +376,11 @@ def _replan(view: View, draft: Draft, stale: str) -> Transition:
 def execute(view: View, draft: Draft, reason: Reason, message: str) -> Transition:
     """Mark the plan as approved and move to Executing."""
     draft.condition(ConditionType.APPROVED, True, reason, message)
-    draft.set(phase=Phase.EXECUTING, deadline=view.after(view.settings.execution_seconds), message=message[:1024])
+    plan = view.incident.status.plan
+    seconds = view.settings.execution_seconds + (plan.job.deadline_seconds if plan and plan.job else 0)
+    draft.set(phase=Phase.EXECUTING, deadline=view.after(seconds), message=message[:1024])
     draft.record(reason, message)
-    return draft.build(float(view.settings.execution_seconds))
+    return draft.build(float(seconds))
 
 
 def _list_required_roles(view: View) -> list[Role]:

@@ -13,6 +13,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.outbound import map_text
 from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, find_opaque_tokens
+from incident_commander.ports import Object
 
 T = TypeVar("T")
 
@@ -46,6 +47,14 @@ def hide_echoes(value: T, evidence: Evidence, alerts: Iterable[Alert] = ()) -> T
         return _TOKEN.sub(lambda m: HIDDEN_VALUE if _looks_generated(m[0]) and m[0] not in identifiers else m[0], text)
 
     return map_text(value, hide)
+
+
+def hide_container_secrets(text: str, container: Object) -> str:
+    """Hide the secrets among a container's literal env values wherever the text quotes them."""
+    for variable in fields.items(container, "env"):
+        for secret in _find_secrets(fields.text(variable, "name"), fields.text(variable, "value")):
+            text = text.replace(secret, HIDDEN_VALUE)
+    return text
 
 
 def _find_secrets(name: str, value: str) -> Iterator[str]:
