@@ -1,7 +1,4 @@
-"""Argo CD as local processes, deploying the directory ``deploy`` of a repository.
-
-It polls git only once an hour, so a merge is deployed only if the operator requests a refresh.
-"""
+"""Argo CD as local processes, and the layouts that it deploys."""
 
 from __future__ import annotations
 
@@ -9,41 +6,75 @@ import asyncio
 from contextlib import AsyncExitStack
 from pathlib import Path
 
-from e2e.harness.api import Api, path_of
+from e2e.gitops.layout import CHART, Layout, build_chart, build_overlay, render_chart
+from e2e.harness.api import Json, path_of
 from e2e.harness.identities import Identities
 from e2e.harness.manifests import OUT
-from e2e.harness.suite import Suite
+from e2e.harness.suite import Suite, build_namespace
 from incident_commander.evidence.kube import fields
 from incident_commander.gitops.source import APPLICATION
 from tests.functional.argocd.server import ACCOUNT, install_argocd, run_servers
 
 
-class ArgoCD:
-    """An Application with automated sync and self-heal."""
+async def start_argocd(stack: AsyncExitStack, suite: Suite, folder: Path) -> None:
+    await asyncio.to_thread(install_argocd, "kubectl", suite.cluster.kubeconfig)
+    await suite.api.delete(APPLICATION.path("argocd"))
+    identities = await Identities.of_current_cluster(suite.api, folder)
+    kubeconfig = await identities.service_account("argocd", ACCOUNT)
+    await asyncio.to_thread(stack.enter_context, run_servers(kubeconfig, OUT / "logs", 3600))
 
-    def __init__(self, api: Api, namespace: str, url: str) -> None:
+
+class Application(Layout):
+    """Plain manifests with automated sync, self-heal and pruning."""
+
+    @property
+    def objects(self) -> list[Json]:
+        return [self._build_application(self.namespace, path="deploy")]
+
+    async def notify(self) -> None:
+        refresh = {"annotations": {"argocd.argoproj.io/refresh": "normal"}}
+        await self.api.apply([{**obj, "metadata": obj["metadata"] | refresh} for obj in self.objects])
+
+    async def is_synced(self, commit: str) -> bool:
+        sync = fields.mapping(await self.api.get(path_of(self.reconciler)), "status", "sync")
+        return (sync.get("status"), sync.get("revision")) == ("Synced", commit)
+
+    def _build_application(self, namespace: str, **source: object) -> Json:
         spec = {
             "project": "default",
-            "source": {"repoURL": f"{url}.git", "path": "deploy", "targetRevision": "HEAD"},
+            "source": {"repoURL": f"{self.url}.git", "targetRevision": "HEAD", **source},
             "destination": {"server": "https://kubernetes.default.svc", "namespace": namespace},
             "syncPolicy": {"automated": {"selfHeal": True, "prune": True}},
         }
-        self.application = APPLICATION.body(metadata={"name": namespace, "namespace": "argocd"}, spec=spec)
-        self._api = api
+        return APPLICATION.body(metadata={"name": namespace, "namespace": "argocd"}, spec=spec)
 
-    @staticmethod
-    async def start(stack: AsyncExitStack, suite: Suite, folder: Path) -> None:
-        await asyncio.to_thread(install_argocd, "kubectl", suite.cluster.kubeconfig)
-        await suite.api.delete(APPLICATION.path("argocd"))
-        identities = await Identities.of_current_cluster(suite.api, folder)
-        kubeconfig = await identities.service_account("argocd", ACCOUNT)
-        await asyncio.to_thread(stack.enter_context, run_servers(kubeconfig, OUT / "logs", 3600))
 
-    async def notify(self) -> None:
-        """Do what the forge's webhook does after a push."""
-        metadata = {**self.application["metadata"], "annotations": {"argocd.argoproj.io/refresh": "normal"}}
-        await self._api.apply([{**self.application, "metadata": metadata}])
+class Generator(Application):
+    """An overlay with a ``configMapGenerator``. Each release prunes the previous ConfigMap."""
 
-    async def get_synced_revision(self) -> str:
-        sync = fields.mapping(await self._api.get(path_of(self.application)), "status", "sync")
-        return fields.text(sync, "revision") if sync.get("status") == "Synced" else ""
+    def build_files(self, manifest: str) -> dict[str, str]:
+        return build_overlay(manifest)
+
+
+class Environments(Application):
+    """A chart for staging and production, whose image and resources are in the shared ``values.yaml``."""
+
+    resources_file = f"{CHART}/values-production.yaml"
+
+    def build_files(self, manifest: str) -> dict[str, str]:
+        return build_chart(manifest, self.namespace) | {
+            f"{CHART}/values-{name}.yaml": f"# Overrides for {name}\nenvironment: {name}\n"
+            for name in ("staging", "production")
+        }
+
+    async def render(self, checkout: Path) -> str:
+        return await render_chart(checkout, self.namespace, (checkout / self.resources_file).read_text())
+
+    @property
+    def objects(self) -> list[Json]:
+        staging = f"staging-{self.namespace}"
+        return [
+            build_namespace(staging),
+            self._build_application(staging, path=CHART, helm={"valueFiles": ["values-staging.yaml"]}),
+            self._build_application(self.namespace, path=CHART, helm={"valueFiles": ["values-production.yaml"]}),
+        ]

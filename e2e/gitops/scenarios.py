@@ -1,14 +1,21 @@
-"""Each scenario is a ``spec.gitOps`` mode, a fault, and what happens once the fault has an Incident."""
+"""Each scenario is a ``spec.gitOps`` mode, a layout, a fault, and what happens once the fault has an Incident."""
 
 from __future__ import annotations
 
 import asyncio
+import difflib
 import re
 from collections.abc import Awaitable, Callable
+from typing import NamedTuple
 
-from e2e.gitops.team import MANIFEST, TIMEOUT_SECONDS, Team
+from e2e.gitops.argocd import Application, Environments, Generator
+from e2e.gitops.flux import FluxGenerator, HelmRelease, Kustomization
+from e2e.gitops.layout import MANIFEST, Layout
+from e2e.gitops.team import TIMEOUT_SECONDS, Team
+from e2e.harness.api import path_of
 from incident_commander.evidence.kube import fields
 
+_TWO_POLLS_SECONDS = 35
 _SETTINGS = """---
 apiVersion: v1
 kind: ConfigMap
@@ -27,6 +34,13 @@ async def break_config_map(team: Team) -> None:
     await team.deploy("api", _SETTINGS)
     await team.release('WORKERS: "4"', 'WORKERS: "4x"')
     await team.stage.kubectl("delete", "pods", "--selector=app=api", "--wait=false")
+
+
+async def break_generator(team: Team) -> None:
+    await team.deploy("api", _SETTINGS)
+    # No old pod survives, so the revision must be recorded as healthy, which takes two minutes.
+    await asyncio.sleep(90)
+    await team.release("WORKERS=4", "WORKERS=4x")
 
 
 async def exceed_memory_limit(team: Team) -> None:
@@ -49,6 +63,13 @@ async def merge_request(team: Team, method: str = "merge") -> None:
     await _check_remediated(team)
     await _check_merged_fix(team)
     await _check_rollouts(team, rollouts + 1, "only the fix was rolled out")
+
+
+async def revert_shared_commit(team: Team) -> None:
+    """A commit to shared values is reverted where it was made, and the request names the other environment."""
+    await merge_request(team)
+    (request,) = await team.check_requests("merged")
+    team.stage.check("staging" in request["body"], "the request names staging", request["body"])
 
 
 async def squash_after_outage(team: Team) -> None:
@@ -84,7 +105,7 @@ async def recover_despite_kills(team: Team) -> None:
     """The executor is killed at each write to the forge, and withdraws its only request after the team's own fix."""
     team.proxy.after_write[team.repository.name] = team.kill_executor
     await team.stage.phase(team.incident, ["AwaitingMerge"], TIMEOUT_SECONDS)
-    await team.repository.push({MANIFEST: team.original}, "Revert the release")
+    await team.repository.push(team.original, "Revert the release")
     await team.tool.notify()
     await team.wait_for_attempt("pullRequest", "state", value="Withdrawn")
     await team.check_requests("closed")
@@ -100,13 +121,36 @@ async def mitigate(team: Team) -> None:
     await team.wait_for_attempt("pullRequest")
     await team.repository.push({"NOTES.md": "Unrelated\n"}, "Add notes")
     await team.tool.notify()
-    await asyncio.sleep(35)  # two of the executor's polls
+    await asyncio.sleep(_TWO_POLLS_SECONDS)
     is_held = await team.is_paused() and await team.read_config() == config
     team.stage.check(is_held, "an unrelated commit does not end the pause", "the pause ended")
     await team.repository.merge(1)
     await team.wait_for_attempt("pause", "endedAt")
     await _check_merged_fix(team)
-    await _check_rollouts(team, rollouts + 1, "the bad release was never deployed again")
+    await _check_rollouts(team, rollouts + 1, "only the fix was rolled out")
+
+
+async def merge_behind_blocked_parent(team: Team) -> None:
+    """The pause outlasts the merge while an unrelated manifest keeps the parent from applying the fix."""
+    await _check_remediated(team)
+    await team.wait_for_attempt("pullRequest")
+    other = f"apiVersion: v1\nkind: ServiceAccount\nmetadata: {{name: NAME, namespace: {team.stage.namespace}}}\n"
+    await team.repository.push({"deploy/other.yaml": other}, "Add an account with an invalid name")
+    await team.repository.merge(1)
+    (request,) = await team.check_requests("merged")
+
+    async def is_attempted() -> bool:
+        parent = await team.stage.api.get(path_of(team.tool.objects[-1]))
+        return fields.text(parent, "status", "lastAttemptedRevision").endswith(request["merge_commit_sha"])
+
+    await team.wait("the parent to attempt the merge commit", is_attempted)
+    await asyncio.sleep(_TWO_POLLS_SECONDS)
+    team.stage.check(await team.is_paused(), "the pause lasts while the parent is blocked", "the pause ended")
+    await team.repository.push({"deploy/other.yaml": other.replace("NAME", "other")}, "Correct the account's name")
+    await team.tool.notify()
+    await team.wait_for_attempt("pause", "endedAt")
+    await _check_merged_fix(team)
+    await _check_remediated(team)
 
 
 async def mitigate_despite_kills(team: Team) -> None:
@@ -138,11 +182,12 @@ async def fix_forward(team: Team) -> None:
     await team.repository.push({MANIFEST: scaled}, "Scale down")
     await team.wait_for_attempt("pause", "problem")
     team.stage.check(await team.is_paused(), "scaling does not end the pause", "the pause ended")
-    await team.repository.push({MANIFEST: team.original.replace("echo hello", "echo fixed")}, "Fix the release")
+    fixed = team.original[MANIFEST].replace("echo hello", "echo fixed")
+    await team.repository.push({MANIFEST: fixed}, "Fix the release")
     await team.wait_for_attempt("pullRequest", "state", value="Withdrawn")
     await team.check_agreement()
     await team.check_requests("closed")
-    await _check_rollouts(team, rollouts + 1, "the bad release was never deployed again")
+    await _check_rollouts(team, rollouts + 1, "only the fix was rolled out")
 
 
 async def replace_pods(team: Team) -> None:
@@ -178,13 +223,18 @@ async def _check_merged_fix(team: Team) -> None:
     await team.check_agreement()
     (request,) = await team.check_requests("merged")
     team.stage.check(team.incident in request["body"], "the request names the Incident", request["body"])
-    text = await team.repository.read(MANIFEST)
-    changed = [new for old, new in zip(team.original.split("\n"), text.split("\n"), strict=True) if old != new]
+    team.check_no_relapse()
+    merged = {path: (team.checkout / path).read_text() for path in team.original}
+    changed = [path for path, text in merged.items() if text != team.original[path]]
     if team.culprit:
-        team.stage.check(not changed, "the file is restored byte for byte", str(changed))
-    else:
-        is_minimal = len(changed) == 2 and all("memory" in line for line in changed)
-        team.stage.check(is_minimal, "only the memory request and limit changed", str(changed))
+        team.stage.check(not changed, "the files are restored byte for byte", str(changed))
+        return
+    path = team.tool.resources_file
+    team.stage.check(changed == [path], f"only {path} changed", str(changed))
+    diff = difflib.ndiff(team.original[path].splitlines(), merged[path].splitlines())
+    values = [line for line in diff if line[0] in "+-" and not line.endswith(":")]
+    is_minimal = sum(line[0] == "+" for line in values) == 2 and all("memory" in line for line in values)
+    team.stage.check(is_minimal, "only the memory request and limit changed", str(values))
 
 
 async def _check_rollouts(team: Team, expected: int, claim: str) -> None:
@@ -196,17 +246,36 @@ def _check_kills(team: Team, *writes: str) -> None:
     team.stage.check(tuple(team.kills) == writes, f"each write happened once: {', '.join(writes)}", str(team.kills))
 
 
-_Step = Callable[[Team], Awaitable[None]]
-SCENARIOS: dict[str, tuple[str, _Step, _Step]] = {
-    "request-killed": ("PullRequest", release_bad_image, recover_despite_kills),
-    "mitigate-killed": ("Mitigate", release_bad_image, mitigate_despite_kills),
-    "mitigate-config": ("Mitigate", break_config_map, mitigate),
-    "mitigate-oom": ("Mitigate", exceed_memory_limit, mitigate),
-    "fix-forward": ("Mitigate", release_bad_image, fix_forward),
-    "request-image": ("PullRequest", release_bad_image, squash_after_outage),
-    "request-config": ("PullRequest", break_config_map, merge_request),
-    "request-oom": ("PullRequest", exceed_memory_limit, merge_request),
-    "forge-down": ("Mitigate", release_bad_image, lose_forge),
-    "hung-pods": ("Propose", hang_pods, replace_pods),
-    "request-closed": ("PullRequest", release_bad_image, close_request),
+class Case(NamedTuple):
+    mode: str
+    layout: type[Layout]
+    inject: Callable[[Team], Awaitable[None]]
+    respond: Callable[[Team], Awaitable[None]]
+
+
+# The longest scenarios start first.
+SCENARIOS = {
+    "request-killed": Case("PullRequest", Application, release_bad_image, recover_despite_kills),
+    "blocked-parent": Case("Mitigate", HelmRelease, release_bad_image, merge_behind_blocked_parent),
+    "mitigate-helmrelease": Case("Mitigate", HelmRelease, release_bad_image, mitigate),
+    "mitigate-helmrelease-oom": Case("Mitigate", HelmRelease, exceed_memory_limit, mitigate),
+    "mitigate-kustomization": Case("Mitigate", Kustomization, release_bad_image, mitigate),
+    "mitigate-environments": Case("Mitigate", Environments, exceed_memory_limit, mitigate),
+    # The previous ConfigMap is pruned, so only git can restore the service.
+    "mitigate-generator": Case("Mitigate", Generator, break_generator, merge_request),
+    "request-generator": Case("PullRequest", FluxGenerator, break_generator, merge_request),
+    "request-helmrelease": Case("PullRequest", HelmRelease, release_bad_image, merge_request),
+    "request-kustomization": Case("PullRequest", Kustomization, release_bad_image, merge_request),
+    "request-environments": Case("PullRequest", Environments, exceed_memory_limit, merge_request),
+    "request-shared": Case("PullRequest", Environments, release_bad_image, revert_shared_commit),
+    "mitigate-killed": Case("Mitigate", Application, release_bad_image, mitigate_despite_kills),
+    "mitigate-config": Case("Mitigate", Application, break_config_map, mitigate),
+    "mitigate-oom": Case("Mitigate", Application, exceed_memory_limit, mitigate),
+    "fix-forward": Case("Mitigate", Application, release_bad_image, fix_forward),
+    "request-image": Case("PullRequest", Application, release_bad_image, squash_after_outage),
+    "request-config": Case("PullRequest", Application, break_config_map, merge_request),
+    "request-oom": Case("PullRequest", Application, exceed_memory_limit, merge_request),
+    "forge-down": Case("Mitigate", Application, release_bad_image, lose_forge),
+    "hung-pods": Case("Propose", Application, hang_pods, replace_pods),
+    "request-closed": Case("PullRequest", Application, release_bad_image, close_request),
 }

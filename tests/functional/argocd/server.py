@@ -15,6 +15,7 @@ from incident_commander.api import kinds
 from tests.conda import install_packages
 from tests.controlplane import ControlPlane
 from tests.functional.installed import wait
+from tests.rendering import install_tools
 
 API = "/apis/argoproj.io/v1alpha1/namespaces/argocd"
 ACCOUNT = "argocd-application-controller"
@@ -35,7 +36,7 @@ def run_servers(kubeconfig: Path, folder: Path, resync_seconds: int = 15) -> Ite
     with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
         redis_port, repo_port = first.getsockname()[1], second.getsockname()[1]
     env = {
-        "PATH": f"{helm.program().parent}:{os.environ['PATH']}",
+        "PATH": f"{helm.program().parent}:{install_tools()}:{os.environ['PATH']}",
         "HOME": str(folder),
         "TMPDIR": str(folder),
         "KUBECONFIG": str(kubeconfig),
