@@ -1,5 +1,7 @@
 """An Argo Rollout is a workload: one Incident, and a fix that leaves its template alone."""
 
+from dataclasses import replace
+
 import pytest
 
 from incident_commander.api.incident import Outcome
@@ -46,3 +48,15 @@ async def test_a_canary_that_outlives_its_abort_is_not_reported_as_a_failed_undo
     (incident,) = simulation.system.incidents()
     assert incident.status.outcome is Outcome.INCONCLUSIVE
     assert "healthy, but KubePodCrashLooping is still firing" in incident.status.message
+    assert "abortScaleDownDelaySeconds" in incident.status.message
+
+
+@pytest.mark.slow
+async def test_an_abort_removes_a_startup_fault_that_stays_in_the_template(monkeypatch):
+    family = replace(FAMILIES["failing-canary"], steps=FAMILIES["missing-image"].steps)
+    monkeypatch.setitem(FAMILIES, family.name, family)
+    simulation = Simulation(compose_trial(1, Inputs(), [family], SITUATIONS["unattended"], 1), Inputs())
+    await simulation.run()
+    (incident,) = simulation.system.incidents()
+    assert incident.status.cause == "ImageNotFound"
+    assert incident.status.outcome is Outcome.REMEDIATED, incident.status.message

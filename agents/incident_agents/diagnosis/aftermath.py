@@ -33,7 +33,7 @@ from incident_commander.evidence import citing
 from incident_commander.evidence.after_change import filter_evidence_since
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.owners import list_pods
+from incident_commander.evidence.kube.owners import ROLLOUT_HASH, list_pods
 from incident_commander.evidence.kube.pods import all_containers
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander.ports import Object
@@ -97,7 +97,7 @@ def _find_masked_cause(evidence: Evidence, original: Hypothesis, changed_at: dat
     workload = _find_workload(evidence, ref)
     if workload is None:
         return None
-    spec = fields.mapping(workload, "spec", "template", "spec")
+    spec = _get_next_pod_spec(evidence, workload)
     if original.cause is Cause.MEMORY_LEAK and _list_images(
         _get_diagnosed_spec(evidence, workload, original)
     ) == _list_images(spec):
@@ -142,7 +142,7 @@ def _find_missing_reference(evidence: Evidence, ref: TargetRef | None, changed_a
     workload = _find_workload(evidence, ref)
     if workload is None or _has_new_ready_pod(evidence, workload, changed_at):
         return None
-    spec = fields.mapping(workload, "spec", "template", "spec")
+    spec = _get_next_pod_spec(evidence, workload)
     missing = ", ".join(
         f"{kind.kind} {name}" for kind, name in iter_missing_sources(evidence, fields.namespace(workload), spec)
     )
@@ -157,6 +157,15 @@ def _find_missing_reference(evidence: Evidence, ref: TargetRef | None, changed_a
 def _find_workload(evidence: Evidence, ref: TargetRef | None) -> Object | None:
     kind = kinds.find_kind(ref.api_version, ref.kind) if ref is not None else None
     return evidence.find(kind, ref.namespace, ref.name) if ref is not None and kind is not None else None
+
+
+def _get_next_pod_spec(evidence: Evidence, workload: Object) -> dict[str, Any]:
+    """Return the spec of the workload's next pod. An aborted Argo Rollout starts only pods of its stable revision."""
+    if fields.flag(workload, "status", "abort") and (stable := fields.text(workload, "status", "stableRS")):
+        for revision in list_revisions(workload, evidence.objects):
+            if fields.text(revision.template, "metadata", "labels", ROLLOUT_HASH) == stable:
+                return fields.mapping(revision.template, "spec")
+    return fields.mapping(workload, "spec", "template", "spec")
 
 
 def _format_restart_warning(ref: TargetRef | None) -> str:
@@ -175,7 +184,7 @@ def _has_new_ready_pod(evidence: Evidence, workload: Object, since: datetime) ->
 
 def _has_same_startup_fault(evidence: Evidence, workload: Object, original: Hypothesis) -> bool:
     """Return True if the pod template still has the image, reference or spec that kept pods from starting."""
-    spec, facts = fields.mapping(workload, "spec", "template", "spec"), original.facts
+    spec, facts = _get_next_pod_spec(evidence, workload), original.facts
     if image := facts.get("image"):
         return any(_is_same_image(original.cause, image, other) for other in _list_images(spec))
     if dependencies := {fact: name for fact in _REFERENCE_FIELDS if (name := facts.get(fact))}:

@@ -12,6 +12,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import CheckResult
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence.health.course import RolloutProgress
+from incident_commander.evidence.health.custom import CANARY_RETAINED
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY, Observation
 
@@ -79,7 +80,8 @@ def decide_verdict(
         if now < (clears_by := ends_at + max(window, observation.alert_lookback)):
             return _poll_again(plan, clears_by - now, f"{state}; waiting for the alert to clear")
         alert = next(check.message for check in observation.checks if check.name == ALERT_RESOLVED)
-        return Verdict(CheckResult.INCONCLUSIVE, f"{state}, but {alert}")
+        note = "".join(f" ({check.message})" for check in observation.checks if check.reason == CANARY_RETAINED)
+        return Verdict(CheckResult.INCONCLUSIVE, f"{state}, but {alert}{note}")
     if not observation.checks:
         return Verdict(CheckResult.INCONCLUSIVE, "no checks were available to verify the fix")
     if failed := _format_checks(observation, CheckResult.FAIL):

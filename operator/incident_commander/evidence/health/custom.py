@@ -16,6 +16,7 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import ROLLOUT_HASH, Objects, list_pods
 from incident_commander.ports import Object
 
+CANARY_RETAINED = "CanaryRetained"
 _HEALTHY_CONDITIONS = ("Ready", "Available", "Healthy", "Succeeded")
 _FAILURE_CONDITIONS = ("NotReady", "Stalled", "Degraded", "Failed", "Failure", "Error", "InvalidSpec", "Fallback")
 """Condition types that indicate a failure when True."""
@@ -93,6 +94,9 @@ def check_rollout(target: TargetRef, obj: Object, objects: Objects, since: datet
     if health.healthy and restarts:
         message = f"{restarts} containers terminated since {since:%H:%M:%S}Z"
         return replace(health, healthy=False, reason="ContainersRestarted", message=message)
+    if health.healthy and len(members) < len(own[kinds.POD.resource]):
+        message = "abortScaleDownDelaySeconds retains the aborted pods without traffic, so revert or fix the release"
+        return replace(health, reason=CANARY_RETAINED, message=f"{health.message}; {message}")
     return health
 
 
