@@ -20,7 +20,7 @@ class ForgeProxy:
     down: set[str] = field(default_factory=set)
     refused: Counter[str] = field(default_factory=Counter)
     after_write: dict[str, Callable[[str], Awaitable[None]]] = field(default_factory=dict)
-    """Called after Gitea has performed a write and before the executor gets the response."""
+    """Called between a write and its response, except for updates of a description, which are meant to repeat."""
 
     async def handle(self, request: web.BaseRequest) -> web.Response:
         repository, _, path = request.path.split("/", 5)[5].partition("/")
@@ -31,7 +31,9 @@ class ForgeProxy:
         headers = {"Authorization": request.headers["Authorization"], "Content-Type": "application/json"}
         async with aiohttp.request(request.method, url, data=await request.read(), headers=headers) as response:
             body = await response.read()
-        if request.method != "GET" and repository in self.after_write:
+        is_description = request.method == "PATCH" and set(await request.json()) == {"body"}
+        if request.method != "GET" and not is_description and repository in self.after_write:
+            write = f"{request.method} {path.partition('/')[0]}"
             # The server cancels this handler when the callback kills the client.
-            await asyncio.shield(self.after_write[repository](f"{request.method} {path}"))
+            await asyncio.shield(self.after_write[repository](write))
         return web.Response(status=response.status, body=body)

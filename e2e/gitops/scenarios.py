@@ -91,14 +91,30 @@ async def close_request(team: Team) -> None:
 
 
 async def lose_forge(team: Team) -> None:
-    """The fix is only proposed while the forge is down, and is applied when the forge returns."""
+    """The fix is only proposed while the forge is down, and its request opens when the forge returns."""
     team.proxy.down.add(team.repository.name)
     await team.stage.ended(team.incident, "Closed", "Recommended", TIMEOUT_SECONDS)
     team.stage.check(not await team.is_paused(), "reconciliation is not paused", "it is")
     await team.check_requests()
     team.proxy.down.remove(team.repository.name)
-    await team.wait("the pause", team.is_paused)
+    await team.wait_for_attempt("pullRequest")
+    await team.repository.merge(1)
     await _check_remediated(team)
+    await _check_merged_fix(team)
+
+
+async def mitigate_without_forge(team: Team) -> None:
+    """The cluster is patched while the forge is down, and the team's own revert ends the pause."""
+    team.proxy.down.add(team.repository.name)
+    await team.wait("the pause", team.is_paused)
+    await team.stage.available(team.workload)
+    team.proxy.down.remove(team.repository.name)
+    await team.repository.push(team.original, "Revert the release")
+    await team.wait_for_attempt("pause", "endedAt")
+    await _check_remediated(team)
+    await team.check_agreement()
+    await team.check_requests()
+    team.check_no_relapse()
 
 
 async def recover_despite_kills(team: Team) -> None:
@@ -110,7 +126,7 @@ async def recover_despite_kills(team: Team) -> None:
     await team.wait_for_attempt("pullRequest", "state", value="Withdrawn")
     await team.check_requests("closed")
     await team.check_agreement()
-    _check_kills(team, "POST contents", "POST pulls", "PATCH pulls/1")
+    _check_kills(team, "POST contents", "POST pulls", "PATCH pulls", "DELETE branches")
 
 
 async def mitigate(team: Team) -> None:
@@ -154,7 +170,7 @@ async def merge_behind_blocked_parent(team: Team) -> None:
 
 
 async def mitigate_despite_kills(team: Team) -> None:
-    """The executor is killed after the pause, the patch, each write to the forge and the resumption."""
+    """The executor is killed after each write to the forge, the pause, the patch and the resumption."""
     rollouts = await team.count_rollouts()
 
     async def is_patched() -> bool:
@@ -170,7 +186,7 @@ async def mitigate_despite_kills(team: Team) -> None:
 
     team.proxy.after_write[team.repository.name] = team.kill_executor
     await asyncio.gather(kill_at_cluster_writes(), mitigate(team))
-    _check_kills(team, "pause", "patch", "POST contents", "POST pulls", "resume")
+    _check_kills(team, "POST contents", "POST pulls", "pause", "patch", "resume")
 
 
 async def fix_forward(team: Team) -> None:
@@ -275,7 +291,8 @@ SCENARIOS = {
     "request-image": Case("PullRequest", Application, release_bad_image, squash_after_outage),
     "request-config": Case("PullRequest", Application, break_config_map, merge_request),
     "request-oom": Case("PullRequest", Application, exceed_memory_limit, merge_request),
-    "forge-down": Case("Mitigate", Application, release_bad_image, lose_forge),
+    "forge-down": Case("Mitigate", Application, release_bad_image, mitigate_without_forge),
+    "request-forge-down": Case("PullRequest", Application, release_bad_image, lose_forge),
     "hung-pods": Case("Propose", Application, hang_pods, replace_pods),
     "request-closed": Case("PullRequest", Application, release_bad_image, close_request),
 }
