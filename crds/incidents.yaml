@@ -928,7 +928,7 @@ spec:
                       type: string
                       maxLength: 256
                     cause:
-                      description: The cause that the plan addresses.
+                      description: The cause that the plan addresses. Unknown if the Runbook matched only a symptom.
                       type: string
                       enum: [QuotaExceeded, ServiceAccountMissing, PodSecurityRefused, AdmissionRefused, NamespaceTerminating,
                         UnschedulableResources, UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, VolumeClaimPending,
@@ -945,6 +945,53 @@ spec:
                         NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
                         SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted,
                         Unknown]
+                    symptom:
+                      description: The firing alert and the PromQL preconditions that the Runbook matched.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [alert]
+                      properties:
+                        alert:
+                          description: Name of the alert.
+                          type: string
+                          maxLength: 256
+                        labels:
+                          description: The alert's labels that the Runbook uses.
+                          type: object
+                          maxProperties: 16
+                          additionalProperties: {type: string, maxLength: 256}
+                        scope:
+                          description: The namespace label that is added to every selector.
+                          type: object
+                          maxProperties: 1
+                          additionalProperties: {type: string, maxLength: 256}
+                        promql:
+                          description: The preconditions, as they are sent to Prometheus.
+                          type: array
+                          maxItems: 4
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [name, operator, query, threshold]
+                            properties:
+                              name:
+                                description: Name of the check, unique in its list.
+                                type: string
+                                maxLength: 256
+                              query:
+                                description: PromQL expression, evaluated as an instant query.
+                                type: string
+                                minLength: 1
+                                maxLength: 1024
+                              operator:
+                                description: 'Every sample must satisfy: value OPERATOR threshold.'
+                                type: string
+                                pattern: ^(<|<=|>|>=|==|!=)$
+                              threshold:
+                                description: Decimal number as text (no floats are stored).
+                                type: string
+                                pattern: ^-?[0-9]+(\.[0-9]+)?$
                     object:
                       description: The object that the runbook was applied to.
                       type: object
@@ -1686,7 +1733,7 @@ spec:
                           type: string
                           maxLength: 256
                         cause:
-                          description: The cause that the plan addresses.
+                          description: The cause that the plan addresses. Unknown if the Runbook matched only a symptom.
                           type: string
                           enum: [QuotaExceeded, ServiceAccountMissing, PodSecurityRefused, AdmissionRefused, NamespaceTerminating,
                             UnschedulableResources, UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, VolumeClaimPending,
@@ -1703,6 +1750,53 @@ spec:
                             NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown,
                             NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused,
                             ExhaustionPredicted, Unknown]
+                        symptom:
+                          description: The firing alert and the PromQL preconditions that the Runbook matched.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [alert]
+                          properties:
+                            alert:
+                              description: Name of the alert.
+                              type: string
+                              maxLength: 256
+                            labels:
+                              description: The alert's labels that the Runbook uses.
+                              type: object
+                              maxProperties: 16
+                              additionalProperties: {type: string, maxLength: 256}
+                            scope:
+                              description: The namespace label that is added to every selector.
+                              type: object
+                              maxProperties: 1
+                              additionalProperties: {type: string, maxLength: 256}
+                            promql:
+                              description: The preconditions, as they are sent to Prometheus.
+                              type: array
+                              maxItems: 4
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [name, operator, query, threshold]
+                                properties:
+                                  name:
+                                    description: Name of the check, unique in its list.
+                                    type: string
+                                    maxLength: 256
+                                  query:
+                                    description: PromQL expression, evaluated as an instant query.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 1024
+                                  operator:
+                                    description: 'Every sample must satisfy: value OPERATOR threshold.'
+                                    type: string
+                                    pattern: ^(<|<=|>|>=|==|!=)$
+                                  threshold:
+                                    description: Decimal number as text (no floats are stored).
+                                    type: string
+                                    pattern: ^-?[0-9]+(\.[0-9]+)?$
                         object:
                           description: The object that the runbook was applied to.
                           type: object

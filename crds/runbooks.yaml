@@ -63,14 +63,18 @@ spec:
                   type: string
                   maxLength: 8192
                 match:
-                  description: Selects the hypotheses that the Runbook applies to. Empty lists match all.
+                  description: Selects the causes or the symptom that the Runbook applies to. Empty lists match all.
                   type: object
-                  required: [causes]
+                  x-kubernetes-validations:
+                    - rule: >-
+                        (has(self.promql) && size(self.promql) > 0) ? (has(self.alerts) && size(self.alerts) > 0) : (has(self.causes)
+                        && size(self.causes) > 0)
+                      message: list at least one cause, or set both alerts and promql
                   properties:
                     causes:
-                      description: Causes that the Runbook addresses.
+                      description: >-
+                        Causes that the Runbook addresses. Omit them to run a custom fix on alerts and promql alone.
                       type: array
-                      minItems: 1
                       maxItems: 16
                       x-kubernetes-list-type: set
                       items:
@@ -102,8 +106,37 @@ spec:
                       maxItems: 32
                       x-kubernetes-list-type: set
                       items: {type: string, maxLength: 256}
+                    promql:
+                      description: >-
+                        Preconditions that measure the symptom in the Incident's namespace. All must hold before the fix,
+                        and none after it. A label matcher may refer to ${alert.labels.NAME}.
+                      type: array
+                      maxItems: 4
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [name]
+                      items:
+                        type: object
+                        required: [name, operator, query, threshold]
+                        properties:
+                          name:
+                            description: Name of the check, unique in its list.
+                            type: string
+                            maxLength: 256
+                          query:
+                            description: PromQL expression, evaluated as an instant query.
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
+                          operator:
+                            description: 'Every sample must satisfy: value OPERATOR threshold.'
+                            type: string
+                            pattern: ^(<|<=|>|>=|==|!=)$
+                          threshold:
+                            description: Decimal number as text (no floats are stored).
+                            type: string
+                            pattern: ^-?[0-9]+(\.[0-9]+)?$
                     minConfidence:
-                      description: Minimum confidence of the hypothesis, in percent.
+                      description: Minimum confidence of the hypothesis, in percent. Applies only with causes.
                       type: integer
                       minimum: 0
                       maximum: 100
@@ -152,7 +185,7 @@ spec:
                           DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, GitOpsProposal, Escalate]
                       parameters:
                         description: >-
-                          Parameters of the action. Values may refer to the hypothesis: ${facts.container}, ${target.name}.
+                          Parameters of the action. Values may refer to ${facts.container}, ${target.name} or ${alert.labels.NAME}.
                         type: object
                         maxProperties: 16
                         additionalProperties: {type: string, maxLength: 256}

@@ -75,7 +75,7 @@ class AlertSeries:
                 scope=_OWNER_SCOPE,
                 limits=_LIMITS,
             )
-        sources = {_find_owner(owners, entry) for entry in named}
+        sources = {find_named_owner(owners, entry) for entry in named}
         self._sources = sorted(filter(None, sources), key=str)
         if len(sources) == 1 and self._sources and self._sources[0].namespace == self._namespace:
             return replace(evidence, target=self._sources[0])
@@ -145,7 +145,7 @@ class AlertSeries:
         return []
 
 
-def _find_owner(evidence: Evidence, named: Candidates) -> TargetRef | None:
+def find_named_owner(evidence: Evidence, named: Candidates) -> TargetRef | None:
     """Return the top controller of the first candidate that exists in the evidence's namespace."""
     for ref in (*named.refs, *named.guesses):
         kind = kinds.find_kind(ref.api_version, ref.kind)

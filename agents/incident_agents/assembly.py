@@ -74,7 +74,7 @@ def build_agent(
         traces=traces,
         log_store=log_store,
     )
-    rules = RulebookReader(cluster, operator_namespace, disabled_actions, history)
+    rules = RulebookReader(cluster, operator_namespace, disabled_actions, history, metrics)
     agent: Agent
     match role:
         case Role.DETECTION:

@@ -56,6 +56,8 @@ RELATIVE_TOLERANCE = Decimal("0.1")
 """The relative difference allowed between two readings of a measured quantity."""
 ABSOLUTE_TOLERANCES = {"cpu": 0, "memory": 0, "maxReplicas": 1}
 """Parameters that hold a measured quantity, with the absolute difference allowed for rounding."""
+_SYMPTOM_NOT_VISIBLE = (VoteReason.CAUSE_UNKNOWN, VoteReason.NOTHING_TO_COMPARE, VoteReason.WAITING_IS_BETTER)
+"""Votes that mean only that pods and resource usage look normal, which a measured symptom overrides."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,6 +114,8 @@ class Judge:
         """Compare the plan with partial, narrowed and then full evidence, until one of them confirms it."""
         if plan.only_asks:
             return Review(None, read_logs=False)
+        if plan.is_symptom_only:
+            return await self._rederive_plan(case, plan, None, await self._cluster.list(RUNBOOK), read_logs=False)
         if (review := await self._check_partial_evidence(case, plan)) is not None and review.objection is None:
             return review
         # Request the full evidence first, so that other users of the source wait for it and reuse it.
@@ -166,16 +170,24 @@ class Judge:
         return await self._rederive_plan(case, plan, hypotheses[0], runbook_objects, read_logs=read_logs)
 
     async def _rederive_plan(
-        self, case: Case, plan: Plan, hypothesis: Hypothesis, runbook_objects: Sequence[Object], *, read_logs: bool
+        self,
+        case: Case,
+        plan: Plan,
+        hypothesis: Hypothesis | None,
+        runbook_objects: Sequence[Object],
+        *,
+        read_logs: bool,
     ) -> Review:
-        """Plan for the hypothesis, and object if the result differs from ``plan``."""
-        incident, hypothesis = case.incident, add_reported_facts(hypothesis, case.diagnosis(), read_logs=read_logs)
+        """Plan for the hypothesis, or without one for the symptom, and object if the result differs from ``plan``."""
+        incident = case.incident
+        hypotheses = [add_reported_facts(hypothesis, case.diagnosis(), read_logs=read_logs)] if hypothesis else []
         if self._relies_on_readers and plan.reverts_invalid_edit:  # The error may postdate the published diagnosis.
-            hypothesis = hypothesis.model_copy(update={"facts": hypothesis.facts | {REJECTED_IN_LOGS: "true"}})
+            hypotheses = [h.model_copy(update={"facts": h.facts | {REJECTED_IN_LOGS: "true"}}) for h in hypotheses]
         runbooks = merge_runbooks(parse_runbooks(runbook_objects)[0], self._packaged)
+        runbooks = [runbook for runbook in runbooks if runbook.spec.match.causes or plan.is_symptom_only]
         tried = tried_runbooks(incident.status.current_rounds, incident.status.current_attempts)
         derived, rulebook = await self._rules.candidates(
-            incident, [hypothesis], runbooks, tried, case.now, plan.issued_at
+            incident, hypotheses, runbooks, tried, case.now, plan.issued_at
         )
         if self._relies_on_readers:  # Logs show whether an edit is invalid, so the readers decide that.
             claim = {"reverts_invalid_edit": plan.reverts_invalid_edit}
@@ -233,7 +245,7 @@ def compare_with_candidates(
         instead = f"Runbook {expected.runbook} comes first" if expected is not None else "no Runbook fits"
         return Ballot(Decision.REJECT, VoteReason.OTHER_PLAN, f"{instead}, not {plan.runbook}")
     try:
-        require_provenance(case.incident, plan, next(r for r in runbooks if r.metadata.name == plan.runbook))
+        require_provenance(case.incident, plan, next((r for r in runbooks if r.metadata.name == plan.runbook), None))
         prepared = case.incident.status.execution.preparation
         own = attach_change(expected, prepared.change if prepared else None)
         flapping = list_flapping_pods(own, rulebook.situations, case.now)
@@ -278,6 +290,8 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
     """Raise ``Refusal`` if the plans differ in more than wording and timestamps."""
     if (plan.verification, plan.proposal_only) != (expected.verification, expected.proposal_only):
         raise Refusal("Differs", "the plan's verification or proposalOnly setting differs")
+    if plan.symptom != expected.symptom:
+        raise Refusal("Differs", "this agent measured a different symptom")
     if (plan.delivery, plan.repository_change) != (expected.delivery, expected.repository_change):
         raise Refusal("Differs", "the plan's delivery or repository change differs")
     if plan.cause is Cause.HARMFUL_CHANGE and expected.cause is not plan.cause and not plan.approval_reason:
@@ -350,6 +364,9 @@ class JudgingAgent:
         if objection is None and lacks_symptom and plan.cause is Cause.EXHAUSTION_PREDICTED:
             message = "nothing has failed yet, but this agent's own forecast confirms the risk"
             return replace(ballot, decision=Decision.APPROVE, reason=VoteReason.WAITING_IS_WORSE, message=message)
+        if objection is None and plan.symptom and plan.is_symptom_only and ballot.reason in _SYMPTOM_NOT_VISIBLE:
+            message = f"this agent's own queries confirm that {plan.symptom.description}"
+            return replace(ballot, decision=Decision.APPROVE, reason=VoteReason.SYMPTOM_PRESENT, message=message)
         if objection is None or ballot.decision is Decision.REJECT:
             return ballot
         return replace(objection, extra_statement=ballot.extra_statement)

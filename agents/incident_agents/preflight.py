@@ -18,6 +18,7 @@ from typing import Any, TypeVar
 
 import structlog
 
+from incident_agents._symptom_matches import match_symptoms
 from incident_commander.actions.action import Situation
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE
@@ -47,7 +48,7 @@ from incident_commander.planning.planner import (
 )
 from incident_commander.planning.policy import get_mode, select_policy
 from incident_commander.planning.stuck_pods import list_stuck_pods
-from incident_commander.ports import ChangeHistory, Cluster, Object
+from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object
 from incident_commander.ports.freshness import may_reuse, stamp_read
 
 MAX_GUARD_WAIT = timedelta(minutes=5)
@@ -179,11 +180,13 @@ class RulebookReader:
         operator_namespace: str,
         disabled_actions: Collection[ActionName] = (),
         changes: ChangeHistory | None = None,
+        metrics: Metrics | None = None,
     ) -> None:
         self._cluster = cluster
         self._operator_namespace = operator_namespace
         self._disabled = frozenset(disabled_actions)
         self._changes = changes
+        self._metrics = metrics
         self._history: list[PastAttempt] = []
         self._history_expires_at: datetime | None = None
         self._history_stamp = 0
@@ -262,6 +265,11 @@ class RulebookReader:
         issued_at: datetime,
     ) -> tuple[Candidates, Rulebook]:
         """Derive candidate plans as of ``issued_at`` from the live objects, and return them with the guard inputs."""
+        untried = (runbook for runbook in runbooks if runbook.metadata.name not in tried)
+        matches, unmatched = await match_symptoms(
+            self._metrics, incident, hypotheses, untried, self._operator_namespace, now
+        )
+        hypotheses = [*hypotheses, *matches]
         # While RevertChange is disabled, agents lack permission to read its targets and cannot plan it.
         unreadable = {ActionName.REVERT_CHANGE} & self._disabled
         disabled = [
@@ -292,7 +300,7 @@ class RulebookReader:
         )
         declined = [Declined(name, Reason.ACTION_DISABLED, how_to_enable(*unreadable)) for name in names]
         plans = tuple(apply_rejections(plan, rulebook.situations, rulebook.history, now) for plan in derived.plans)
-        return replace(derived, plans=plans, declined=(*derived.declined, *declined)), rulebook
+        return replace(derived, plans=plans, declined=(*unmatched, *derived.declined, *declined)), rulebook
 
     async def _read_attempts(self, incident: Incident, now: datetime) -> list[PastAttempt]:
         """Return the remediation attempts of all Incidents, for the guards.

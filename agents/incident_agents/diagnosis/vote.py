@@ -27,6 +27,8 @@ def vote(plan: Plan, diagnosis: Diagnosis) -> Ballot:
         return Ballot(Decision.ABSTAIN, VoteReason.CAUSE_UNKNOWN, f"no confident cause now: {summary}")
     if top.cause is Cause.TARGET_GONE:
         return Ballot(Decision.REJECT, VoteReason.TARGET_GONE, top.summary, tuple(top.evidence))
+    if plan.is_symptom_only:
+        return Ballot(Decision.ABSTAIN, VoteReason.CAUSE_UNKNOWN, "the plan addresses a symptom and claims no cause")
     planned = next((h for h in diagnosis.hypotheses if h.cause is plan.cause and is_about(h, plan.object)), None)
     if planned is None:
         return _reject_unsupported(plan, top, diagnosis)

@@ -36,6 +36,7 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis, Proposal
 from incident_commander.errors import Unavailable
 from incident_commander.evidence.relevance import assess_relevance
+from incident_commander.planning._symptoms import list_matching_alerts
 from incident_commander.planning.fact_names import unknown_facts
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.promql import find_invalid_queries
@@ -87,7 +88,30 @@ class ResolutionAgent:
                 hypotheses = await self._diagnose_without_report(case)
             else:
                 hypotheses = select_hypotheses(case, MIN_ACTION_CONFIDENCE)
-            return await self._propose(case, hypotheses) if hypotheses else None
+            return await self._propose(case, hypotheses) if hypotheses else await self._propose_for_symptom(case)
+
+    async def _propose_for_symptom(self, case: Case) -> Proposal | None:
+        """Propose from the Runbooks that need no cause, or report why they do not match."""
+        incident, status, previous = case.incident, case.incident.status, case.proposal()
+        previous = previous if previous and previous.serial == status.planning_serial else None
+        is_due = previous is None or previous.provisional or previous.hold is not None
+        if not (is_due and status.planning_serial and incident.spec.alerts and case.diagnosis()):
+            return None
+        runbooks = [
+            r for r in await self._load_runbooks() if not r.spec.match.causes and list_matching_alerts(incident, r)
+        ]
+        if not runbooks:
+            return None
+        tried = tried_runbooks(status.current_rounds, status.current_attempts)
+        candidates, rulebook = await self._rules.candidates(incident, [], runbooks, tried, case.now, case.now)
+        if candidates.plans:
+            proposal = build_proposal(incident, candidates, rulebook.find_temporary_denial(candidates.plans[0]))
+            return None if has_same_hold(proposal, previous) else proposal
+        reasons = {entry.reason for entry in candidates.declined}
+        if previous and previous.provisional and reasons == {entry.reason for entry in previous.rejected or ()}:
+            return None
+        message = candidates.message if reasons else "no other Runbook matches the alert"
+        return build_proposal(incident, candidates).model_copy(update={"provisional": True, "message": message})
 
     async def _diagnose_without_report(self, case: Case) -> list[Hypothesis]:
         """Return this agent's own hypotheses if a proposal is due and it could read the logs."""
@@ -119,7 +143,8 @@ class ResolutionAgent:
         if lacks_history and any(is_journal_behind(situation, case.now) for situation in rulebook.situations.values()):
             raise Unavailable("the change journals have not stored the latest edit yet; planning is retried")
         if hypotheses[0].confidence < MIN_CONFIDENCE and all(plan.only_asks for plan in candidates.plans[:1]):
-            return None  # too uncertain to escalate; a more confident diagnosis may follow
+            # Too uncertain to escalate; a more confident diagnosis may follow.
+            return await self._propose_for_symptom(case)
         if candidates.plans and await self._judge.needs_logs(case, candidates.plans[0]):
             candidates = replace(candidates, plans=(require_log_approval(candidates.plans[0]), *candidates.plans[1:]))
         new_proposal = build_proposal(

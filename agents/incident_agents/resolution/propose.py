@@ -31,6 +31,7 @@ def select_hypotheses(case: Case, min_confidence: int) -> list[Hypothesis]:
         and case.previous_statement is not None
         and previous.serial == serial
         and previous.hold is None
+        and not previous.provisional
     ):
         newer = any(
             s.body is diagnosis and s.issued_at > case.previous_statement.issued_at for s in case.statements.values()

@@ -271,6 +271,25 @@ class VerificationPlan(Model):
     """Additional PromQL checks that must pass. An empty result is Inconclusive, never Pass."""
 
 
+class MatchedSymptom(Model):
+    """The firing alert and the PromQL preconditions that the Runbook matched."""
+
+    alert: ShortText
+    """Name of the alert."""
+    labels: Annotated[dict[str, ShortText], Field(max_length=16)] = {}
+    """The alert's labels that the Runbook uses."""
+    scope: Annotated[dict[str, ShortText], Field(max_length=1)] = {}
+    """The namespace label that is added to every selector."""
+    promql: Annotated[list[PromQLCheck], Field(max_length=4)] = []
+    """The preconditions, as they are sent to Prometheus."""
+
+    @property
+    def description(self) -> str:
+        """A one-line statement of the measurement, which claims no cause."""
+        checks = (f"{check.name} {check.operator} {check.threshold}" for check in self.promql)
+        return " and ".join((f"{self.alert} is firing", *checks))
+
+
 class Plan(Model):
     """A candidate remediation."""
 
@@ -283,7 +302,8 @@ class Plan(Model):
     runbook: ShortText
     """Name of the source Runbook."""
     cause: Cause
-    """The cause that the plan addresses."""
+    """The cause that the plan addresses. Unknown if the Runbook matched only a symptom."""
+    symptom: MatchedSymptom | None = None
     object: TargetRef
     """The object that the runbook was applied to."""
     steps: Annotated[list[Step], Field(min_length=1, max_length=MAX_STEPS)]
@@ -314,6 +334,11 @@ class Plan(Model):
     def rests_on_logs(self) -> bool:
         """Whether the plan needs approval because only the diagnosis agent can check its evidence."""
         return (self.approval_reason or "").startswith(LOG_APPROVAL_REASON)
+
+    @property
+    def is_symptom_only(self) -> bool:
+        """Whether the plan is justified by a measured symptom instead of a diagnosis."""
+        return self.symptom is not None and self.cause is Cause.UNKNOWN
 
     @property
     def only_asks(self) -> bool:

@@ -11,7 +11,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.markers import Key, Rule
 from incident_commander.api.meta import LongText, Model, ObjectMeta, Percent, ShortText, Text
 from incident_commander.api.names import API_VERSION
-from incident_commander.api.plan import ActionName, VerificationPlan
+from incident_commander.api.plan import ActionName, PromQLCheck, VerificationPlan
 from incident_commander.api.statement import MIN_CONFIDENCE
 
 
@@ -38,17 +38,26 @@ class Precondition(enum.StrEnum):
     RERUN_ALLOWED = "RerunAllowed"
 
 
+@Rule(
+    "(has(self.promql) && size(self.promql) > 0) ? (has(self.alerts) && size(self.alerts) > 0) : "
+    "(has(self.causes) && size(self.causes) > 0)",
+    "list at least one cause, or set both alerts and promql",
+)
 class RunbookMatch(Model):
-    """Selects the hypotheses that the Runbook applies to. Empty lists match all."""
+    """Selects the causes or the symptom that the Runbook applies to. Empty lists match all."""
 
-    causes: Annotated[list[Cause], Field(min_length=1, max_length=16)]
-    """Causes that the Runbook addresses."""
+    causes: Annotated[list[Cause], Field(max_length=16)] = []
+    """Causes that the Runbook addresses. Omit them to run a custom fix on alerts and promql alone."""
     kinds: Annotated[list[ShortText], Field(max_length=16)] = []
     """Kinds of the target."""
     alerts: Annotated[list[ShortText], Field(max_length=32)] = []
     """Names of alerts."""
+    promql: Annotated[list[PromQLCheck], Field(max_length=4), Key("name")] = []
+    """Preconditions that measure the symptom in the Incident's namespace. All must hold before the fix, and none after
+    it. A label matcher may refer to ${alert.labels.NAME}.
+    """
     min_confidence: Percent = MIN_CONFIDENCE
-    """Minimum confidence of the hypothesis, in percent."""
+    """Minimum confidence of the hypothesis, in percent. Applies only with causes."""
 
 
 class RunbookStep(Model):
@@ -59,7 +68,7 @@ class RunbookStep(Model):
     action: ActionName
     """Name of the action."""
     parameters: Annotated[dict[str, ShortText], Field(max_length=16)] = {}
-    """Parameters of the action. Values may refer to the hypothesis: ${facts.container}, ${target.name}."""
+    """Parameters of the action. Values may refer to ${facts.container}, ${target.name} or ${alert.labels.NAME}."""
     on: Annotated[Literal["Target", "Object", "Pod", "ConfigMap", "Deployment", "Change"], Field(alias="actOn")] = (
         "Target"
     )

@@ -222,6 +222,8 @@ class Proposal(Model):
     rejected: Annotated[list[RejectedPlan], Field(max_length=MAX_REJECTED_PLANS)] | None = None
     hold: Hold | None = None
     """The guard refusal that currently defers the first plan."""
+    provisional: bool | None = None
+    """True if the proposal only reports why no symptom matched. A confident diagnosis gets another proposal."""
 
 
 class Account(Model):

@@ -11,6 +11,7 @@ from incident_commander.cli._help import TaskGroup
 from incident_commander.cli.commands import (
     _docs,
     _release,
+    _runbook,
     _stop,
     audit,
     bundle,
@@ -65,6 +66,7 @@ _GROUPS = {
     "memory": memory.app,
     "release": _release.app,
     "rules": rules.app,
+    "runbook": _runbook.app,
 }
 
 

@@ -23,6 +23,8 @@ def explain_missing_readers(plan: Plan, approvals: Sequence[Statement], members:
 
     f+1 readers suffice. If fewer than 2f+1 have log access, either all readers or a user must approve instead.
     """
+    if plan.is_symptom_only:
+        return ""  # Every voter measures the deciding evidence, and logs are not part of it.
     faults = tolerated_faults(len(members))
     read_logs = {s.agent: s.body.read_logs for s in approvals if isinstance(s.body, Vote)}
     if sum(claim is None for claim in read_logs.values()) > faults:

@@ -40,6 +40,7 @@ from incident_commander.intake.cascade import Effect
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.recompute import confirm_step, describe_changed_field
 from incident_commander.ports import Clock, Cluster, Metrics, Object
+from incident_commander.verification._preconditions import require_symptom
 from incident_commander.verification.cause import is_cause_check_requested
 from incident_commander.verification.observation import Observation
 
@@ -121,6 +122,7 @@ async def _gather_for_phase(
     stale = ""
     if phase is Phase.AWAITING_APPROVAL and state in (TargetState.PRESENT, TargetState.UNKNOWN):
         state, stale = await _check_plan_targets(context.cluster, incident, state)
+        stale = stale or await _recheck_symptom(context, incident)
     cited, violations, policy, observation = await asyncio.gather(
         _read_cited_objects(context.cluster, incident, agents),
         _find_catalogue_violations(context.cluster, incident, statements, obj),
@@ -241,6 +243,17 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
             return step_state, ""
         stale = stale or (describe_changed_field(step, obj) if obj is not None else "")
     return state, stale
+
+
+async def _recheck_symptom(context: CoordinatorContext, incident: Incident) -> str:
+    """Return why the symptom of a plan that was just approved is no longer confirmed, or an empty string."""
+    plan, approval = incident.status.plan, incident.spec.approval
+    if plan and plan.symptom and approval and (approval.plan_digest, approval.decision) == (plan.digest, "Approve"):
+        try:
+            await require_symptom(context.metrics, plan.symptom, context.clock.now())
+        except Refusal as refusal:
+            return f"the symptom is no longer confirmed: {refusal}"
+    return ""
 
 
 async def _observe(

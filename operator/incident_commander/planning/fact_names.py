@@ -26,7 +26,7 @@ def unknown_facts(runbook: Runbook, known: FactNames) -> list[str]:
         if name not in available:
             message = (
                 f"Runbook {runbook.metadata.name}: {path}: ${{facts.{name}}} is not available for "
-                f"{format_names(causes, 3)}"
+                f"{format_names(causes, 3) if causes else 'a Runbook without spec.match.causes'}"
             )
             errors.append(f"{message}; {_suggest_fact(name, available, known)}")
     return errors
@@ -50,4 +50,4 @@ def _suggest_fact(name: str, available: frozenset[str], known: FactNames) -> str
     others = [cause for cause, names in known.items() if name in names]
     if others:
         return f"it is a fact of {format_names(others, 3)}"
-    return f"known: {', '.join(sorted(available))}"
+    return f"known: {', '.join(sorted(available))}" if available else "use ${alert.labels.NAME}"

@@ -38,6 +38,7 @@ from incident_commander.planning._change_steps import expand_step
 from incident_commander.planning._custom_fixes import explain_custom_fix, require_offered
 from incident_commander.planning._harmful_changes import explain_doubtful_revert
 from incident_commander.planning._rollbacks import explain_unsafe_rollback
+from incident_commander.planning._symptoms import build_verification, needs_symptom
 from incident_commander.planning.data import require_data_kept
 from incident_commander.planning.delivery import choose_delivery, unwrap_proposal
 from incident_commander.planning.intent import find_intent_conflict, is_substitute, reverts_invalid_edit
@@ -89,12 +90,11 @@ def match_runbooks(
     incident: Incident, hypotheses: Sequence[Hypothesis], runbooks: Sequence[Runbook], tried: Collection[str]
 ) -> list[tuple[Hypothesis, Runbook]]:
     """Return the matching (hypothesis, Runbook) pairs, sorted by confidence, priority and name."""
-    alerts = {alert.name for alert in incident.spec.alerts}
     pairs = [
         (hypothesis, runbook)
         for hypothesis in hypotheses
         for runbook in runbooks
-        if runbook.metadata.name not in tried and _runbook_matches(incident, hypothesis, runbook, alerts)
+        if runbook.metadata.name not in tried and _runbook_matches(incident, hypothesis, runbook)
     ]
     return sorted(pairs, key=lambda pair: (-pair[0].confidence, -pair[1].spec.priority, pair[1].metadata.name))
 
@@ -170,6 +170,7 @@ def derive_candidates(
     _prefer_keeping_edits(plans, situations)
     _prefer_keeping_pods_ready(plans)
     _demote_failed_fixes(plans, incident.status.doubts)
+    _promote_symptom_fixes(plans)
     chosen: list[Plan] = []
     for hypothesis, runbook, plan in plans:
         if not (plan.only_asks and any(other.only_asks for other in chosen)):
@@ -238,6 +239,14 @@ def _demote_failed_fixes(plans: list[tuple[Hypothesis, Runbook, Plan]], failed_r
             plans[index], plans[index + 1] = plans[index + 1], plans[index]
 
 
+def _promote_symptom_fixes(plans: list[tuple[Hypothesis, Runbook, Plan]]) -> None:
+    """Put fixes for a symptom first, unless the best plan fixes a diagnosed cause and has at least their priority."""
+    if plans and not plans[0][2].is_symptom_only:
+        _, runbook, best = plans[0]
+        to_exceed = -1 if best.only_asks else runbook.spec.priority
+        plans.sort(key=lambda entry: not (entry[2].is_symptom_only and entry[1].spec.priority > to_exceed))
+
+
 def find_object(incident: Incident, hypothesis: Hypothesis) -> TargetRef | None:
     """Return the hypothesis's object, falling back to the Incident's target."""
     return hypothesis.object or incident.spec.target_ref
@@ -267,16 +276,32 @@ def _require_checks_fit(plan: VerificationPlan, policy: RemediationPolicy | None
         )
 
 
-def _runbook_matches(incident: Incident, hypothesis: Hypothesis, runbook: Runbook, alerts: Collection[str]) -> bool:
-    """Return True if the cause, confidence, alerts and object kind satisfy the Runbook's ``spec.match``."""
+def _runbook_matches(incident: Incident, hypothesis: Hypothesis, runbook: Runbook) -> bool:
+    """Return True if ``spec.match`` is satisfied, including a symptom that must have been measured."""
+    if isinstance(hypothesis, template.SymptomMatch):
+        return hypothesis.runbook == runbook.metadata.name
+    return (
+        hypothesis.cause in runbook.spec.match.causes
+        and not explain_mismatch(incident, hypothesis, runbook)
+        and not needs_symptom(runbook)
+    )
+
+
+def explain_mismatch(incident: Incident, hypothesis: Hypothesis, runbook: Runbook) -> str:
+    """Return why the cause, confidence, alerts or object kind do not satisfy ``spec.match``, or an empty string."""
     match, subject = runbook.spec.match, find_object(incident, hypothesis)
     if hypothesis.analyser == LOCALISER and any(s.action is not ActionName.ESCALATE for s in runbook.spec.steps):
-        return False  # a location is not a cause, however confident
-    if hypothesis.cause not in match.causes or hypothesis.confidence < match.min_confidence:
-        return False
-    if match.alerts and not set(match.alerts) & set(alerts):
-        return False
-    return not match.kinds or (subject is not None and subject.kind in match.kinds)
+        return "the diagnosis found only the location of the failure, not its cause"
+    if match.causes and hypothesis.cause not in match.causes:
+        return f"spec.match.causes does not include {hypothesis.cause}"
+    if match.causes and hypothesis.confidence < match.min_confidence:
+        return f"spec.match.minConfidence is {match.min_confidence}, but the diagnosis has {hypothesis.confidence}"
+    alerts = sorted({alert.name for alert in incident.spec.alerts})
+    if match.alerts and set(match.alerts).isdisjoint(alerts):
+        return f"spec.match.alerts names none of the Incident's alerts ({', '.join(alerts) or 'it has none'})"
+    if match.kinds and (subject is None or subject.kind not in match.kinds):
+        return f"spec.match.kinds does not include {subject.kind if subject else 'an Incident without a target'}"
+    return ""
 
 
 def derive(
@@ -294,9 +319,11 @@ def derive(
     too low for the plan's risk.
     """
     subject = find_object(incident, hypothesis)
+    symptom = template.get_symptom(hypothesis)
+    verification = build_verification(runbook, symptom, incident.spec.target_ref)
     if any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
         require_no_obstacle(hypothesis)
-        _require_checks_fit(runbook.spec.verification, policy)
+        _require_checks_fit(verification, policy)
     for precondition in runbook.spec.preconditions:
         require(precondition, hypothesis, _require_situation(situations, subject))
     values = template.build_values(incident, hypothesis)
@@ -320,9 +347,10 @@ def derive(
         issued_at=issued_at,
         runbook=runbook.metadata.name,
         cause=hypothesis.cause,
+        symptom=symptom,
         object=subject or incident_ref(incident),
         steps=steps,
-        verification=merge_verification(runbook.spec.verification, policy),
+        verification=merge_verification(verification, policy),
         risk=max((s.risk for s in steps), key=_RISKS.index),
         proposal_only=bool(proposal),
         proposal_reason=proposal[:1024],

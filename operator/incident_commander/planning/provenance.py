@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from itertools import count, takewhile
 
@@ -21,6 +22,7 @@ from incident_commander.errors import Refusal
 from incident_commander.planning import template
 from incident_commander.planning._change_steps import PARAMETER_BY_ACTION, number_step
 from incident_commander.planning._custom_fixes import require_offered
+from incident_commander.planning._symptoms import build_symptom, list_matching_alerts, needs_symptom
 
 BY_FACT: Mapping[str, tuple[Kind, str]] = {
     "Pod": (kinds.POD, "pod"),
@@ -40,13 +42,15 @@ def require_provenance(incident: Incident, plan: Plan, runbook: Runbook | None) 
     if runbook is None:
         raise _build_refusal(plan, "the Runbook does not exist")
     match = runbook.spec.match
-    if plan.cause not in match.causes:
+    if plan.cause not in match.causes and (match.causes or not plan.is_symptom_only):
         raise _build_refusal(plan, f"the Runbook does not cover cause {plan.cause}")
     if match.kinds and plan.object.kind not in match.kinds:
         raise _build_refusal(plan, f"the Runbook does not cover kind {plan.object.kind}")
     if match.alerts and not {alert.name for alert in incident.spec.alerts} & set(match.alerts):
         raise _build_refusal(plan, "the Runbook covers other alerts")
     require_offered(incident, plan, runbook)
+    if not _matches_symptom(incident, plan, runbook):
+        raise _build_refusal(plan, "the Runbook has other PromQL preconditions or uses other alert labels")
     facts: list[tuple[str, str]] = []
     remaining = list(plan.steps)
     for expected in _list_expected_steps(runbook, plan):
@@ -63,6 +67,18 @@ def require_provenance(incident: Incident, plan: Plan, runbook: Runbook | None) 
             plan, f"the Runbook has no step {remaining[0].name} ({remaining[0].action} on {remaining[0].target})"
         )
     _require_facts(incident, plan, facts)
+
+
+def _matches_symptom(incident: Incident, plan: Plan, runbook: Runbook) -> bool:
+    """Return True if one of the Incident's alerts yields the plan's symptom, or if neither side has one."""
+    if plan.symptom is None:
+        return not needs_symptom(runbook)
+    namespace = incident.metadata.namespace if plan.symptom.scope else None
+    for alert in list_matching_alerts(incident, runbook):
+        with suppress(Refusal):
+            if build_symptom(runbook, alert, namespace) == plan.symptom:
+                return True
+    return False
 
 
 def _list_expected_steps(runbook: Runbook, plan: Plan) -> Iterator[RunbookStep]:
@@ -134,7 +150,7 @@ def _require_facts(incident: Incident, plan: Plan, pairs: Sequence[tuple[str, st
 
     The templates are also matched together, so that a ``${facts.x}`` used in several of them has a single value.
     """
-    known = template.build_base_values(incident, plan.object)
+    known = template.build_base_values(incident, plan.object, plan.symptom)
     seen: dict[str, str] = {}
     for text, value in pairs:
         if not re.fullmatch(_build_pattern(text, known, {}), value):

@@ -15,6 +15,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import ConfigurationError, InvalidPayload
 from incident_commander.planning._change_steps import FACT_BY_ACTION
+from incident_commander.planning._symptoms import iter_match_errors
 from incident_commander.planning.parsed_once import parsed_once
 from incident_commander.planning.template import list_references
 
@@ -121,7 +122,9 @@ def _parse_resource(obj: Mapping[str, object]) -> Runbook:
 
 
 def _check_steps(runbook: Runbook, source: str) -> None:
-    """Validate the step constraints that the schema cannot express."""
+    """Validate the constraints that the schema cannot express."""
+    for path, problem in iter_match_errors(runbook):
+        raise InvalidPayload(f"{source}: {path}", problem)
     written: set[str] = set()
     names: set[str] = set()
     for index, step in enumerate(runbook.spec.steps):

@@ -81,6 +81,8 @@ def require_confidence(
     """Raise ``Refusal`` if the cause is external or the confidence is too low. Escalations are always allowed."""
     if plan.only_asks:
         return
+    if plan.is_symptom_only and all(step.is_custom_fix or step.verb is Verb.NONE for step in plan.steps):
+        return  # The owner offered the fix for this symptom. Any built-in action still needs a diagnosis.
     if "outside" in hypothesis.facts:
         raise Refusal(
             "NotInCluster", f"the cause cannot be fixed from within the cluster: {hypothesis.facts['outside']}"

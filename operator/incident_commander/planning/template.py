@@ -1,4 +1,4 @@
-"""Parameters of runbook steps: ``${facts.container}``, ``${object.name}``, ``${target.name}``, ``${incident.name}``."""
+"""Parameters of runbook steps: ``${facts.container}``, ``${target.name}``, ``${alert.labels.pod}`` and others."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from difflib import get_close_matches
 from incident_commander.api.causes.instruction import Instruction
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import MatchedSymptom
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 
@@ -16,9 +17,23 @@ _REFERENCE = re.compile(r"\$\{([^}]*)\}")
 _ROOTS = ("facts", "object", "target", "incident")
 _OBJECT_FIELDS = ("apiVersion", "kind", "namespace", "name")
 _INCIDENT_FIELDS = ("namespace", "name", "severity")
+ALERT_LABELS = "alert.labels."
+LABEL_REFERENCE = re.compile(r"\$\{alert\.labels\.([a-zA-Z_][a-zA-Z0-9_]*)\}")
 NOT_KNOWN = "(not known)"
 MAX_LENGTH = 256
 """Maximum length of a parameter, as in the CRD schema."""
+
+
+class SymptomMatch(Hypothesis):
+    """A hypothesis for one Runbook, with the symptom that this process measured. It is never published."""
+
+    runbook: str
+    symptom: MatchedSymptom
+
+
+def get_symptom(hypothesis: Hypothesis) -> MatchedSymptom | None:
+    """Return the measured symptom that accompanies a hypothesis, if any."""
+    return hypothesis.symptom if isinstance(hypothesis, SymptomMatch) else None
 
 
 def list_references(text: str) -> list[str]:
@@ -28,9 +43,14 @@ def list_references(text: str) -> list[str]:
     """
     names = _REFERENCE.findall(text)
     for reference in names:
+        if LABEL_REFERENCE.fullmatch(f"${{{reference}}}"):
+            continue
         root, dot, name = reference.partition(".")
         if root not in _ROOTS or not dot or not name:
-            raise ValueError(f"${{{reference}}} is not a reference; write ${{facts.NAME}}, ${{object.name}}, ...")
+            raise ValueError(
+                f"${{{reference}}} is not a reference; write ${{facts.NAME}}, ${{object.name}}, "
+                "${alert.labels.NAME}, ..."
+            )
         known = {"object": _OBJECT_FIELDS, "target": _OBJECT_FIELDS, "incident": _INCIDENT_FIELDS}.get(root)
         if known is not None and name not in known:
             raise ValueError(f"${{{reference}}}: {root} has {', '.join(known)}")
@@ -52,12 +72,16 @@ def can_recommend_rollback(hypothesis: Hypothesis) -> bool:
 def build_values(incident: Incident, hypothesis: Hypothesis) -> dict[str, str]:
     """Return all values that templates can reference."""
     facts = {f"facts.{name}": value for name, value in hypothesis.facts.items() if value}
-    return facts | build_base_values(incident, hypothesis.object or incident.spec.target_ref)
+    return facts | build_base_values(incident, hypothesis.object or incident.spec.target_ref, get_symptom(hypothesis))
 
 
-def build_base_values(incident: Incident, subject: TargetRef | None) -> dict[str, str]:
+def build_base_values(
+    incident: Incident, subject: TargetRef | None, symptom: MatchedSymptom | None = None
+) -> dict[str, str]:
     """Return the template values that need no diagnosis. ``subject`` supplies ``${object.*}``."""
     values = _get_ref_values("target", incident.spec.target_ref) | _get_ref_values("object", subject)
+    if symptom is not None:
+        values |= {ALERT_LABELS + name: value for name, value in symptom.labels.items()}
     values["incident.name"] = incident.metadata.name
     values["incident.namespace"] = incident.metadata.namespace or ""
     values["incident.severity"] = incident.spec.severity.value

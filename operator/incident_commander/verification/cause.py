@@ -48,7 +48,8 @@ def cause_check(plan: Plan, seen: Diagnosis | None, min_confidence: int) -> Chec
             f"{hypothesis.summary}"
         )
         return Check(name=CAUSE_GONE, result=CheckResult.FAIL, message=message[:1024])
-    return Check(name=CAUSE_GONE, result=CheckResult.PASS, message=f"no sign of {plan.cause} since the change")
+    problem = "a configuration error" if plan.is_symptom_only else plan.cause
+    return Check(name=CAUSE_GONE, result=CheckResult.PASS, message=f"no sign of {problem} since the change")
 
 
 def check_service_restored(before: Sequence[Hypothesis], after: Diagnosis) -> Check:

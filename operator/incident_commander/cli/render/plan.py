@@ -20,10 +20,13 @@ _STYLE = {"": "bold", "-": "red", "+": "green"}
 def render_plan_diff(plan: Plan) -> RenderableType:
     """Render the Runbook, risk and digest, then each step as a diff."""
     view = build_plan_view(plan)
+    problem = f"alert {plan.symptom.alert}" if plan.symptom and plan.is_symptom_only else view.cause
     parts: list[RenderableType] = [
-        styled(f"{view.runbook} for {view.cause}, risk {view.risk}", "bold"),
+        styled(f"{view.runbook} for {problem}, risk {view.risk}", "bold"),
         styled(view.digest, "dim"),
     ]
+    checks = plan.symptom.promql if plan.symptom else ()
+    parts += (styled(f"Precondition {c.name}: {c.query} {c.operator} {c.threshold}", "", 1400) for c in checks)
     if view.proposal_only:
         parts.append(styled(f"Proposal only: {view.proposal_reason}", "yellow"))
     elif view.approval_reason:

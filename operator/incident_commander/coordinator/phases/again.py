@@ -121,7 +121,8 @@ def _may_have_new_fix(view: View) -> bool:
         return False
     if view.proposal is None:
         return not view.overdue
-    return (earlier is not None or is_retry) and any(not plan.only_asks for plan in view.proposal.plans[:1])
+    may_differ = earlier is not None or is_retry
+    return any(plan.is_symptom_only or (may_differ and not plan.only_asks) for plan in view.proposal.plans[:1])
 
 
 def quiet_seconds_left(incident: Incident, now: datetime) -> float:

@@ -86,10 +86,13 @@ def diagnose(view: View) -> Transition:
     best = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
     proposal = view.proposal
     # Low-risk plans need less confidence, and the planner has already applied that threshold.
-    has_fix = proposal is not None and any(not plan.only_asks for plan in proposal.plans[:1])
+    has_symptom_fix = _has_symptom_fix(view)
+    has_fix = proposal is not None and any(not plan.only_asks for plan in proposal.plans[:1]) and not has_symptom_fix
     min_confidence = MIN_ACTION_CONFIDENCE if has_fix else view.settings.min_confidence
     has_cause = best is not None and best.cause is not Cause.UNKNOWN and best.confidence >= min_confidence
-    if (not has_cause or is_withdrawing_request(view.incident)) and not view.overdue:
+    if has_cause and proposal is not None and proposal.provisional:
+        proposal = None
+    if (not (has_cause or has_symptom_fix) or is_withdrawing_request(view.incident)) and not view.overdue:
         return draft.build(view.until_deadline())
     if best is not None and (ended := restore_previous_outcome(view, draft, best)) is not None:
         return ended
@@ -114,7 +117,9 @@ def diagnose(view: View) -> Transition:
     if best is None or not has_cause:
         message = best.summary if best else "no hypothesis"
         draft.condition(ConditionType.DIAGNOSED, None, Reason.CAUSE_UNKNOWN, message)
-        return start_correlation(view, draft) or _escalate_unknown(draft, message)
+        return start_correlation(view, draft) or (
+            _handle_proposal(view, draft, proposal) if has_symptom_fix else _escalate_unknown(view, draft, message)
+        )
     if no_data:
         message = (
             f"alert {alerts[0].name} fired because its query failed or returned no data; check the data source. "
@@ -128,7 +133,14 @@ def diagnose(view: View) -> Transition:
     return start_correlation(view, draft) or _handle_proposal(view, draft, proposal)
 
 
-def _escalate_unknown(draft: Draft, summary: str) -> Transition:
+def _has_symptom_fix(view: View) -> bool:
+    return view.proposal is not None and any(plan.is_symptom_only for plan in view.proposal.plans[:1])
+
+
+def _escalate_unknown(view: View, draft: Draft, summary: str) -> Transition:
+    if view.proposal is not None and view.proposal.provisional:
+        draft.set(rejected_plans=view.proposal.rejected)
+        _record_rejected_plans(draft, view.proposal.message)
     step = suggest_next_step(draft.fields.get("hypotheses", draft.incident.status.hypotheses))
     message = f"no cause was identified with enough confidence for an automatic fix: {summary}"
     message = truncate_middle(message, max(_MAX_MESSAGE_LENGTH // 2, _MAX_MESSAGE_LENGTH - len(step)))
@@ -141,8 +153,8 @@ def _resume_planning(view: View) -> Transition:
     message = "no shared cause was found"
     draft.condition(ConditionType.PLANNED, False, Reason.NO_SHARED_CAUSE, message)
     diagnosed = find_condition(status.conditions, ConditionType.DIAGNOSED)
-    if diagnosed is not None and diagnosed.reason == Reason.CAUSE_UNKNOWN:
-        return _escalate_unknown(draft, diagnosed.message)
+    if diagnosed is not None and diagnosed.reason == Reason.CAUSE_UNKNOWN and not _has_symptom_fix(view):
+        return _escalate_unknown(view, draft, diagnosed.message)
     seconds = view.settings.planning_seconds
     draft.set(planning_serial=status.planning_serial + 1, deadline=view.after(seconds), message=message)
     return draft.build(float(seconds))
@@ -201,6 +213,12 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
     plans = [plan for plan in proposal.plans if is_acceptable(plan, incident)]
     if not plans:
         message = proposal.message or "no runbook matches this cause and target"
+        if proposal.provisional and (planned := find_condition(incident.status.conditions, ConditionType.PLANNED)):
+            message = (
+                message
+                if planned.reason == Reason.PLAN_STALE and proposal.rejected
+                else f"{planned.message}; {message}"
+            )
         draft.condition(ConditionType.PLANNED, False, Reason.NO_PLAN, message)
         return escalate(draft, Reason.NO_PLAN, message)
     plan = plans[0]
@@ -233,9 +251,11 @@ def _describe_previous_attempt(incident: Incident) -> str:
 
 
 def _prefix_cause(plan: Plan, draft: Draft) -> Plan:
-    """Prefix the plan's summary with the diagnosed cause, for approvers."""
+    """Prefix the plan's summary with the diagnosed cause or the measured symptom, for approvers."""
     hypotheses = draft.fields.get("hypotheses", draft.incident.status.hypotheses)
     cause = next((hypothesis.summary for hypothesis in hypotheses if hypothesis.cause is plan.cause), plan.cause.value)
+    if plan.symptom is not None and plan.is_symptom_only:
+        cause = plan.symptom.description
     return plan if plan.summary.startswith(cause) else plan.model_copy(update={"summary": f"{cause} → {plan.summary}"})
 
 

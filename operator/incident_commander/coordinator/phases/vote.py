@@ -355,7 +355,11 @@ def _find_policy_conflict(view: View) -> str:
         f"{name} now requires {policy.spec.min_confidence}% confidence, but the diagnosis has {confidence}%"
     )
     planned_since = any(past.message == low_confidence for past in view.incident.status.consensus.history)
-    if confidence is not None and confidence < policy.spec.min_confidence and not planned_since:
+    if (
+        confidence is not None
+        and confidence < policy.spec.min_confidence
+        and not (planned_since or plan.is_symptom_only)
+    ):
         return low_confidence
     required, planned = policy.spec.verification, plan.verification
     if (required.window_seconds or 0) > planned.window_seconds or any(

@@ -1,0 +1,1 @@
+"""``runbook check``: validation of Runbook files, and a preview of their plans."""

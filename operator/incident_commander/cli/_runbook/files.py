@@ -1,0 +1,122 @@
+"""Loading and validation of Runbooks and the manifests beside them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from incident_commander.actions._job_offer import parse_offer
+from incident_commander.api.causes.facts import KNOWN
+from incident_commander.api.names import DNS_SUBDOMAIN
+from incident_commander.api.runbook import Runbook, RunbookStep
+from incident_commander.cli.work.failure import CommandError
+from incident_commander.cli.work.files import read_objects
+from incident_commander.errors import InvalidPayload, Refusal
+from incident_commander.evidence.kube import fields
+from incident_commander.planning.fact_names import unknown_facts
+from incident_commander.planning.promql import find_invalid_queries
+from incident_commander.planning.runbooks import parse_runbook
+from incident_commander.planning.step_parameters import wrong_parameters
+from incident_commander.planning.template import list_references
+from incident_commander.ports import Object
+
+SUFFIXES = (".yaml", ".yml", ".json")
+
+
+@dataclass(slots=True)
+class Manifests:
+    """The valid Runbooks and all other objects, each with its file."""
+
+    runbooks: list[tuple[Path, Runbook]] = field(default_factory=list)
+    objects: list[tuple[Path, Object]] = field(default_factory=list)
+    errors: list[str] = field(default_factory=list)
+
+    def find_templates(self, step: RunbookStep) -> list[tuple[Path, Object]]:
+        """Return the CronJobs that a step names as its template."""
+        name = step.parameters.get("template")
+        return [(path, obj) for path, obj in self.objects if (obj.get("kind"), fields.name(obj)) == ("CronJob", name)]
+
+    def list_unchecked_templates(self, runbook: Runbook) -> list[str]:
+        """Return a note for each of the Runbook's templates that is not in the files."""
+        return [
+            f"CronJob {step.parameters['template']} was not checked; pass its manifest too"
+            for step in runbook.spec.steps
+            if step.runs_template and not self.find_templates(step)
+        ]
+
+
+def load_manifests(paths: Sequence[Path]) -> Manifests:
+    """Read files and folders. Each error names its file and field."""
+    manifests, documents = Manifests(), []
+    for path in dict.fromkeys(file for root in paths for file in _list_files(root)):
+        try:
+            for obj in read_objects(path):
+                if fields.text(obj, "kind").lower() == "runbook":
+                    documents.append((path, obj))
+                else:
+                    manifests.objects.append((path, obj))
+        except CommandError as error:
+            manifests.errors.append(f"{path}: {' '.join(error.problem.split())}")
+    for path, document in documents:
+        try:
+            runbook = parse_runbook(document, f"{path}: Runbook {fields.name(document)}".rstrip())
+        except InvalidPayload as error:
+            manifests.errors.append(str(error))
+            continue
+        errors = [f"{path}: {error}" for error in _iter_errors(runbook, manifests)]
+        errors += _iter_template_errors(path, runbook, manifests)
+        if errors:
+            manifests.errors += errors
+        else:
+            manifests.runbooks.append((path, runbook))
+    if not documents and not manifests.errors:
+        manifests.errors.append(f"{', '.join(map(str, paths))}: found no object of kind Runbook")
+    return manifests
+
+
+def _list_files(root: Path) -> list[Path]:
+    return (
+        sorted(p for p in root.rglob("*") if p.suffix.lower() in SUFFIXES and p.is_file()) if root.is_dir() else [root]
+    )
+
+
+def _iter_errors(runbook: Runbook, manifests: Manifests) -> Iterator[str]:
+    """Yield the mistakes that parsing accepts, but the planner or the API server does not."""
+    yield from (*unknown_facts(runbook, KNOWN), *wrong_parameters(runbook), *find_invalid_queries(runbook))
+    name, checks = runbook.metadata.name, runbook.spec.verification
+    if not re.fullmatch(DNS_SUBDOMAIN, name):
+        yield f"Runbook {name}: metadata.name: use lowercase letters, digits and '-'"
+    for path, other in manifests.runbooks:
+        if other.metadata.name == name:
+            yield f"Runbook {name}: metadata.name: also used in {path}; rename one"
+    if checks.settle_seconds >= checks.window_seconds or checks.poll_seconds > checks.window_seconds:
+        yield (
+            f"Runbook {name}: spec.verification.windowSeconds: raise it above settleSeconds ({checks.settle_seconds}) "
+            f"and pollSeconds ({checks.poll_seconds})"
+        )
+
+
+def _iter_template_errors(path: Path, runbook: Runbook, manifests: Manifests) -> Iterator[str]:
+    """Yield the errors in the Runbook's Job templates, and each use that their offers do not cover."""
+    where, alerts = f"{path}: Runbook {runbook.metadata.name}", set(runbook.spec.match.alerts)
+    for index, step in enumerate(runbook.spec.steps):
+        for template_path, cron_job in manifests.find_templates(step):
+            try:
+                offer, template = parse_offer(cron_job), f"CronJob {fields.name(cron_job)}"
+            except Refusal as refusal:
+                yield f"{template_path}: {refusal}"
+                continue
+            if offer.runbook != runbook.metadata.name:
+                yield f"{where}: metadata.name: {template} is offered to Runbook {offer.runbook}; use the same name"
+            if not alerts or not alerts <= set(offer.alerts):
+                yield f"{where}: spec.match.alerts: list only what {template} offers: {', '.join(offer.alerts)}"
+            for name in sorted({*step.parameters, *offer.parameters} - {"template"}):
+                parameter, value = f"{where}: spec.steps[{index}].parameters.{name}", step.parameters.get(name)
+                if name not in offer.parameters:
+                    yield f"{parameter}: remove it, or add it to the offer of {template}"
+                elif not value:
+                    yield f"{parameter}: is required by {template}"
+                elif not list_references(value) and (requirement := offer.parameters[name].explain_mismatch(value)):
+                    yield f"{parameter}: must {requirement}, not {value!r}"

@@ -1,0 +1,94 @@
+"""``runbook check``."""
+
+import copy
+import json
+
+import pytest
+
+from tests.unit.cli.stage import Stage, words
+from tests.unit.planning.symptom_fix import MANIFESTS, QUERY, build_incident
+
+
+@pytest.fixture
+def check(tmp_path):
+    def run(*options, text=MANIFESTS, encoding="utf-8", stage=None):
+        (tmp_path / "fix.yaml").write_text(text, encoding=encoding)
+        return (stage or Stage()).run("runbook", "check", str(tmp_path / "fix.yaml"), *options)
+
+    return run
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_valid_files_need_no_cluster(check, encoding):
+    ran = check("--context", "nowhere", encoding=encoding)
+    assert (ran.code, ran.out.partition("@")[0]) == (0, "valid end-sessions")
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        (
+            "action: RunJob",
+            "action: RestartRollout",
+            "spec.steps[0].action: this RestartRollout step needs a diagnosed",
+        ),
+        ("template: end-idle, ", "", "spec.steps[0].action"),
+        ("    alerts: [IdleSessions]\n", "", "spec.match.alerts: name the alert"),
+        ("alerts: [IdleSessions]", "alerts: [Other]", "spec.match.alerts: list only"),
+        ('db="', 'db=~"', "promql[0].query: a query can refer only"),
+        ('db="', 'db="\\', "promql[0].query: a query can refer only"),
+        (QUERY, "up + ${alert.labels.db}", "promql[0].query: a query can refer only"),
+        (QUERY, "vector(9)", "reads no metric"),
+        (QUERY, "idle_sessions > 5", "move it to the fields"),
+        ("windowSeconds", "window", "spec.verification.window: unknown field"),
+        ("windowSeconds: 90", "windowSeconds: 20", "spec.verification.windowSeconds"),
+        ('DB: "${alert.labels.db}"', 'DB: "a b"', "parameters.DB: must match"),
+        ('DB: "${alert.labels.db}"', 'DB: "${facts.pod}"', "without spec.match.causes"),
+        ("DB:", "DATABASE:", "parameters.DB: is required"),
+        ("suspend: true", "suspend: false", "spec.suspend"),
+        ("runbook: end-sessions", "runbook: other", "offered to Runbook other"),
+        ("kind: Runbook", "kind: [", "invalid YAML"),
+        ("kind: Runbook", "kind: Other", "found no object of kind Runbook"),
+    ],
+)
+def test_errors_name_the_file_and_field(check, old, new, expected):
+    ran = check("-o", "json", text=MANIFESTS.replace(old, new, 1))
+    assert ran.code == 1
+    assert any("fix.yaml: " in error and expected in error for error in json.loads(ran.out)["errors"]), ran.out
+
+
+def test_a_stored_incident_is_planned_without_writing(check):
+    stage = Stage.of(build_incident("orders"))
+    before = copy.deepcopy(stage.cluster.objects)
+    ran = check("--incident", "idle", stage=stage)
+    assert (ran.code, stage.cluster.objects) == (0, before), ran
+    assert 'sum(idle_sessions{db="orders",namespace="shop"}) > 5' in words(ran.out)
+    assert "assumed that IdleSessions is firing" in words(ran.out)
+
+
+@pytest.mark.parametrize(
+    ("incident", "reason"),
+    [(build_incident("a;b"), "BadParameter"), (build_incident("orders", alertname="Other"), "NoMatch")],
+)
+def test_the_reason_for_no_plan_is_shown(check, incident, reason):
+    ran = check("--incident", "idle", stage=Stage.of(incident))
+    assert ran.code == 1
+    assert f"No plan ({reason})" in ran.out
+
+
+@pytest.mark.parametrize("is_exported", [False, True])
+def test_a_bundle_is_planned_offline(check, tmp_path, is_exported):
+    incident, bundle = build_incident("orders").to_json(), tmp_path / "bundle"
+    (bundle / "objects").mkdir(parents=True)
+    deployments = [obj for obj in Stage.of().cluster.objects.values() if obj["kind"] == "Deployment"]
+    for name, content in {
+        "bundle.json": {"version": 1, "capturedAt": "2026-01-01T00:05:00Z", "namespaces": ["shop"]},
+        "objects/deployments.apps.json": {"kind": "List", "items": deployments},
+        "alerts.json": [] if is_exported else [incident["spec"]["alerts"][0] | {"status": {"state": "active"}}],
+        "../incident.json": incident,
+    }.items():
+        (bundle / name).write_text(json.dumps(content))
+    options = ["--incident", str(tmp_path / "incident.json")] if is_exported else []
+    ran = check("--bundle", str(bundle), "--context", "nowhere", "-o", "json", *options)
+    assert ran.code == 0, ran
+    assert json.loads(ran.out)["runbooks"][0]["plan"]["steps"][0]["parameters"]["DB"] == "orders"
