@@ -141,6 +141,13 @@ spec:
                       minimum: 0
                       maximum: 100
                       default: 60
+                defaultTarget:
+                  description: >-
+                    Kind/name of the target in the Incident's namespace if the alert identifies none, as with a standalone
+                    exporter. Only for a Runbook without causes.
+                  type: string
+                  maxLength: 265
+                  pattern: ^(Deployment|StatefulSet|DaemonSet|Service)/[a-z0-9][a-z0-9.-]*$
                 priority:
                   description: Higher is tried first among runbooks that match the same hypothesis.
                   type: integer

@@ -290,7 +290,7 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
     """Raise ``Refusal`` if the plans differ in more than wording and timestamps."""
     if (plan.verification, plan.proposal_only) != (expected.verification, expected.proposal_only):
         raise Refusal("Differs", "the plan's verification or proposalOnly setting differs")
-    if plan.symptom != expected.symptom:
+    if plan.symptom != expected.symptom or (plan.is_symptom_only and plan.object != expected.object):
         raise Refusal("Differs", "this agent measured a different symptom")
     if (plan.delivery, plan.repository_change) != (expected.delivery, expected.repository_change):
         raise Refusal("Differs", "the plan's delivery or repository change differs")

@@ -37,6 +37,7 @@ from incident_commander.guards.enabled import explain_disabled_action, how_to_en
 from incident_commander.guards.gather import list_recorded_attempts, read_breaker, read_history, read_policies
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
 from incident_commander.guards.rejections import apply_rejections
+from incident_commander.planning._symptoms import apply_default_target, apply_plan_target, list_matching_alerts
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.planner import (
     Candidates,
@@ -208,6 +209,8 @@ class RulebookReader:
 
     async def read(self, incident: Incident, targets: Iterable[TargetRef], now: datetime) -> Rulebook:
         """Read the guard inputs for the targets. May raise ``ClusterError``."""
+        if incident.status.phase not in (Phase.DIAGNOSING, Phase.PLANNING):
+            incident = apply_plan_target(incident, incident.status.plan)
         cluster, target = self._cluster, incident.spec.target_ref
         refs = {str(ref): ref for ref in (*targets, *([target] if target is not None else ()))}
         with_config = ActionName.REVERT_CHANGE not in self._disabled  # permission to read ConfigMaps comes with it
@@ -265,6 +268,32 @@ class RulebookReader:
         issued_at: datetime,
     ) -> tuple[Candidates, Rulebook]:
         """Derive candidate plans as of ``issued_at`` from the live objects, and return them with the guard inputs."""
+        if incident.spec.target_ref is not None:
+            return await self._derive(incident, hypotheses, runbooks, tried, now, issued_at)
+        # Each default target has its own policy. Without a target, any other plan could only be recommended.
+        declined: tuple[Declined, ...] = ()
+        for runbook in sorted(runbooks, key=lambda r: (-r.spec.priority, r.metadata.name)):
+            if runbook.spec.default_target and list_matching_alerts(incident, runbook):
+                targeted = apply_default_target(incident, runbook)
+                derived, rulebook = await self._derive(targeted, [], [runbook], tried, now, issued_at)
+                if derived.plans:
+                    break
+                declined += derived.declined
+        else:
+            others = [runbook for runbook in runbooks if not runbook.spec.default_target]
+            derived, rulebook = await self._derive(incident, hypotheses, others, tried, now, issued_at)
+        return replace(derived, declined=(*declined, *derived.declined)), rulebook
+
+    async def _derive(
+        self,
+        incident: Incident,
+        hypotheses: Sequence[Hypothesis],
+        runbooks: Sequence[Runbook],
+        tried: Collection[str],
+        now: datetime,
+        issued_at: datetime,
+    ) -> tuple[Candidates, Rulebook]:
+        """Measure the Runbooks' symptoms, read their targets and derive the plans."""
         untried = (runbook for runbook in runbooks if runbook.metadata.name not in tried)
         matches, unmatched = await match_symptoms(
             self._metrics, incident, hypotheses, untried, self._operator_namespace, now

@@ -6,8 +6,11 @@ import yaml
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
+from incident_commander.planning._custom_fixes import pin_runbook
+from incident_commander.planning.runbooks import parse_runbooks
 from incident_rehearsal.prometheus.rules import Rule
 from incident_rehearsal.prometheus.server import RehearsedMetrics
+from incident_rehearsal.system import build_policy
 from tests.simulation.test_blast_radius import Behaviour, Exit, Service, Shop, crashes_in_release_2
 from tests.unit.planning.symptom_fix import MANIFESTS
 
@@ -25,7 +28,7 @@ class Database(Shop):
         self.world.apply(kinds.RUNBOOK, None, runbook)
         self.world.apply(kinds.CRON_JOB, "shop", template)
         self.labels = {"namespace": "shop", "deployment": "web", "db": "orders"}
-        self.world.prometheus.exporters["database"] = lambda: (
+        self.world.prometheus.exporters["postgres-exporter"] = lambda: (
             [] if self.sessions is None else [("idle_sessions", self.labels, float(self.sessions))]
         )
         self.world.prometheus.add_rules([Rule("IdleSessions", "idle_sessions > 2", 30)])
@@ -69,8 +72,33 @@ async def test_a_failed_precondition_is_reported():
     assert (status.outcome, [r.reason for r in status.rejected_plans]) == ("Escalated", ["PreconditionFailed"])
 
 
-async def test_the_precondition_is_checked_again_on_approval():
-    database = Database()
+async def test_an_exporters_alert_uses_the_default_target_and_its_policy():
+    database = Database(defaultTarget="Deployment/web")
+    del database.labels["deployment"]
+    database.labels |= {"pod": "postgres-exporter-0", "job": "postgres-exporter"}
+    pinned = [pin_runbook(runbook) for runbook in parse_runbooks(list(database.world.api.store.scan(kinds.RUNBOOK)))[0]]
+    policy = build_policy(Mode.AUTO, auto_runbooks=pinned, match={"selector": {"matchLabels": {"app": "web"}}})
+    database.world.edit(kinds.REMEDIATION_POLICY, None, "rehearsal", spec=policy.spec.to_json())
+    status = await database.leak()
+    assert (status.target, status.outcome, database.runs) == ("", "Remediated", ["orders"]), status.message
+    assert "WorkloadHealthy" in [check.name for check in status.verification.checks]
+
+
+async def test_the_pod_of_a_custom_resource_can_be_the_target():
+    database = Database(manifests=MANIFESTS.replace("Deployment/web", "Pod/pg-*"))
+    database.labels = {"namespace": "shop", "pod": "pg-1", "db": "orders"}
+    owner = {"apiVersion": "postgresql.cnpg.io/v1", "kind": "Cluster", "name": "pg", "uid": "1", "controller": True}
+    spec = database.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"]["template"]["spec"]
+    database.world.apply(kinds.POD, "shop", {"metadata": {"name": "pg-1", "ownerReferences": [owner]}, "spec": spec})
+    await database.leak()
+    assert (await database.approve()).outcome == "Remediated"
+
+
+@pytest.mark.parametrize("has_target", [True, False])
+async def test_the_precondition_is_checked_again_on_approval(has_target):
+    database = Database(defaultTarget="Deployment/web")
+    if not has_target:
+        del database.labels["deployment"]
     await database.leak()
     database.sessions = 3
     await database.wait(60)

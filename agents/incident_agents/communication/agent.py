@@ -33,7 +33,7 @@ class CommunicationAgent:
         rulebook = await self._rules.read(case.incident, (step.target for step in plan.steps), case.now)
         denial = rulebook.certain(plan)
         objects: dict[str, Object] = {}
-        ref = case.incident.spec.target_ref
+        ref = rulebook.incident.spec.target_ref
         if ref is not None and str(ref) in rulebook.situations:
             objects["target"] = rulebook.situations[str(ref)].target
         if ref is not None and ref.namespace and ref.namespace in rulebook.namespaces:

@@ -91,6 +91,15 @@ class RunbookSpec(Model):
     description: LongText = ""
     """Human-readable description of when the Runbook helps and what it risks."""
     match: RunbookMatch
+    default_target: (
+        Annotated[
+            str, Field(max_length=265, pattern=r"^(Deployment|StatefulSet|DaemonSet|Service)/[a-z0-9][a-z0-9.-]*$")
+        ]
+        | None
+    ) = None
+    """Kind/name of the target in the Incident's namespace if the alert identifies none, as with a standalone exporter.
+    Only for a Runbook without causes.
+    """
     priority: Annotated[int, Field(ge=0, le=1000)] = 100
     """Higher is tried first among runbooks that match the same hypothesis."""
     preconditions: Annotated[list[Precondition], Field(max_length=8)] = []

@@ -19,6 +19,7 @@ from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import statement_annotation
 from incident_commander.api.plan import ActionName, Plan, VerificationPlan
+from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import AlertState, Assessment, CitationKind, Diagnosis, Proposal, Statement, Vote
 from incident_commander.consensus.envelope import open_envelope, read_unverified
@@ -37,6 +38,7 @@ from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
 from incident_commander.intake.cascade import Effect
+from incident_commander.planning._symptoms import apply_plan_target
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.recompute import confirm_step, describe_changed_field
 from incident_commander.ports import Clock, Cluster, Metrics, Object
@@ -120,13 +122,13 @@ async def _gather_for_phase(
     )
     statements, invalid = _verify_statements(incident, agents, now)
     stale = ""
-    if phase is Phase.AWAITING_APPROVAL and state in (TargetState.PRESENT, TargetState.UNKNOWN):
+    if phase is Phase.AWAITING_APPROVAL and state not in (TargetState.MISSING, TargetState.REPLACED):
         state, stale = await _check_plan_targets(context.cluster, incident, state)
         stale = stale or await _recheck_symptom(context, incident)
     cited, violations, policy, observation = await asyncio.gather(
         _read_cited_objects(context.cluster, incident, agents),
         _find_catalogue_violations(context.cluster, incident, statements, obj),
-        read_policy(context.cluster, incident, obj),
+        _read_plan_policy(context.cluster, incident, statements, obj),
         _observe(context, incident, statements),
     )
     names = [agent.metadata.name for agent in agents]
@@ -245,6 +247,24 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
     return state, stale
 
 
+async def _read_plan_policy(
+    cluster: Cluster, incident: Incident, statements: Mapping[str, Statement], target: Object | None
+) -> RemediationPolicy | None:
+    """Read the policy of the Incident's target, or of the default target of the current or proposed plan."""
+    if incident.spec.target_ref is None:
+        plan, statement = incident.status.plan, _find_proposal(incident, statements)
+        if incident.status.phase in (Phase.DIAGNOSING, Phase.PLANNING):
+            plan = (
+                next(iter(statement.body.plans), None) if statement and isinstance(statement.body, Proposal) else None
+            )
+        incident = apply_plan_target(incident, plan)
+        try:
+            target, _ = await _read_target(cluster, incident.spec.target_ref)
+        except Forbidden:
+            return None
+    return await read_policy(cluster, incident, target)
+
+
 async def _recheck_symptom(context: CoordinatorContext, incident: Incident) -> str:
     """Return why the symptom of a plan that was just approved is no longer confirmed, or an empty string."""
     plan, approval = incident.status.plan, incident.spec.approval
@@ -263,6 +283,7 @@ async def _observe(
     status, target = incident.status, incident.spec.target_ref
     if status.phase is Phase.VERIFYING and status.plan is not None and status.verification is not None:
         since = status.verification.started_at
+        target = apply_plan_target(incident, status.plan).spec.target_ref
         plan = status.plan.verification
         attempts = status.execution.attempts
         attempt = attempts[-1] if attempts else None
@@ -327,7 +348,7 @@ async def _find_catalogue_violations(
     proposal = statement.body if (statement := _find_proposal(incident, statements)) else None
     if not isinstance(proposal, Proposal) or not proposal.plans or proposal.serial != incident.status.planning_serial:
         return ()
-    bounds = get_bounds(await read_policy(cluster, incident, target))
+    bounds = get_bounds(await _read_plan_policy(cluster, incident, statements, target))
     violations = []
     for step in proposal.plans[0].steps:
         if step.action is ActionName.REVERT_CHANGE:

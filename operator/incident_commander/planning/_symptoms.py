@@ -9,9 +9,9 @@ from pydantic import ValidationError
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident
-from incident_commander.api.kinds import find_kind
+from incident_commander.api.kinds import find_kind, find_kind_by_name
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import ActionName, MatchedSymptom, PromQLCheck, VerificationPlan
+from incident_commander.api.plan import ActionName, MatchedSymptom, Plan, PromQLCheck, VerificationPlan
 from incident_commander.api.runbook import Runbook, RunbookStep
 from incident_commander.errors import QueryRefused, Refusal
 from incident_commander.evidence.health import assess_workload_health
@@ -43,6 +43,30 @@ def list_matching_alerts(incident: Incident, runbook: Runbook) -> list[Alert]:
     """Return the Incident's alerts that the Runbook names, firing ones first."""
     named = (alert for alert in incident.spec.alerts if alert.name in runbook.spec.match.alerts)
     return sorted(named, key=lambda alert: alert.status is not AlertStatus.FIRING)
+
+
+def apply_default_target(incident: Incident, runbook: Runbook) -> Incident:
+    """Return the Incident with the Runbook's default target, unless it has its own."""
+    kind_name, _, name = (runbook.spec.default_target or "").partition("/")
+    if not name or (kind := find_kind_by_name(kind_name)) is None:
+        return incident
+    namespace = incident.metadata.namespace
+    return _fill_target(
+        incident, TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=namespace, name=name)
+    )
+
+
+def apply_plan_target(incident: Incident, plan: Plan | None) -> Incident:
+    """Return the Incident with the default target that a plan uses, which selects the policy and the health check."""
+    if plan is None or not plan.is_symptom_only:
+        return incident
+    return _fill_target(incident, plan.object) if plan.object.namespace == incident.metadata.namespace else incident
+
+
+def _fill_target(incident: Incident, target: TargetRef) -> Incident:
+    if incident.spec.target_ref is not None:
+        return incident
+    return incident.model_copy(update={"spec": incident.spec.model_copy(update={"target_ref": target})})
 
 
 def build_symptom(runbook: Runbook, alert: Alert, namespace: str | None) -> MatchedSymptom:
@@ -105,6 +129,8 @@ def iter_match_errors(runbook: Runbook) -> Iterator[tuple[str, str]]:
     match = runbook.spec.match
     if not match.causes and not match.promql:
         yield "spec.match.causes", "list at least one cause, or set both spec.match.alerts and spec.match.promql"
+    if match.causes and runbook.spec.default_target:
+        yield "spec.defaultTarget", "applies only without spec.match.causes; remove one of them"
     if not match.promql and not list_used_labels(runbook):
         return
     if not match.alerts:

@@ -319,6 +319,8 @@ def derive(
     too low for the plan's risk.
     """
     subject = find_object(incident, hypothesis)
+    if subject is None and not runbook.spec.match.causes:
+        raise Refusal("NoTarget", "the alert identifies no workload; set the Runbook's spec.defaultTarget")
     symptom = template.get_symptom(hypothesis)
     verification = build_verification(runbook, symptom, incident.spec.target_ref)
     if any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):

@@ -22,7 +22,12 @@ from incident_commander.errors import Refusal
 from incident_commander.planning import template
 from incident_commander.planning._change_steps import PARAMETER_BY_ACTION, number_step
 from incident_commander.planning._custom_fixes import require_offered
-from incident_commander.planning._symptoms import build_symptom, list_matching_alerts, needs_symptom
+from incident_commander.planning._symptoms import (
+    apply_default_target,
+    build_symptom,
+    list_matching_alerts,
+    needs_symptom,
+)
 
 BY_FACT: Mapping[str, tuple[Kind, str]] = {
     "Pod": (kinds.POD, "pod"),
@@ -41,7 +46,7 @@ def require_provenance(incident: Incident, plan: Plan, runbook: Runbook | None) 
     """
     if runbook is None:
         raise _build_refusal(plan, "the Runbook does not exist")
-    match = runbook.spec.match
+    match, incident = runbook.spec.match, apply_default_target(incident, runbook)
     if plan.cause not in match.causes and (match.causes or not plan.is_symptom_only):
         raise _build_refusal(plan, f"the Runbook does not cover cause {plan.cause}")
     if match.kinds and plan.object.kind not in match.kinds:

@@ -32,7 +32,12 @@ from incident_commander.errors import Refusal
 from incident_commander.history.changes.memory import Memory
 from incident_commander.intake.severity import get_severity
 from incident_commander.intake.target import find_alert_targets
-from incident_commander.planning._symptoms import build_symptom, list_matching_alerts, needs_symptom
+from incident_commander.planning._symptoms import (
+    apply_default_target,
+    build_symptom,
+    list_matching_alerts,
+    needs_symptom,
+)
 from incident_commander.planning.planner import derive_candidates, explain_mismatch, list_drained_pods, list_targets
 from incident_commander.planning.template import SymptomMatch
 from incident_commander.ports import Cluster, Object
@@ -134,6 +139,7 @@ async def _derive_plan(
     cluster: Cluster, request: Request, stored: Incident, runbook: Runbook, now: datetime
 ) -> Preview:
     """Plan as if the Incident had no earlier attempt, and list the guards' objections. Raises ``Refusal``."""
+    stored = apply_default_target(stored, runbook)
     hypotheses = await _match(request, stored, runbook, now)
     incident = stored.model_copy(update={"status": IncidentStatus(hypotheses=stored.status.hypotheses)})
     changes = Memory(cluster, lambda: now, request.operator_namespace)

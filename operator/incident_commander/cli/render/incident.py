@@ -315,6 +315,8 @@ def without_repeats(message: str, incident: Incident) -> str:
     summaries = [plan.summary, *(step.summary for step in plan.steps if step.undo.possible)] if plan is not None else []
     if plan is not None and plan.proposal_only and message.startswith(f"{plan.proposal_reason}; proposed"[:1024]):
         return ""
+    if hypotheses:
+        message = message.replace(f": {hypotheses[0].summary}. ", ". ")
     for sentence in (*summaries, *(hypothesis.summary for hypothesis in hypotheses[:1])):
         message = message.replace(sentence, "") if sentence else message
     return message.replace(": ;", ";").rstrip(" :;→")

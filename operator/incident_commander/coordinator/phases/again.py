@@ -116,13 +116,14 @@ def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Tran
 def _may_have_new_fix(view: View) -> bool:
     """Return True if no fix was available before, and one is proposed now or the proposal is still due."""
     earlier = view.incident.status.plan
+    if (earlier is None or earlier.only_asks) and view.proposal and any(p.is_symptom_only for p in view.proposal.plans):
+        return True
     is_retry = _is_detection_confirmed(view.incident) and not (earlier is not None and earlier.proposal_only)
     if view.incident.spec.target_ref is None or (earlier is not None and not earlier.only_asks and not is_retry):
         return False
     if view.proposal is None:
         return not view.overdue
-    may_differ = earlier is not None or is_retry
-    return any(plan.is_symptom_only or (may_differ and not plan.only_asks) for plan in view.proposal.plans[:1])
+    return (earlier is not None or is_retry) and any(not plan.only_asks for plan in view.proposal.plans[:1])
 
 
 def quiet_seconds_left(incident: Incident, now: datetime) -> float:

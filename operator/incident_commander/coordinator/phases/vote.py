@@ -38,6 +38,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import InvalidStatement
 from incident_commander.guards.chain import TEMPORARY_REASONS
+from incident_commander.planning._symptoms import apply_plan_target
 from incident_commander.planning.policy import needs_approval
 
 
@@ -234,7 +235,8 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
 
 def _recommend(view: View, draft: Draft, plan: Plan) -> Transition:
     """Close the Incident with the plan as a recommendation, because no policy allows executing it."""
-    no_policy = "no policy matches" if view.incident.spec.target_ref else "no policy applies without a target"
+    has_target = view.incident.spec.target_ref is not None or plan.is_symptom_only
+    no_policy = "no policy matches" if has_target else "no policy applies without a target"
     reason = "the policy's mode is Observe" if view.policy else f"{no_policy}, so only a recommendation is made"
     end = (Phase.CLOSED, Outcome.RECOMMENDED, Reason.RECOMMENDED, f"{reason}: {plan.summary}")
     return draft.end(*end, resolved=False).build()
@@ -341,7 +343,8 @@ def discard_round(view: View, message: str) -> Consensus:
 
 def _find_policy_conflict(view: View) -> str:
     """Return why the current policy no longer allows the pending plan on the Incident's target, or an empty string."""
-    policy, plan, target = view.policy, view.incident.status.plan, view.incident.spec.target_ref
+    policy, plan = view.policy, view.incident.status.plan
+    target = apply_plan_target(view.incident, plan).spec.target_ref
     if policy is None or plan is None:
         return ""
     actions = (step.action for step in plan.steps if step.verb is not Verb.NONE and str(step.target) == str(target))

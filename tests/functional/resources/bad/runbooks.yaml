@@ -35,7 +35,7 @@ bad:
     message: 'unknown field "spec.steps[0].true"'
   - what: no cause
     spec: {match: {causes: []}}
-    message: spec.match.causes in body should have at least 1 items
+    message: list at least one cause, or set both alerts and promql
   - what: an unknown cause
     spec: {match: {causes: [Gremlins]}}
     message: 'spec.match.causes[0]: Unsupported value: "Gremlins"'
