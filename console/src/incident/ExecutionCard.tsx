@@ -1,5 +1,6 @@
 import type { Schemas } from "../api/client";
 import { Card } from "../design/Card";
+import { Diff } from "../design/Diff";
 import { formatTime, humanize } from "../design/format";
 import { StatusItem } from "../design/StatusItem";
 import { omitAdvice } from "./advice";
@@ -40,6 +41,16 @@ export function ExecutionCard({ incident: { attempts, guards, plan } }: { incide
             </StatusItem>
           ))}
       </ul>
+      {attempts
+        .flatMap(({ runs }) => runs ?? [])
+        .map(({ stage, name, detail, log }) => (
+          <details key={name} open>
+            <summary>
+              {stage} Job {name} {detail}
+            </summary>
+            {log && <Diff lines={log.split("\n").map((text) => ({ mark: "", text }))} />}
+          </details>
+        ))}
       {passed.length > 0 && (
         <details>
           <summary>Guards passed ({passed.length})</summary>

@@ -449,6 +449,11 @@ class StepRecord(Model):
     """The Jobs that were started from the template, in order."""
 
     @property
+    def is_custom_fix(self) -> bool:
+        """Whether the step is a team's own fix."""
+        return self.job is not None
+
+    @property
     def effective_outcome(self) -> StepOutcome:
         """The outcome to show. An undo cannot restore a deleted or evicted pod, so that step stays applied."""
         return StepOutcome.APPLIED if self.reason == NOTHING_TO_UNDO else self.outcome

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from incident_commander.api._jobs import JobRun
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import (
     Alert,
@@ -58,6 +59,8 @@ class AttemptView(Model):
     finished_at: Timestamp | None
     undo: list[str]
     """The changes that an undo makes, last step first."""
+    runs: list[JobRun] = []
+    """The Jobs of a custom fix."""
 
 
 class LinkView(Model):
@@ -183,4 +186,4 @@ def _build_hypothesis_view(incident: Incident, hypothesis: Hypothesis) -> Hypoth
 
 def _build_attempt_view(attempt: Attempt) -> AttemptView:
     shared_fields = attempt.model_dump(include=set(AttemptView.model_fields))
-    return AttemptView(**shared_fields, undo=[text for _, text in undo_rows(attempt)])
+    return AttemptView(**shared_fields, runs=attempt.runs, undo=[text for _, text in undo_rows(attempt)])

@@ -25,7 +25,7 @@ class ActionScore(View):
     """The record of one action in one namespace."""
 
     action: str
-    """The actions of a plan with several are joined by " + "."""
+    """The actions of a plan with several are joined by " + ". A custom fix has its Runbook in parentheses."""
     total: int
     results: dict[FixResult, int]
     approved: int
@@ -90,7 +90,8 @@ def build_scorecard(data: ScorecardData, retained: Collection[str] | None = None
 def _build_namespace(
     namespace: str, records: Sequence[Record], data: ScorecardData, retained: Collection[str] | None
 ) -> NamespaceScore:
-    rows = {tally.actions: _build_row(tally, data) for tally in tally_actions(records)}
+    scored = [(tally, _build_row(tally, data)) for tally in tally_actions(records)]
+    rows = {tally.actions: row for tally, row in scored if not tally.runbook}  # A custom fix vouches for no action.
     # A policy allows single actions, so a plan with several cannot vouch for one whose own record is bad.
     refuted = {action for actions, row in rows.items() if row.readiness == "NotSupported" for action in actions}
     supported = {
@@ -99,7 +100,7 @@ def _build_namespace(
     verdicts = [record.score.verdict for record in records if record.score]
     return NamespaceScore(
         namespace=namespace,
-        actions=list(rows.values()),
+        actions=[row for _, row in scored],
         diagnoses_right=verdicts.count(FeedbackVerdict.RIGHT),
         diagnoses_wrong=verdicts.count(FeedbackVerdict.WRONG),
         disagreements=[item for record in records for item in _iter_disagreements(record, retained)],
@@ -118,8 +119,10 @@ def _suggest_change(namespace: str, actions: set[ActionName], data: ScorecardDat
 def _build_row(tally: ActionTally, data: ScorecardData) -> ActionScore:
     low, high = round_interval(compute_wilson_interval(tally.agreed, tally.judged))
     counts, (readiness, reason) = tally.counts, tally.assess(is_complete=data.is_complete)
+    if tally.runbook and readiness == "Supported":
+        reason += " To enable Auto, list the Runbook in the policy's spec.autoRunbooks."
     return ActionScore(
-        action=" + ".join(tally.actions),
+        action=tally.fixes[0][1].label,
         total=len(tally.fixes),
         results={result: counts[result] for result in FixResult if counts[result]},
         approved=sum(fix.approved for _, fix in tally.fixes),
@@ -135,7 +138,7 @@ def _build_row(tally: ActionTally, data: ScorecardData) -> ActionScore:
 
 def _iter_disagreements(record: Record, retained: Collection[str] | None) -> Iterator[Disagreement]:
     score, correction = record.score or Score(), ""
-    entries = [(" + ".join(fix.actions), fix.result, fix.note) for fix in score.fixes if fix.result.agrees is False]
+    entries = [(fix.label, fix.result, fix.note) for fix in score.fixes if fix.result.agrees is False]
     if score.verdict is FeedbackVerdict.WRONG:
         correction = f"diagnosed as {record.cause}; real cause: {score.real_cause or 'not given'}"
         entries = entries or [("", FixResult.WRONG_DIAGNOSIS, "")]

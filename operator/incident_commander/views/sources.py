@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import takewhile
 from typing import Literal
 
 from incident_commander.api.causes import Cause
@@ -61,7 +62,7 @@ def _iter_rule_sentences(incident: Incident, headline: str) -> _Sentences:
     if status.forecast is not None and status.forecast.message:
         yield status.forecast.message, "prediction", ()
     if status.plan is not None:
-        fix = "; ".join(text for label, text in plan_rows(status.plan) if label in ("Fix", ""))
+        fix = "; ".join(text for _, text in takewhile(lambda row: row[0] in ("Fix", ""), plan_rows(status.plan)))
         yield fix or status.plan.steps[0].summary, f"runbook {status.plan.runbook}", ()
 
 

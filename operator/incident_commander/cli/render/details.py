@@ -160,6 +160,9 @@ def _render_execution(execution: Execution) -> Iterator[RenderableType]:
             (f"  {step.outcome}", _join_parts(f"{step.action} {step.target}", step.message)) for step in attempt.steps
         ]
         yield _build_table(steps)
+        for run in attempt.runs:
+            yield styled(f"  {run}")
+            yield from (styled(f"  | {line}", "dim", len(line) + 4) for line in run.log.splitlines())
     for guard in (guard for guard in execution.guards if not guard.allowed):
         yield styled(f"denied by guard {guard.guard} ({guard.reason}): {guard.message}", "yellow")
     if execution.waiting_until is not None:

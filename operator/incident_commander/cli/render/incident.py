@@ -278,6 +278,9 @@ def _build_plan_rows(plan: Plan, execution: Execution) -> Iterator[Row]:
         done = "Lifted" if attempts[-1].is_lifted else done
         rows = [(done if label == "Fix" else label, text) for label, text in rows if label != "Risk"]
     yield from rows
+    for run in attempts[-1].runs if attempts else ():
+        yield f"{run.stage} Job", f"{run.name} {run.detail}"
+        yield from (("", f"| {line}") for line in run.log.splitlines())
 
 
 def _build_progress_rows(incident: Incident) -> Iterator[Row]:

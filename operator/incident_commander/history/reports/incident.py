@@ -473,6 +473,8 @@ def _build_remediation(incident: Incident) -> Iterator[Block]:
         heading = f"Attempt {number}{by}, {format_datetime(attempt.started_at)}: {result}"
         yield Prose(f"{heading}. {attempt.message}".rstrip(". ") + ".")
         yield from _build_diffs(attempt.steps)
+        for run in attempt.runs:
+            yield Diff(f"The {run}", [("", line) for line in run.log.splitlines() or ["(no log)"]])
     plan = status.plan
     if (
         plan is not None

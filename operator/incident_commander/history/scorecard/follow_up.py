@@ -74,7 +74,7 @@ def classify_follow_up(incident: Incident, plan: Plan, aftermath: Aftermath) -> 
         return _build_result(FollowUpResult.DIFFERENT_CHANGE, unplanned or relevant, relevant[0].version.at)
     if net:
         return build_unknown(f"{_describe(net[0])}, which may be unrelated")
-    if aftermath.has_new_pods or any(step.target.kind not in _JOURNALED_KINDS for step in steps):
+    if plan.job or aftermath.has_new_pods or any(step.target.kind not in _JOURNALED_KINDS for step in steps):
         return build_unknown("the change journal does not cover replaced pods, Jobs or volumes")
     return FollowUp(result=FollowUpResult.RECOVERED_UNAIDED, message="no change was recorded before the recovery")
 

@@ -9,7 +9,7 @@ from datetime import datetime
 from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.api.incident import Attempt, CheckResult, Incident, Outcome, StepOutcome, StepRecord
 from incident_commander.api.meta import Model, ShortText
-from incident_commander.api.plan import ActionName, Step, Verb, name_replacement_step
+from incident_commander.api.plan import ActionName, Plan, Step, Verb, name_replacement_step
 from incident_commander.history._current import get_current_feedback as get_current_feedback
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_verification_result
@@ -51,6 +51,13 @@ class ScoredFix(Model):
     seconds_saved: int = 0
     """How much sooner mode Auto would have made the change."""
     note: ShortText = ""
+    runbook: ShortText | None = None
+    """The Runbook of a custom fix, which has a record of its own."""
+
+    @property
+    def label(self) -> str:
+        """The name of the fix's line in the scorecard."""
+        return " + ".join(self.actions) + (f" ({self.runbook})" if self.runbook else "")
 
 
 class Score(Model):
@@ -65,14 +72,14 @@ def score_incident(incident: Incident) -> Score | None:
     """Return the redacted score of a finished Incident, or None if it has neither a fix nor a rating."""
     feedback = get_current_feedback(incident)
     real_cause = _build_note(feedback.real_cause, incident) if feedback else ""
-    fixes: dict[tuple[ActionName, ...], ScoredFix] = {}
+    fixes: dict[str, ScoredFix] = {}
     # Prevention has its own policy mode, so its fixes are no evidence for Auto.
     for fix in () if incident.spec.is_forecast_only else _iter_fixes(incident):
-        if fix.actions in fixes and fixes[fix.actions].result.agrees is False:
+        if fix.label in fixes and fixes[fix.label].result.agrees is False:
             continue
         is_refuted = feedback and feedback.verdict is FeedbackVerdict.WRONG and fix.result.agrees is not False
         refuted = {"result": FixResult.WRONG_DIAGNOSIS, "seconds_saved": 0, "note": ""}
-        fixes[fix.actions] = fix.model_copy(update=refuted) if is_refuted else fix
+        fixes[fix.label] = fix.model_copy(update=refuted) if is_refuted else fix
     if not fixes and feedback is None:
         return None
     return Score(fixes=[*fixes.values()], verdict=feedback.verdict if feedback else None, real_cause=real_cause)
@@ -80,20 +87,26 @@ def score_incident(incident: Incident) -> Score | None:
 
 def _iter_fixes(incident: Incident) -> Iterator[ScoredFix]:
     status, approval = incident.status, incident.spec.approval
-    attempts = [a for a in status.execution.attempts if a.outcome in _WRITTEN and _list_actions(a.steps)]
+    attempts = [a for a in status.execution.attempts if _has_run(a) and _list_actions(a.steps)]
     for attempt in attempts:
         result, note = _judge_attempt(incident, attempt, is_last=attempt is attempts[-1])
         is_approved = approval is not None and approval.plan_digest == attempt.plan_digest
-        yield _build_fix(incident, attempt.steps, result, note, attempt.started_at if is_approved else None).model_copy(
+        yield _build_fix(incident, attempt, result, note, attempt.started_at if is_approved else None).model_copy(
             update={"approved": is_approved}
         )
     if status.outcome is Outcome.REJECTED and status.plan is not None and _list_actions(status.plan.steps):
-        yield _build_fix(incident, status.plan.steps, FixResult.REJECTED, approval.reason if approval else "", None)
+        yield _build_fix(incident, status.plan, FixResult.REJECTED, approval.reason if approval else "", None)
     elif (plan := get_recommendation(incident)) and (follow_up := status.follow_up):
-        yield _build_fix(incident, plan.steps, FixResult(follow_up.result), follow_up.message, follow_up.changed_at)
+        yield _build_fix(incident, plan, FixResult(follow_up.result), follow_up.message, follow_up.changed_at)
+
+
+def _has_run(attempt: Attempt) -> bool:
+    return attempt.outcome in _WRITTEN or (attempt.job is not None and attempt.outcome is StepOutcome.FAILED)
 
 
 def _judge_attempt(incident: Incident, attempt: Attempt, *, is_last: bool) -> tuple[FixResult, str]:
+    if attempt.outcome is StepOutcome.FAILED:
+        return FixResult.FAILED_VERIFICATION, attempt.message
     if attempt.is_lifted:
         return FixResult.VERIFIED, ""
     if incident.spec.undo is not None and incident.undo_asked(attempt):
@@ -106,10 +119,11 @@ def _judge_attempt(incident: Incident, attempt: Attempt, *, is_last: bool) -> tu
 
 
 def _build_fix(
-    incident: Incident, steps: Sequence[Step | StepRecord], result: FixResult, note: str, changed_at: datetime | None
+    incident: Incident, fix: Plan | Attempt, result: FixResult, note: str, changed_at: datetime | None
 ) -> ScoredFix:
     return ScoredFix(
-        actions=_list_actions(steps),
+        actions=_list_actions(fix.steps),
+        runbook=fix.runbook if any(step.is_custom_fix for step in fix.steps) else None,
         result=result,
         seconds_saved=_measure_wait(incident, changed_at) if result.agrees and changed_at else 0,
         note=_build_note(note, incident) if result.agrees is False else "",

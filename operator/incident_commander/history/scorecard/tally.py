@@ -33,6 +33,8 @@ class ActionTally:
     namespace: str
     actions: tuple[ActionName, ...]
     fixes: Sequence[tuple[Record, ScoredFix]]
+    runbook: str = ""
+    """The Runbook, if these are custom fixes."""
 
     @property
     def counts(self) -> Counter[FixResult]:
@@ -71,10 +73,12 @@ class ActionTally:
 
 
 def tally_actions(records: Iterable[Record]) -> list[ActionTally]:
-    """Group the records' fixes by namespace and action, largest group first."""
-    groups: dict[tuple[str, tuple[ActionName, ...]], list[tuple[Record, ScoredFix]]] = defaultdict(list)
+    """Group the records' fixes by namespace, action and custom Runbook, largest group first."""
+    groups: dict[tuple[str, tuple[ActionName, ...], str], list[tuple[Record, ScoredFix]]] = defaultdict(list)
     for record in records:
         for fix in record.score.fixes if record.score else ():
-            groups[record.namespace, fix.actions].append((record, fix))
-    tallies = [ActionTally(*key, groups[key]) for key in sorted(groups)]
+            groups[record.namespace, fix.actions, fix.runbook or ""].append((record, fix))
+    tallies = [
+        ActionTally(namespace, actions, fixes, name) for (namespace, actions, name), fixes in sorted(groups.items())
+    ]
     return sorted(tallies, key=lambda tally: -len(tally.fixes))

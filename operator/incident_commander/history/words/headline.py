@@ -130,7 +130,8 @@ def _describe_steps(steps: Sequence[Step | StepRecord], subject: str = "", *, is
         name = "it" if step.target.short_ref == subject and not phrases else step.target.short_ref
         sizes = list_changes(step.operations, step.pre_image) if traits.is_sizing else []
         detail = f" ({describe_changes(sizes).replace(';', ',')})" if sizes else ""
-        phrases.append(f"{traits.past if is_past else traits.infinitive} {traits.object.format(name)}{detail}")
+        changed = f"{step.job.template} for {name}" if step.job else traits.object.format(name)
+        phrases.append(f"{traits.past if is_past else traits.infinitive} {changed}{detail}")
     more = f", with {format_count(len(steps) - _MAX_STEPS, 'more step')}" if len(steps) > _MAX_STEPS else ""
     return " and ".join(phrases) + more
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 import yaml
 
 from incident_commander.actions import withheld
+from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.incident import Attempt, Consensus, Member, StepRecord
 from incident_commander.api.plan import ACTION_TRAITS, ActionName, FieldValue, Op, Plan, Step, Verb, VerificationPlan
 from incident_commander.api.statement import Decision
@@ -21,6 +22,8 @@ _MAX_LISTED, _MAX_VALUE_LENGTH = 5, 60
 _CONTAINER = re.compile(r".*?\b(?:initContainers|containers)\[(?P<name>[^\]]*)\]\.?(?P<field>.*)")
 _ENV = re.compile(r"env\[([^\]]*)\](?:\.value)?")
 _RESOURCE = re.compile(r"(?:spec\.)?resources\.(limit|request)s\.(.+)")
+_COMMAND_LINE = re.compile(r".{1,300}")
+"""Splits long lines, which a table would truncate."""
 _RESTART = "restartedAt"
 """The pod template annotation that triggers a restart. It does not affect the application."""
 
@@ -39,6 +42,8 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
         yield "" if index else "Fix", describe_step(step)
     if len(steps) > _MAX_LISTED:
         yield "", f"and {len(steps) - _MAX_LISTED} more steps"
+    if plan.job:
+        yield from _list_job_rows(plan.job)
     if plan.proposal_only:
         yield "In git", plan.proposal_reason
         return
@@ -51,6 +56,14 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
     window = f"{seconds} s" if seconds % 60 else f"{seconds // 60} min"
     undo = f"undone, where safe, if it does not help within {window}"
     yield "Risk", f"{plan.risk}; {undo if irreversible is None else f'cannot be undone: {irreversible.undo.reason}'}"
+
+
+def _list_job_rows(job: PlannedJob) -> list[Row]:
+    """Return rows for what a Job template runs, one for each line of its commands."""
+    rows = [("Image", f"{job.image} as ServiceAccount {job.service_account}, for at most {job.deadline_seconds} s")]
+    for label, command in (("Check", job.check), ("Command", job.fix), ("Undo", job.undo)):
+        rows += [("" if index else label, line) for index, line in enumerate(_COMMAND_LINE.findall(command or ""))]
+    return rows
 
 
 def describe_verification(verification: VerificationPlan) -> str:
@@ -75,6 +88,9 @@ def describe_step(step: Step) -> str:
 
 def build_step_diff(step: Step | StepRecord) -> list[list[Marked]]:
     """Return a step's diff: for each field, its path, old value (``-``) and new value (``+``)."""
+    if step.job:
+        variables = [("Env", f"{name}={value}") for name, value in step.job.variables.items()]
+        return [[("+", f"{label:8}{text}") for label, text in (*_list_job_rows(step.job), *variables)]]
     if step.verb in (Verb.DELETE, Verb.EVICT):
         verb = "evicted" if step.verb is Verb.EVICT else "deleted"
         return [[("-", f"the object {step.target} (uid {step.target.uid or 'not pinned'}) is {verb}")]]
@@ -98,7 +114,9 @@ def _build_hunk(change: Change) -> list[Marked]:
 def undo_rows(attempt: Attempt) -> Iterator[Row]:
     """Yield rows that describe what undoing an attempt would change, last step first."""
     for index, step in enumerate(reversed(attempt.steps)):
-        if any(operation.path == "" for operation in step.undo_operations):
+        if step.job and step.job.undo:
+            description = f"an undo Job runs {step.job.undo}"
+        elif any(operation.path == "" for operation in step.undo_operations):
             description = "the created object is deleted"
         elif step.undo_possible:
             applied = [FieldValue(path=o.path, value=o.value) for o in step.operations if o.op is not Op.REMOVE]
