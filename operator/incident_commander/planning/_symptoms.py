@@ -36,7 +36,8 @@ def list_used_labels(runbook: Runbook) -> list[str]:
 def needs_symptom(runbook: Runbook) -> bool:
     """Return True if the Runbook applies only after Prometheus has confirmed its alert."""
     match = runbook.spec.match
-    return bool(match.promql or (match.alerts and list_used_labels(runbook)))
+    is_offered_for_alert = any(step.runs_template for step in runbook.spec.steps)
+    return bool(match.promql or (match.alerts and (is_offered_for_alert or list_used_labels(runbook))))
 
 
 def list_matching_alerts(incident: Incident, runbook: Runbook) -> list[Alert]:

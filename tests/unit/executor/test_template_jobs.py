@@ -12,8 +12,9 @@ from incident_commander.api import kinds
 from incident_commander.api._jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.incident import Attempt, Phase, StepOutcome
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
-from incident_commander.api.plan import Plan
+from incident_commander.api.plan import MatchedSymptom, Plan
 from incident_commander.api.runbook import Runbook
+from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Forbidden, Unavailable
 from incident_commander.guards.attempt_record import from_text, past_attempts, to_text
 from incident_commander.guards.past_attempts import has_unknown_job_result
@@ -51,7 +52,8 @@ class Site(Stage):
         await self.merge(kinds.INCIDENT, self.inc, spec={"alerts": [alert]})
         entry = pin_runbook(Runbook.model_validate(self.runbook()))
         await self.merge(kinds.REMEDIATION_POLICY, "p", spec={"autoRunbooks": [entry]})
-        return await super().plan()
+        symptom = MatchedSymptom(alert="Errors", scope={"namespace": "shop"})
+        return with_digest((await super().plan()).model_copy(update={"symptom": symptom}))
 
     async def merge(self, kind: kinds.Kind, name: str, **body: Any) -> None:
         await self.admin.patch(kind, "shop" if kind.namespaced else None, name, body, patch_type=PatchType.MERGE)
@@ -209,3 +211,11 @@ async def test_an_unknown_result_blocks_later_incidents_until_allowed(until: str
     site.exit_codes.clear()
     await open_next_incident(site)
     assert (await site.run()).outcome is StepOutcome.APPLIED
+
+
+async def test_an_alert_that_prometheus_did_not_confirm_runs_nothing() -> None:
+    site = await prepare()
+    plan = with_digest((await site.plan()).model_copy(update={"symptom": None}))
+    await site.status(plan=None)
+    await site.certify(plan)
+    assert ((await site.run()).reason, site.started) == ("RunbookDiffers", [])
