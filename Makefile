@@ -211,6 +211,9 @@ e2e-reference: $(STAMP) ## inject faults into real software on a stock monitorin
 e2e-reference-fast: $(STAMP) ## run the three reference faults that CI runs
 	@$(BIN)/python -m e2e.reference --fast --baseline 90 --window 180 django-hung-replica django-nginx-typo django-service-port
 
+e2e-custom-fixes: $(STAMP) ## run the example custom fixes on real PostgreSQL, etcd and Unleash (ARGS=--help)
+	@$(BIN)/python -m e2e.custom_fixes $(ARGS)
+
 e2e-churn: $(STAMP) ## check that an hour of routine operations opens no Incident (STOCK_RULES=DIR; ARGS=--help)
 	@$(BIN)/python -m e2e.recovery churn $(ARGS)
 
@@ -293,7 +296,7 @@ release-notes: $(STAMP) ## write release notes from the commits since the last t
 .PHONY: test-request-metrics try try-open try-down e2e-kind
 .PHONY: test-simulation test-integration e2e-failed bench-reliability
 .PHONY: console console-pages console-lint test-browser test-login node browser
-.PHONY: bench-releases bench-recovery e2e-churn test-jaeger bench-investigation test-log-store test-opensearch test-victoriametrics
+.PHONY: bench-releases bench-recovery e2e-churn e2e-custom-fixes test-jaeger bench-investigation test-log-store test-opensearch test-victoriametrics
 .PHONY: test-properties bench-scale bench-mutation docs test-api generate dashboards picture
 .PHONY: image manifests e2e-reference e2e-reference-fast e2e-chart e2e-console e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes

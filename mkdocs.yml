@@ -38,6 +38,7 @@ nav:
           - observe-to-auto.md
           - rehearse.md
           - runbooks.md
+          - custom-fixes.md
           - gitops.md
           - gitops-checks.md
           - gitops-layouts.md

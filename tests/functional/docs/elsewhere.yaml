@@ -17,6 +17,10 @@ charts/incident-commander/README.md:
 docs/first-hour.md:
   "make try":
     runs: e2e/trial/__main__.py
+docs/custom-fixes.md:
+  "incident-commander runbook check fix.yaml                          # errors name the file and field":
+    runs: tests/unit/docs/test_custom_fixes.py
+    reason: e2e/custom_fixes runs the commands that need a cluster, with the shipped examples
 docs/gitops.md:
   "kubectl -n incident-commander create secret generic shop-forge --from-file=token":
     reason: the token comes from a git hosting service
