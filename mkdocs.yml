@@ -39,6 +39,7 @@ nav:
           - rehearse.md
           - runbooks.md
           - custom-fixes.md
+          - custom-resource-fixes.md
           - gitops.md
           - gitops-checks.md
           - gitops-layouts.md

@@ -1043,7 +1043,7 @@ spec:
                             type: string
                             enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                               UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume,
-                              DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, GitOpsProposal, Escalate]
+                              DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, GitOpsProposal, Escalate]
                           target:
                             description: The one object that is written to.
                             type: object
@@ -1333,7 +1333,7 @@ spec:
                               dependency:
                                 description: How a workload depends on a written object.
                                 type: string
-                                enum: [Reader, VolumeUser, ScaleTarget, Backend, Client, Owner, Caller]
+                                enum: [Reader, VolumeUser, ScaleTarget, Backend, Client, Owner, Caller, Operand]
                               healthy:
                                 description: Whether none of its pods was failing when the plan was made.
                                 type: boolean
@@ -1848,7 +1848,7 @@ spec:
                                 type: string
                                 enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod,
                                   CordonNode, UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv,
-                                  ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, GitOpsProposal,
+                                  ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, GitOpsProposal,
                                   Escalate]
                               target:
                                 description: The one object that is written to.
@@ -2140,7 +2140,7 @@ spec:
                                   dependency:
                                     description: How a workload depends on a written object.
                                     type: string
-                                    enum: [Reader, VolumeUser, ScaleTarget, Backend, Client, Owner, Caller]
+                                    enum: [Reader, VolumeUser, ScaleTarget, Backend, Client, Owner, Caller, Operand]
                                   healthy:
                                     description: Whether none of its pods was failing when the plan was made.
                                     type: boolean
@@ -2453,8 +2453,8 @@ spec:
                                   type: string
                                   enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod,
                                     CordonNode, UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod,
-                                    SetEnv, ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, GitOpsProposal,
-                                    Escalate]
+                                    SetEnv, ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField,
+                                    GitOpsProposal, Escalate]
                                 target:
                                   description: The object that is written to.
                                   type: object

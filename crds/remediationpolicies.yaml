@@ -134,7 +134,7 @@ spec:
                     type: string
                     enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                       UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume, DeleteJob,
-                      RunJob, LimitTraffic, RevertChange, AbortRollout, GitOpsProposal, Escalate]
+                      RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, GitOpsProposal, Escalate]
                 autoRunbooks:
                   description: >-
                     Runbooks whose custom fixes mode Auto runs without approval, each as NAME@DIGEST from its approval request.

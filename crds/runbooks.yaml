@@ -189,7 +189,7 @@ spec:
                         type: string
                         enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                           UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume,
-                          DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, GitOpsProposal, Escalate]
+                          DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, GitOpsProposal, Escalate]
                       parameters:
                         description: >-
                           Parameters of the action. Values may refer to ${facts.container}, ${target.name} or ${alert.labels.NAME}.
@@ -204,6 +204,24 @@ spec:
                         type: string
                         enum: [Target, Object, Pod, ConfigMap, Deployment, Change]
                         default: Target
+                      resource:
+                        description: >-
+                          The custom resource that a SetField step changes, in the Incident's namespace. It replaces actOn.
+                        type: object
+                        required: [apiVersion, kind, name]
+                        properties:
+                          apiVersion:
+                            description: API version of the resource, for example postgresql.cnpg.io/v1.
+                            type: string
+                            maxLength: 256
+                          kind:
+                            description: Kind of the resource, for example Cluster.
+                            type: string
+                            maxLength: 256
+                          name:
+                            description: Name of the resource. It may contain the same references as a parameter.
+                            type: string
+                            maxLength: 256
                 verification:
                   description: How the fix is verified.
                   type: object

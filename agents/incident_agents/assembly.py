@@ -18,6 +18,7 @@ from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.agent import ResolutionAgent
 from incident_agents.resolution.standby import StandbyProposer
 from incident_agents.verification.agent import VerificationAgent
+from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
@@ -51,6 +52,7 @@ def build_agent(
     history: ChangeHistory | None = None,
     traces: Traces | None = None,
     log_store: LogStore | None = None,
+    custom_fields: CustomFields = NO_CUSTOM_FIELDS,
 ) -> JudgingAgent:
     """Build the agent for a role, wrapped so that it re-derives every plan before approving it.
 
@@ -74,7 +76,7 @@ def build_agent(
         traces=traces,
         log_store=log_store,
     )
-    rules = RulebookReader(cluster, operator_namespace, disabled_actions, history, metrics)
+    rules = RulebookReader(cluster, operator_namespace, disabled_actions, history, metrics, custom_fields)
     agent: Agent
     match role:
         case Role.DETECTION:

@@ -20,6 +20,7 @@ import structlog
 
 from incident_agents._symptom_matches import match_symptoms
 from incident_commander.actions.action import Situation
+from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE
 from incident_commander.api.meta import TargetRef
@@ -83,6 +84,7 @@ class Rulebook:
     operator_namespace: str = "incident-commander"
     disabled_actions: Collection[ActionName] = ()
     broken: GuardVerdict | None = None
+    custom_fields: CustomFields = NO_CUSTOM_FIELDS
 
     @property
     def policy(self) -> RemediationPolicy | None:
@@ -98,11 +100,13 @@ class Rulebook:
     def objections(self, plan: Plan) -> list[GuardVerdict]:
         """Return the plan's current guard denials, in guard order.
 
-        In Observe mode and for proposal-only plans, the only possible denial is a disabled action.
+        In Observe mode and for proposal-only plans, the only possible denial is a disabled action or field.
         """
         for step in plan.steps:
             if problem := explain_disabled_action(step, self.disabled_actions):
                 return [deny(Reason.ACTION_DISABLED, f"step {step.name}: {problem}", guard="enabled")]
+            if step.sets_field and (problem := self.custom_fields.explain_unlisted(step.target, step.parameters)):
+                return [deny("FieldNotListed", f"step {step.name}: {problem}", guard="enabled")]
         if self.mode is Mode.OBSERVE or plan.proposal_only:
             return []
         if self.broken is not None:
@@ -136,6 +140,7 @@ class Rulebook:
             breaker=self.breaker,
             operator_namespace=self.operator_namespace,
             disabled_actions=self.disabled_actions,
+            custom_fields=self.custom_fields,
         )
         return [verdict for verdict in evaluate(guard_input, BEFORE_APPROVAL) if not verdict.allowed]
 
@@ -182,12 +187,14 @@ class RulebookReader:
         disabled_actions: Collection[ActionName] = (),
         changes: ChangeHistory | None = None,
         metrics: Metrics | None = None,
+        custom_fields: CustomFields = NO_CUSTOM_FIELDS,
     ) -> None:
         self._cluster = cluster
         self._operator_namespace = operator_namespace
         self._disabled = frozenset(disabled_actions)
         self._changes = changes
         self._metrics = metrics
+        self._custom_fields = custom_fields
         self._history: list[PastAttempt] = []
         self._history_expires_at: datetime | None = None
         self._history_stamp = 0
@@ -220,9 +227,13 @@ class RulebookReader:
         # The proposer and the executor read every pod, and the executor refuses a blast radius that omits a caller.
         plan = incident.status.plan
         is_vote = incident.status.phase is Phase.VOTING and plan is not None and plan.blast_radius is not None
-        read_target = partial(
-            read_situation, cluster, changes=self._changes, with_config=with_config, trust_templates=is_vote
-        )
+
+        def read_target(ref: TargetRef) -> Awaitable[Situation]:
+            is_listed = self._custom_fields.has_kind(ref)
+            return read_situation(
+                cluster, ref, self._changes, with_config=with_config, trust_templates=is_vote, with_custom=is_listed
+            )
+
         policies, situations, namespaces = await asyncio.gather(
             self._read_once(incident, "policies", partial(read_policies, cluster)),
             _gather_existing(
@@ -246,6 +257,7 @@ class RulebookReader:
             namespaces=namespaces,
             operator_namespace=self._operator_namespace,
             disabled_actions=self._disabled,
+            custom_fields=self._custom_fields,
         )
         if rulebook.mode is Mode.OBSERVE:
             return rulebook  # nothing is written, so neither history nor the breaker matters

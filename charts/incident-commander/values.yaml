@@ -423,10 +423,15 @@ actions:
   RunJob: true
   ScaleWorkload: true
   SetEnv: true
+  # Has no effect until customResourceFields lists a resource.
+  SetField: true
   SetResources: true
   SuspendCronJob: true
   SuspendJob: true
   UncordonNode: true
+
+# -- What SetField may write, by custom resource (`plural.group`): `fields` (JSON Pointers below /spec), `annotations`, and `triggers` (annotations that start a one-off operation). RBAC and admission allow nothing else.
+customResourceFields: {}
 
 runbooks:
   # -- Install the built-in Runbooks as resources so that teams can inspect them. If false, they are loaded from the image and your own Runbooks may reuse their names.

@@ -61,7 +61,8 @@ def page() -> str:
     parts += [_REFUSED, *_format_refusals(shared.values())]
     for action in actions:
         parts.append(f"\n## {action.name}\n\n{_describe_action(action)}\n\n{prose(type(action).__doc__)}\n\n")
-        parts.append(f"Required permissions: {_format_permissions(permissions[action.name])}.\n")
+        needed = _format_permissions(permissions[action.name]) if action.kinds else "get and patch the listed resources"
+        parts.append(f"Required permissions: {needed}.\n")
         specific = [refused for refused in by_action[action.name] if refused.module not in _SHARED]
         parts += ["\nRefusal reasons:\n\n", *_format_refusals(specific)] if specific else []
     return "".join(parts)
@@ -81,6 +82,8 @@ def _describe_action(action: Action) -> str:
 
 
 def _format_kinds(action: Action) -> str:
+    if not action.kinds:
+        return "custom resources"
     return "any kind" if action.kinds == {kind.kind for kind in ALL} else ", ".join(sorted(action.kinds))
 
 

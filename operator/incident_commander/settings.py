@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, fields
 from pathlib import Path
 from typing import Any
 
+from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields, parse_custom_fields
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import ConfigurationError
@@ -229,6 +230,8 @@ class Settings:
     """WORKERS: Number of Incidents that a component reconciles concurrently."""
     identity: str = ""
     """IDENTITY: Holder identity for leader election. Defaults to the hostname, which is the pod name."""
+    custom_fields: CustomFields = NO_CUSTOM_FIELDS
+    """CUSTOM_RESOURCE_FIELDS: The chart value ``customResourceFields`` as JSON, for the executor and the agents."""
 
     @classmethod
     def from_environment(cls, environment: Mapping[str, str]) -> Settings:
@@ -269,6 +272,7 @@ class Settings:
             prometheus_headers=_parse_pairs("PROMETHEUS_HEADERS", text("PROMETHEUS_HEADERS"), "X-Scope-OrgID=team-a"),
             prometheus_shared=shared == "true",
             disabled_actions=_parse_actions(text("DISABLED_ACTIONS") or ""),
+            custom_fields=_parse_custom_fields(text("CUSTOM_RESOURCE_FIELDS") or ""),
             investigate_automatically=one_of("INVESTIGATE_AUTOMATICALLY", "true", "false") == "true",
             changes=one_of("CHANGES", "true", "false") == "true",
             changes_resources=_parse_resources(text("CHANGES_RESOURCES") or ""),
@@ -315,6 +319,13 @@ def _parse_actions(text: str) -> frozenset[ActionName]:
             f"{PREFIX}DISABLED_ACTIONS names {', '.join(unknown)}; actions are {', '.join(ActionName)}"
         )
     return frozenset(ActionName(name) for name in names)
+
+
+def _parse_custom_fields(text: str) -> CustomFields:
+    try:
+        return parse_custom_fields(text)
+    except ValueError as error:
+        raise ConfigurationError(f"{PREFIX}CUSTOM_RESOURCE_FIELDS: {error}") from error
 
 
 def _parse_resources(text: str) -> tuple[str, ...]:

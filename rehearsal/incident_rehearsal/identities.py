@@ -68,13 +68,15 @@ def agent_account(agent: str) -> str:
     return service_account(f"agent-{agent}")
 
 
-def authorize(call: Call) -> None:
-    """Raise ``Forbidden`` if RBAC does not permit the request."""
+def authorize(call: Call, *, is_listed: bool = False) -> None:
+    """Raise ``Forbidden`` if RBAC does not permit the request. ``is_listed``: SetField may write its resource."""
     if not call.user.startswith(_ACCOUNT_PREFIX):
         return
     component = call.user.removeprefix(_ACCOUNT_PREFIX)
     if call.verb == "logs":
         allowed = component in ("agent-diagnosis", "agent-resolution", "agent-verification", "executor")
+    elif is_listed and (call.verb, call.subresource) == ("patch", None):
+        allowed = component == "executor" or (component == "agent-verification" and call.dry_run)
     else:
         allowed = call.resource != "secrets" if call.verb in ("get", "list") else _may_write(component, call)
     if not allowed:

@@ -17,6 +17,7 @@ from incident_agents.agent import Agent as Voter
 from incident_agents.assembly import STATEMENT_PHASES, build_agent
 from incident_agents.runner import AgentIdentity, AgentRunner
 from incident_commander.adapters.kubernetes.recent import COORDINATOR_CACHED_KINDS
+from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.agent import Agent, AgentSpec
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import AGENT, INCIDENT, REMEDIATION_POLICY
@@ -110,6 +111,7 @@ class RehearsedSystem:
         key_seed: int | None = None,
         wrap_agent: Callable[[Voter], Voter] = lambda agent: agent,
         gitops: SimulatedGitOps | None = None,
+        custom_fields: CustomFields = NO_CUSTOM_FIELDS,
     ) -> None:
         self.gitops = gitops
         self._key_seed = world.seed if key_seed is None else key_seed
@@ -119,6 +121,8 @@ class RehearsedSystem:
         self.destinations = destinations
         self.rules = Rules(tuple(notify), build_default_policy(destinations))
         self.disabled_actions = disabled_actions
+        self.custom_fields = custom_fields
+        world.api.listed_resources = {resource for resource, _, _ in custom_fields.entries}
         self.failed_runbooks: Sequence[str] = ()
         """``Cause/runbook`` entries for Runbooks to treat as having failed before."""
         self.engine = Engine(world)
@@ -173,6 +177,7 @@ class RehearsedSystem:
                 clock=clock,
                 runbooks=self.runbooks,
                 disabled_actions=self.disabled_actions,
+                custom_fields=self.custom_fields,
                 history=Memory(cluster, clock.now, OPERATOR_NAMESPACE, limit=DEFAULT_LIMITS.versions),
             )
             return AgentRunner((wrap or self._wrap_agent)(agent), self.get_identity(role), cluster, clock)
@@ -230,7 +235,9 @@ class RehearsedSystem:
 
     def _build_executor(self) -> Executor:
         """Build the executor with an Incident watch, from which it learns that a user has taken over a workload."""
-        settings = ExecutorSettings(disabled_actions=self.disabled_actions, gitops=GitOpsSettings(self.gitops))
+        settings = ExecutorSettings(
+            disabled_actions=self.disabled_actions, custom_fields=self.custom_fields, gitops=GitOpsSettings(self.gitops)
+        )
         cluster = self.world.cluster(service_account(EXECUTOR))
         clock, component = self.clocks[EXECUTOR], self.engine.components[EXECUTOR]
         history = Memory(cluster, clock.now, OPERATOR_NAMESPACE)

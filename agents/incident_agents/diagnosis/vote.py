@@ -73,6 +73,8 @@ def _is_step_related(step: Step, hypothesis: Hypothesis) -> bool:
     """Return True if the step targets the hypothesis's object, its controller, or an object named in its facts."""
     if step.action is ActionName.ESCALATE or step.replaces_stuck_pod:
         return True
+    if step.sets_field:
+        return True  # The resource's offer names the workload.
     target = step.target
     if is_about(hypothesis, target) or target.short_ref == hypothesis.facts.get("controller"):
         return True

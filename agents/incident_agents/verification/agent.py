@@ -9,7 +9,7 @@ from incident_agents.agent import Ballot, Case
 from incident_agents.preflight import RulebookReader
 from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, vote
 from incident_commander.actions.send import fetch_object, send
-from incident_commander.actions.write import build_apply_request, get_address
+from incident_commander.actions.write import build_apply_request, get_address, written_address
 from incident_commander.api.detection import is_detected, is_regression
 from incident_commander.api.incident import AlertStatus, Incident, Phase
 from incident_commander.api.meta import TargetRef
@@ -90,7 +90,8 @@ class VerificationAgent:
         )
 
     async def _send_dry_run(self, step: Step) -> None:
-        current = await fetch_object(self._cluster, get_address(step.target))
+        address = written_address(step) if step.verb is Verb.PATCH else get_address(step.target)
+        current = await fetch_object(self._cluster, address)
         if current is None:
             raise NotFound(f"{step.target} does not exist")
         await send(self._cluster, build_apply_request(step, current), dry_run=True, field_manager=_FIELD_MANAGER)

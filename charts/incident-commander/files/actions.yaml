@@ -43,6 +43,7 @@ ScaleWorkload:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
 SetEnv:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
+SetField: []  # See templates/rbac/custom-resources.yaml.
 SetResources:
   - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}

@@ -169,6 +169,9 @@ securityContext:
 {{- $disabled = append $disabled $action }}
 {{- end }}
 {{- end }}
+{{- with and $enabled.SetField .Values.customResourceFields }}
+- {name: INCIDENT_COMMANDER_CUSTOM_RESOURCE_FIELDS, value: {{ toJson . | quote }}}
+{{- end }}
 {{- if $disabled }}
 - {name: INCIDENT_COMMANDER_DISABLED_ACTIONS, value: {{ join "," $disabled | quote }}}
 {{- end }}

@@ -6,6 +6,7 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_CHANGES" "changes.enabled"
   "INCIDENT_COMMANDER_CHANGES_RESOURCES" "changes.resources"
   "INCIDENT_COMMANDER_CLUSTER_LABELS" "clusterLabels"
+  "INCIDENT_COMMANDER_CUSTOM_RESOURCE_FIELDS" "customResourceFields"
   "INCIDENT_COMMANDER_DISABLED_ACTIONS" "actions"
   "INCIDENT_COMMANDER_GATEWAY_BIND" "gateway.service.port"
   "INCIDENT_COMMANDER_GATEWAY_TLS_CERT_FILE" "gateway.tls"
@@ -124,3 +125,27 @@ Rejects invalid combinations of values that values.schema.json accepts individua
 {{- end -}}
 {{- end -}}
 {{- end -}}
+{{- range $resource, $lists := .Values.customResourceFields }}
+{{- $at := printf "customResourceFields: %s" $resource }}
+{{- $reserved := `\.(k8s\.io|kubernetes\.io|incidentcommander\.io|toolkit\.fluxcd\.io|authorization\.openshift\.io)$|^(applications|applicationsets|appprojects|rollouts)\.argoproj\.io$` }}
+{{- if or (not (regexMatch `^[a-z0-9]+(\.[a-z0-9-]+){2,}$` $resource)) (regexMatch $reserved $resource) }}
+{{- fail (printf "%s cannot be listed; name a third-party custom resource as plural.group, such as clusters.postgresql.cnpg.io. Kubernetes APIs, RBAC, Argo CD, Argo Rollouts, Flux and Incident Commander's resources are excluded" $at) }}
+{{- end }}
+{{- if not (or $lists.fields $lists.annotations $lists.triggers) }}
+{{- fail (printf "%s lists nothing; add fields, annotations or triggers, or remove it" $at) }}
+{{- end }}
+{{- range $lists.fields }}
+{{- if not (regexMatch `^/spec(/[A-Za-z_][A-Za-z0-9_.-]*){1,8}$` .) }}
+{{- fail (printf "%s: field %q must be a JSON Pointer below /spec without list indexes, such as /spec/instances" $at .) }}
+{{- end }}
+{{- end }}
+{{- $annotations := concat ($lists.annotations | default list) ($lists.triggers | default list) }}
+{{- range $annotations }}
+{{- if or (hasPrefix "incidentcommander.io/" .) (not (regexMatch `^([a-z0-9][a-z0-9.-]*/)?[A-Za-z0-9][A-Za-z0-9_.-]*$` .)) }}
+{{- fail (printf "%s: %q must be the name of an annotation outside incidentcommander.io/" $at .) }}
+{{- end }}
+{{- end }}
+{{- if ne (len $annotations) (len (uniq $annotations)) }}
+{{- fail (printf "%s has the same name under annotations and triggers; keep one" $at) }}
+{{- end }}
+{{- end }}

@@ -20,7 +20,7 @@ from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
 
 VARIABLE_NAME = r"^[A-Z][A-Z0-9_]{0,62}$"
-_MAX_OFFER_LENGTH = 8192
+MAX_OFFER_LENGTH = 8192
 _DEFAULT_DEADLINE_SECONDS, _MAX_DEADLINE_SECONDS = 300, 3600
 _INTEGER = re.compile(r"0|-?[1-9][0-9]*")
 """Without leading zeros, which shells read as octal."""
@@ -84,8 +84,8 @@ def get_template_deadline(cron_job: Object) -> int:
 def parse_offer(cron_job: Object) -> Offer:
     """Return the offer of a usable template. Raises ``Refusal`` (``InvalidTemplate``), naming the field."""
     text, path = get_offer_text(cron_job), f"metadata.annotations[{ANNOTATION_OFFER}]"
-    if not 0 < len(text) <= _MAX_OFFER_LENGTH:
-        raise _build_refusal(cron_job, path, f"is required, with at most {_MAX_OFFER_LENGTH} characters")
+    if not 0 < len(text) <= MAX_OFFER_LENGTH:
+        raise _build_refusal(cron_job, path, f"is required, with at most {MAX_OFFER_LENGTH} characters")
     try:
         # BaseLoader yields only strings, so that `off` or `010` in a list keeps its spelling.
         offer = Offer.model_validate(yaml.BaseLoader(text).get_single_data())

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
+from incident_commander.actions._set_field import SetField
 from incident_commander.actions.abort_rollout import AbortRollout
 from incident_commander.actions.action import Action
 from incident_commander.actions.cordon_node import CordonNode
@@ -52,6 +53,7 @@ _ALL: tuple[Action, ...] = (
     RunJob(),
     LimitTraffic(),
     RevertChange(),
+    SetField(),
     Escalate(),
 )
 

@@ -22,6 +22,7 @@ class GitOpsProposal(Action):
     """
 
     name = ActionName.GITOPS_PROPOSAL
+    on_any_kind = True
     takes = Parameters(needed=("action",))
 
     def __init__(self, actions: Mapping[ActionName, Action]) -> None:

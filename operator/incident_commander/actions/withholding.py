@@ -13,7 +13,7 @@ import jsonpointer
 
 from incident_commander.actions import withheld
 from incident_commander.actions.fields import decode, encode, pointer
-from incident_commander.api.plan import FieldValue, Operation, Step, Undo
+from incident_commander.api.plan import ActionName, FieldValue, Operation, Step, Undo
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.settings import find_opaque_tokens, mask_field
@@ -67,7 +67,7 @@ def _withhold(step: Step, field: _Field, opposite: dict[str, object]) -> _Field:
         return field
     salt = hashlib.sha256((step.target.uid or str(step.target)).encode()).hexdigest()[:8]
     other = opposite.get(field.path)
-    has_source = not field.path or field.path.startswith(_TEMPLATE)
+    has_source = not field.path or (field.path.startswith(_TEMPLATE) and step.action is not ActionName.SET_FIELD)
 
     def refer(text: str, _: str) -> object:
         """Replace the parts of the text that can later be read from the cluster with digest references."""

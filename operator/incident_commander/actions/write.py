@@ -77,6 +77,9 @@ def get_address(target: TargetRef) -> Address:
 
 def written_address(step: Step | StepRecord) -> Address:
     """Return the address that the step writes to: the object it creates, or else its target."""
+    ref = step.target
+    if step.action is ActionName.SET_FIELD and (kind := kinds.custom_kind(ref.api_version, ref.kind)):
+        return Address(kind, ref.namespace, ref.name)
     return (
         get_address(build_target_ref(_decode_created_object(step.operations)))
         if step.verb is Verb.CREATE
@@ -131,6 +134,8 @@ def is_ours(step: Step | StepRecord, live: Object | None) -> bool:
 
 def is_undone(record: StepRecord, live: Object | None) -> tuple[str, str] | None:
     """Return a reason and message if nothing remains to undo, otherwise None."""
+    if record.is_trigger:
+        return NOTHING_TO_UNDO, "a triggered operation cannot be reversed"
     if record.verb is Verb.EVICT or (record.verb is Verb.DELETE and not record.undo_operations):
         return NOTHING_TO_UNDO, "nothing to undo, because its controller has replaced it"
     if record.verb is Verb.DELETE:
@@ -191,7 +196,7 @@ def build_undo_request(record: StepRecord, live: Object | None) -> Write:
 def _patch_request(step: Step | StepRecord, current: Object, patch: JSONPatch, *, restores: bool) -> Write:
     # A subresource ignores managedFields in the request.
     ownership = [] if step.subresource else prepare_handover(current, restores=restores)
-    return Write(Verb.PATCH, get_address(step.target), [*patch, *ownership], step.subresource)
+    return Write(Verb.PATCH, written_address(step), [*patch, *ownership], step.subresource)
 
 
 def _require_executor_authorship(record: StepRecord, current: Object) -> None:

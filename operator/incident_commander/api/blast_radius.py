@@ -30,6 +30,8 @@ class Dependency(enum.StrEnum):
     """Controls the pod or Job."""
     CALLER = "Caller"
     """Calls the workload through a Service that is not written."""
+    OPERAND = "Operand"
+    """Belongs to the custom resource."""
 
 
 class AffectedWorkload(Model):

@@ -451,7 +451,12 @@ class StepRecord(Model):
     @property
     def is_custom_fix(self) -> bool:
         """Whether the step is a team's own fix."""
-        return self.job is not None
+        return self.job is not None or self.action is ActionName.SET_FIELD
+
+    @property
+    def is_trigger(self) -> bool:
+        """Whether the step sets an annotation that starts a one-off operation."""
+        return self.action is ActionName.SET_FIELD and not self.undo_possible
 
     @property
     def effective_outcome(self) -> StepOutcome:

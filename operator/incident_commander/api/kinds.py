@@ -150,13 +150,13 @@ _RESOURCE = re.compile(DNS_LABEL)
 def custom_kind(api_version: str, kind: str, plural: str = "", *, namespaced: bool = True) -> Kind | None:
     """Return the Kind of a third-party custom resource, or None for known, built-in or invalid kinds.
 
-    An empty ``plural`` is guessed as in apimachinery's ``meta.UnsafeGuessKindToResource``.
+    An empty ``plural`` is the regular English plural of the kind.
     """
     group, _, version = api_version.partition("/")
     if not version or group in _BUILT_IN or group == GROUP or find_kind(api_version, kind) in ALL:
         return None
     name = kind.lower()
-    plural = plural or (f"{name}es" if name.endswith("s") else f"{name[:-1]}ies" if name.endswith("y") else f"{name}s")
+    plural = plural or re.sub("(?<![aeou])y$", "ie", name) + ("es" if name.endswith(("s", "x", "ch", "sh")) else "s")
     if not all(_RESOURCE.fullmatch(part) for part in (plural, version, *group.split("."))):
         return None
     return Kind(group, version, plural, kind, namespaced)

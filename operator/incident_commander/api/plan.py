@@ -51,6 +51,7 @@ class ActionName(enum.StrEnum):
     LIMIT_TRAFFIC = "LimitTraffic"
     REVERT_CHANGE = "RevertChange"
     ABORT_ROLLOUT = "AbortRollout"
+    SET_FIELD = "SetField"
     GITOPS_PROPOSAL = "GitOpsProposal"
     ESCALATE = "Escalate"
 
@@ -112,6 +113,7 @@ ACTION_TRAITS = {
         is_liftable=True,
     ),
     ActionName.REVERT_CHANGE: _ActionTraits("revert", "reverted", "an edit to {}"),
+    ActionName.SET_FIELD: _ActionTraits("set", "set", "a field of {}"),
     ActionName.GITOPS_PROPOSAL: _ActionTraits("change", "changed", "{} in git"),
     ActionName.ESCALATE: _ActionTraits("escalate", "escalated"),
 }
@@ -209,7 +211,7 @@ class Step(Model):
     @property
     def is_custom_fix(self) -> bool:
         """Whether the step is a team's own fix, whose effects the operator cannot know."""
-        return self.job is not None
+        return self.job is not None or self.action is ActionName.SET_FIELD
 
     @property
     def changes_pod_template(self) -> bool:
@@ -221,6 +223,16 @@ class Step(Model):
         """Whether the step returns a workload to an earlier revision, or to that revision's environment."""
         restores_variables = self.action is ActionName.SET_ENV and "value" not in self.parameters
         return restores_variables or self.action in (ActionName.ROLLBACK_ROLLOUT, ActionName.ABORT_ROLLOUT)
+
+    @property
+    def sets_field(self) -> bool:
+        """Whether the step is SetField, or a GitOps proposal of it."""
+        return ActionName.SET_FIELD in (self.action, self.parameters.get("action"))
+
+    @property
+    def is_trigger(self) -> bool:
+        """Whether the step sets an annotation that starts a one-off operation. Its operator may remove it again."""
+        return self.action is ActionName.SET_FIELD and "trigger" in self.parameters
 
     @property
     def replaces_stuck_pod(self) -> bool:

@@ -60,6 +60,17 @@ class RunbookMatch(Model):
     """Minimum confidence of the hypothesis, in percent. Applies only with causes."""
 
 
+class StepResource(Model):
+    """The custom resource that a SetField step changes, in the Incident's namespace. It replaces actOn."""
+
+    api_version: ShortText
+    """API version of the resource, for example postgresql.cnpg.io/v1."""
+    kind: ShortText
+    """Kind of the resource, for example Cluster."""
+    name: ShortText
+    """Name of the resource. It may contain the same references as a parameter."""
+
+
 class RunbookStep(Model):
     """One action."""
 
@@ -78,6 +89,7 @@ class RunbookStep(Model):
 
     Serialised as ``actOn``, because YAML 1.1 (kubectl, PyYAML) parses a bare ``on`` as a boolean.
     """
+    resource: StepResource | None = None
 
     @property
     def runs_template(self) -> bool:

@@ -207,11 +207,13 @@ def _verify_statements(
     return statements, invalid
 
 
-async def _read_target(cluster: Cluster, ref: TargetRef | None) -> tuple[Object | None, TargetState]:
+async def _read_target(
+    cluster: Cluster, ref: TargetRef | None, *, is_custom: bool = False
+) -> tuple[Object | None, TargetState]:
     """Fetch the target, and report whether it exists, was deleted or was recreated with another UID."""
     if ref is None:
         return None, TargetState.NONE
-    kind = kinds.find_kind(ref.api_version, ref.kind)
+    kind = kinds.custom_kind(ref.api_version, ref.kind) if is_custom else kinds.find_kind(ref.api_version, ref.kind)
     if kind is None:
         return None, TargetState.UNKNOWN
     try:
@@ -234,7 +236,7 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
         if step.replaces_stuck_pod:
             continue
         try:
-            obj, step_state = await _read_target(cluster, step.target)
+            obj, step_state = await _read_target(cluster, step.target, is_custom=step.sets_field)
             if step.job and obj is not None:
                 await read_stage_job(cluster, written_address(step), step.job, JobStage.FIX)
         except Refusal as refusal:

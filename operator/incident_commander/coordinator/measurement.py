@@ -239,6 +239,7 @@ async def _check_change_in_place(cluster: Cluster, attempt: Attempt) -> Observat
     """Check that the attempt's changes took effect and that no other client has reverted them."""
     written = [s for s in attempt.steps if s.verb in _PERSISTENT_VERBS and s.outcome is StepOutcome.APPLIED]
     is_merged = attempt.pull_request is not None and attempt.pull_request.state is PullRequestState.MERGED
+    written = [step for step in written if not step.is_trigger]
     for step in written:
         if step.job:
             continue  # Deleting a finished Job does not revert its work.

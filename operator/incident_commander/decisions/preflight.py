@@ -13,6 +13,7 @@ from incident_commander.actions.fields import has_recorded_value
 from incident_commander.actions.send import fetch_object, read_stage_job
 from incident_commander.actions.write import build_undo_request, is_undone, written_address
 from incident_commander.api import kinds
+from incident_commander.api._custom_fields import assume_listed
 from incident_commander.api._jobs import JobStage
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Attempt, Certificate, Incident
@@ -29,6 +30,7 @@ async def check_targets(cluster: Cluster, plan: Plan) -> None:
     """Raise ``StaleRequest`` if a target was deleted or replaced, or a field in its pre-image changed."""
     for step in plan.steps:
         ref, kind = step.target, kinds.find_kind(step.target.api_version, step.target.kind)
+        kind = kinds.custom_kind(ref.api_version, ref.kind) if step.sets_field else kind
         if kind is None:
             continue
         try:
@@ -60,8 +62,9 @@ def check_certificate(incident: Incident, plan: Plan, agents: Sequence[Agent] | 
 async def check_guards(cluster: Cluster, incident: Incident, plan: Plan, operator_namespace: str, now: datetime) -> str:
     """Raise ``PlanRefused`` if a guard denies the plan. Return the message of a guard that only delays it, if any."""
     targets = [step.target for step in plan.steps]
+    listed = assume_listed((step.target, step.parameters) for step in plan.steps)
     try:
-        rulebook = await RulebookReader(cluster, operator_namespace).read(incident, targets, now)
+        rulebook = await RulebookReader(cluster, operator_namespace, custom_fields=listed).read(incident, targets, now)
     except Forbidden:
         return ""
     if any(str(target) not in rulebook.situations for target in targets):

@@ -13,7 +13,7 @@ from incident_commander.evidence._workloads.edits import list_backend_names
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
-from incident_commander.evidence.kube.owners import Objects, list_claims, scale_target
+from incident_commander.evidence.kube.owners import Objects, list_claims, list_owner_chain, scale_target
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object
 
@@ -60,6 +60,23 @@ def find_dependants(target: Object, objects: Objects) -> list[Dependant]:
         return group_by_owner(filter(None, [scale_target(target, objects)]), Dependency.SCALE_TARGET, objects)
     owners = group_by_owner([target], Dependency.OWNER, objects)
     return [owner for owner in owners if reference(owner.workload) != reference(target)]
+
+
+def find_operands(resource: Object, objects: Objects) -> list[Dependant]:
+    """Return the workloads and bare pods that a custom resource owns.
+
+    An intermediate custom resource, such as a StrimziPodSet, cannot be read. Its pods are included if one of their
+    labels has the resource's name as its value.
+    """
+    operands, topology = {}, Topology(objects)
+    for pod in (obj for obj in _active_workloads(objects) if obj["kind"] == "Pod"):
+        top = list_owner_chain(pod, objects)[-1]
+        is_labelled = fields.name(resource) in fields.strings(pod, "metadata", "labels").values()
+        for ref in fields.items(top, "metadata", "ownerReferences"):
+            is_custom = kinds.custom_kind(fields.text(ref, "apiVersion"), fields.text(ref, "kind")) is not None
+            if ref.get("uid") == fields.text(resource, "metadata", "uid") or (is_custom and is_labelled):
+                operands[reference(top)] = top
+    return [Dependant(top, Dependency.OPERAND, topology.pods_of(top)) for _, top in sorted(operands.items())]
 
 
 def find_clients(services: Collection[Object], objects: Objects, dependency: Dependency) -> list[Dependant]:

@@ -72,6 +72,7 @@ async def read_situation(
     with_config: bool = False,
     with_callers: bool = True,
     trust_templates: bool = False,
+    with_custom: bool = False,
 ) -> Situation:
     """Read the target and its related objects. ``changes`` is the change journal, if there is one.
 
@@ -82,10 +83,13 @@ async def read_situation(
     Finding a workload's callers takes all pods of its namespace. Without ``with_callers``, the result is enough to
     compute a step, but not its blast radius. In a large namespace, ``trust_templates`` skips the pods of Deployments
     whose templates mention none of its Services. That misses an address that an admission webhook injects.
+
+    A custom resource is read only ``with_custom``, because the permission exists only for kinds that the chart lists.
     """
     kind = kinds.find_kind(target.api_version, target.kind)
     if kind is None or (kind not in _READABLE_KINDS and kind.group != GROUP):
-        return _build_metadata_only(target, kind)
+        custom = kinds.custom_kind(target.api_version, target.kind) if with_custom else None
+        return await _read_custom_resource(cluster, custom, target) if custom else _build_metadata_only(target, kind)
     obj = await cluster.get(kind, target.namespace if kind.namespaced else None, target.name)
     obj = kind.body(**obj)
     namespace = target.namespace
@@ -162,6 +166,12 @@ async def read_situation(
             *await _read_missing_claims(cluster, namespace, [*specs, *map(pod_spec, members)]),
         ],
     )
+
+
+async def _read_custom_resource(cluster: Cluster, kind: Kind, target: TargetRef) -> Situation:
+    resource = kind.body(**await cluster.get(kind, target.namespace, target.name))
+    lists = await _run_requests(cluster, [cluster.list(listed, target.namespace) for listed in WORKLOAD_KINDS])
+    return Situation(resource, {listed.resource: items for listed, items in zip(WORKLOAD_KINDS, lists, strict=True)})
 
 
 def _list_own_services(workload: Object, listed: Objects) -> list[Object]:

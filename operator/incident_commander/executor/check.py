@@ -7,6 +7,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import GuardResult, Incident
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy
@@ -19,6 +20,7 @@ from incident_commander.guards.chain import CHAIN, evaluate, first_denial, waiti
 from incident_commander.guards.gather import TargetContext, read_breaker, read_runbook, read_target_context
 from incident_commander.guards.guard import Breaker, ClaimedIncident, Guard, GuardInput, PastAttempt
 from incident_commander.planning._custom_fixes import explain_custom_fix
+from incident_commander.planning._custom_resources import require_field_offered
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance
@@ -115,6 +117,8 @@ async def read_step(
         read_breaker(cluster, operator_namespace),
     )
     confirmed = confirm_step(plan, step, surroundings.situation, get_bounds(surroundings.policy))
+    if step.sets_field:
+        require_field_offered(incident, await read_runbook(cluster, plan.runbook), step, surroundings.situation.target)
     if step.replaces_stuck_pod:
         require_still_stuck(plan, step, surroundings.situation)
     return Reading(confirmed, surroundings, breaker)
@@ -130,6 +134,7 @@ def evaluate_guards(
     disabled_actions: Collection[ActionName] = (),
     taken_over: Sequence[ClaimedIncident] = (),
     chain: Sequence[tuple[str, Guard]] = CHAIN,
+    custom_fields: CustomFields = NO_CUSTOM_FIELDS,
 ) -> Cleared:
     """Evaluate every guard for a step. Raises ``GuardDeferred`` or ``Denied``.
 
@@ -157,6 +162,7 @@ def evaluate_guards(
             breaker=reading.breaker,
             operator_namespace=operator_namespace,
             disabled_actions=disabled_actions,
+            custom_fields=custom_fields,
         ),
         chain,
     )

@@ -10,6 +10,7 @@ from typing import TypeVar
 
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.helm_drift import find_outdated_release
+from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api._effect import WorkloadState
 from incident_commander.api.incident import Attempt, Incident
 from incident_commander.api.meta import TargetRef
@@ -59,6 +60,7 @@ class Clearance:
         operator_namespace: str,
         disabled_actions: frozenset[ActionName],
         history: ChangeHistory | None,
+        custom_fields: CustomFields = NO_CUSTOM_FIELDS,
     ) -> None:
         self._cluster = cluster
         self._clock = clock
@@ -68,6 +70,7 @@ class Clearance:
         self._read_slots = asyncio.Semaphore(_MAX_CONCURRENT_READS)
         self._operator_namespace = operator_namespace
         self._disabled = disabled_actions
+        self._custom_fields = custom_fields
         self.history = history
 
     async def clear_plan(self, incident: Incident) -> tuple[Plan, Attempt, list[Cleared]]:
@@ -186,7 +189,16 @@ class Clearance:
         history, now = self._ledger.history(), self._clock.now()
         taken_over = self._claims.list_active(now)
         return evaluate_guards(
-            reading, incident, plan, history, now, self._operator_namespace, self._disabled, taken_over, chain
+            reading,
+            incident,
+            plan,
+            history,
+            now,
+            self._operator_namespace,
+            self._disabled,
+            taken_over,
+            chain,
+            self._custom_fields,
         )
 
 

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 
 import structlog
 
+from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.gitops import Delivery
@@ -49,6 +50,7 @@ class ExecutorSettings:
     disabled_actions: frozenset[ActionName] = frozenset()
     breaker: breaker.BreakerRule = field(default_factory=breaker.BreakerRule)
     gitops: GitOpsSettings = field(default_factory=GitOpsSettings)
+    custom_fields: CustomFields = NO_CUSTOM_FIELDS
 
 
 class Executor:
@@ -83,7 +85,15 @@ class Executor:
         self._gate = asyncio.Lock()
         self._incident_locks, self._targets = Locks(), Locks()
         self._clearance = Clearance(
-            self._cluster, clock, self.ledger, self.claims, self._gate, namespace, disabled, history
+            self._cluster,
+            clock,
+            self.ledger,
+            self.claims,
+            self._gate,
+            namespace,
+            disabled,
+            history,
+            self._settings.custom_fields,
         )
         self._step_writer = StepWriter(self._cluster, clock, self._clearance, self._telemetry)
         git = self.git = GitContext(self._cluster, clock, self._settings.gitops)

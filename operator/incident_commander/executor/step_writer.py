@@ -46,7 +46,7 @@ class StepWriter:
         for index, step in enumerate(plan.steps):
             if attempt.steps[index].outcome is not StepOutcome.INTENDED:
                 continue
-            values = await self._execute_step(incident, plan, step, cleared, resumed=resumed)
+            values = await self._execute_step(incident, plan, attempt, index, cleared, resumed=resumed)
             cleared = None
             if (delay := record.find_retry_delay(attempt, step, values, self._clock.now())) is not None:
                 if attempt != before or attempt.reason != values["reason"]:
@@ -100,19 +100,22 @@ class StepWriter:
                 incident = await self.require_active_attempt(incident)
 
     async def _execute_step(
-        self, incident: Incident, plan: Plan, step: Step, cleared: Cleared | None, *, resumed: bool
+        self, incident: Incident, plan: Plan, attempt: Attempt, index: int, cleared: Cleared | None, *, resumed: bool
     ) -> dict[str, object]:
         """Execute one step and return the fields to update in its record."""
+        step, intent = plan.steps[index], attempt.steps[index]
         if step.verb is Verb.NONE:
             return {"outcome": StepOutcome.APPLIED, "reason": "Escalated"}
         for _ in range(WRITE_TRIES):
             try:
                 if cleared is None or self._clearance.expired(cleared):
-                    done = await self._find_applied(step, resumed=resumed)
+                    done = await self._find_applied(intent if step.sets_field else step, resumed=resumed)
                     if done is not None:
                         return done
                     cleared = await self._clearance.clear_step(incident, plan, step)
                     require_unclaimed((await self.require_active_attempt(incident)).spec.claim)
+                if step.sets_field and (done := await self._announce_patch(incident, attempt, index, cleared)):
+                    return done
                 result = await write(self._cluster, cleared.step, cleared.target, dry_run=False)
             except Conflict:
                 cleared = None
@@ -136,6 +139,19 @@ class StepWriter:
             }
         message = f"could not update {step.target} after {WRITE_TRIES} write conflicts"
         return {"outcome": StepOutcome.REFUSED, "reason": "TargetBusy", "message": message}
+
+    async def _announce_patch(
+        self, incident: Incident, attempt: Attempt, index: int, cleared: Cleared
+    ) -> dict[str, object] | None:
+        """Store the version that a SetField patch requires, because an operator may erase every trace of the patch.
+
+        Returns the record fields instead if an interrupted executor's patch may have arrived during the checks.
+        """
+        if attempt.steps[index].observed_resource_version and (done := await self._find_applied(attempt.steps[index])):
+            return done
+        version = cleared.target["metadata"]["resourceVersion"]
+        await self._store(incident, record.with_step(attempt, index, observed_resource_version=version))
+        return None
 
     async def _find_applied(self, step: Step | StepRecord, *, resumed: bool = True) -> dict[str, object] | None:
         """Return the record fields for a step that is already applied, otherwise None."""

@@ -233,7 +233,7 @@ def _check_undone(
     undo_result = is_undone(step, current)
     if undo_result is None:
         return None
-    if current is None or step.verb is not Verb.PATCH or not is_target(step, current):
+    if current is None or step.verb is not Verb.PATCH or step.is_trigger or not is_target(step, current):
         return *undo_result, None
     anonymous = reverted_earlier and not last_writer(current, [operation.path for operation in step.operations])[0]
     writer = find_reverting_manager(step, current)

@@ -6,9 +6,10 @@ from dataclasses import dataclass, replace
 
 from incident_commander.actions.send import fetch_object, send
 from incident_commander.actions.write import build_apply_request, is_done, is_ours, written_address
+from incident_commander.api._custom_fields import PATCH_RESULT_UNKNOWN
 from incident_commander.api.incident import StepOutcome, StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.api.plan import Step, Verb
+from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import AlreadyExists, DisruptionRefused, Refusal
 from incident_commander.executor.handover import release_fields
@@ -63,12 +64,27 @@ async def already_written(
             "message": message[:1024],
             "result_generation": generation,
         }
+    if isinstance(step, StepRecord) and _may_be_consumed(step, current):
+        message = (
+            f"the executor was interrupted while patching {step.target}, whose operator may already have acted on the "
+            "change; it is not repeated. Check the resource's status and Events"
+        )
+        return {"outcome": StepOutcome.FAILED, "reason": PATCH_RESULT_UNKNOWN, "message": message}
     if step.verb in (Verb.PATCH, Verb.CREATE) or not is_done(step, current):
         return None
     if resumed:
         message = f"{step.target} was deleted, either by this attempt or by another client"
         return {"outcome": StepOutcome.APPLIED, "reason": Reason.FOUND_DONE, "message": message}
     return {"outcome": StepOutcome.NO_OP, "reason": "GoneAlready", "message": f"{step.target} was already deleted"}
+
+
+def _may_be_consumed(record: StepRecord, current: Object | None) -> bool:
+    """Return True if a SetField patch may have been sent, and the resource's version does not rule out its success."""
+    if record.action is not ActionName.SET_FIELD or not record.observed_resource_version:
+        return False
+    live, is_spec = _parse_write_result(current or {}), record.operations[0].path.startswith("/spec/")
+    is_spec_unchanged = is_spec and live.generation is not None and live.generation == record.target.generation
+    return live.resource_version != record.observed_resource_version and not is_spec_unchanged
 
 
 def _parse_write_result(result: Object) -> Written:

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from functools import lru_cache
 from typing import Any
 
+from incident_commander.api._custom_fields import PATCH_RESULT_UNKNOWN
 from incident_commander.api._jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.gitops import PullRequestState
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome, attempt_id
@@ -44,7 +45,7 @@ _ATTEMPT_KEYS = (
     "fingerprints",
     "delivery",
 )
-_RETAINED_REASONS = (WRITE_NOT_FOUND, Reason.NOT_TAKEN_BACK, Reason.LIFTED, JOB_RESULT_UNKNOWN)
+_RETAINED_REASONS = (WRITE_NOT_FOUND, Reason.NOT_TAKEN_BACK, Reason.LIFTED, JOB_RESULT_UNKNOWN, PATCH_RESULT_UNKNOWN)
 _STEP_KEYS = ("name", "action", "target", "verb", "outcome", "finishedAt")
 
 

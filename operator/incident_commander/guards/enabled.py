@@ -12,9 +12,13 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 def check_action_enabled(inputs: GuardInput) -> GuardVerdict:
     """Deny an action that the chart value ``actions`` disables, because the executor has no RBAC permissions for it.
 
+    SetField also needs its field in ``customResourceFields``.
     Undoing a change made while the action was enabled is still allowed.
     """
     problem = "" if inputs.undoing else explain_disabled_action(inputs.step, inputs.disabled_actions)
+    is_custom = inputs.step.action is ActionName.SET_FIELD and not problem
+    if is_custom and (unlisted := inputs.custom_fields.explain_unlisted(inputs.step.target, inputs.step.parameters)):
+        return deny("FieldNotListed", unlisted)
     return deny(Reason.ACTION_DISABLED, problem) if problem else allow("ActionEnabled")
 
 

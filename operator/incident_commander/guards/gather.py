@@ -17,6 +17,7 @@ from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook
@@ -65,8 +66,14 @@ async def read_target_context(
 ) -> TargetContext:
     """Read a target and its context. Raises ``Refusal`` (TargetDeleted) if the target does not exist."""
     reading = asyncio.gather(read_policies(cluster), _read_namespace(cluster, target), return_exceptions=True)
+    steps = incident.status.plan.steps if incident.status.plan is not None else []
+    is_custom = any(step.action is ActionName.SET_FIELD and step.target == target for step in steps)
     try:
-        situation = await read_situation(cluster, target, history, with_config=with_config)
+        situation = await read_situation(cluster, target, history, with_config=with_config, with_custom=is_custom)
+    except Forbidden as error:
+        if not is_custom:
+            raise
+        raise Refusal("FieldNotListed", f"cannot read {target}; check the chart value customResourceFields") from error
     except NotFound as error:
         raise Refusal(Reason.TARGET_DELETED, f"{target} no longer exists") from error
     finally:

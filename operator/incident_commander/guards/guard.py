@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
+from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import Attempt, Claim, GuardResult, Incident
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.policy import RemediationPolicy
@@ -89,6 +90,7 @@ class GuardInput:
     """All policies of the cluster, for the step's dependants."""
     revision_records: RevisionRecords = field(default_factory=dict)
     """The change journals' records of the target's revisions."""
+    custom_fields: CustomFields = NO_CUSTOM_FIELDS
 
     def policy_for(self, obj: Object) -> RemediationPolicy | None:
         """Return the effective policy of another object in the blast radius."""

@@ -40,7 +40,7 @@ def check_loop(inputs: GuardInput) -> GuardVerdict:
     """
     if inputs.step.is_custom_fix and (unknown := _find_unknown_result(inputs)):
         summary = f"the result of runbook {unknown.attempt.runbook} in {unknown.incident} is unknown"
-        advice = f"check what its Job changed, then run {format_allow_command(inputs.step.target)}"
+        advice = f"check what it changed, then run {format_allow_command(inputs.step.target)}"
         return deny(JOB_RESULT_UNKNOWN, f"{summary}; {advice}", summary=summary)
     since = inputs.now - WINDOW
     recent = [

@@ -33,7 +33,8 @@ def check_opt_in(inputs: GuardInput) -> GuardVerdict:
     # A ConfigMap is opted in through its readers; any other object needs its own label.
     consenting = [*owner_chain, *(entry.workload for entry in sharing if entry.dependency is Dependency.READER)]
     labelled = next((obj for obj in consenting if _get_managed_label(obj) == "true"), None)
-    unlabelled = next((obj for obj in users if _get_managed_label(obj) != "true"), None)
+    independent = (entry.workload for entry in sharing if entry.dependency is not Dependency.OPERAND)
+    unlabelled = next((obj for obj in independent if _get_managed_label(obj) != "true"), None)
     if labelled is not None and unlabelled is None:
         return allow("OptedIn", f"{reference(labelled)} is labelled {LABEL_MANAGED}=true")
     if not fields.namespace(target):

@@ -7,6 +7,7 @@ from dataclasses import replace
 from datetime import datetime
 
 from incident_commander.actions.authorship import list_editors
+from incident_commander.api._custom_fields import PATCH_RESULT_UNKNOWN
 from incident_commander.api._jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.incident import Attempt, StepOutcome
 from incident_commander.api.plan import ActionName, Verb
@@ -51,10 +52,13 @@ def is_in_progress(past: PastAttempt) -> bool:
 
 
 def has_unknown_job_result(past: PastAttempt) -> bool:
-    """Return True if a custom fix's Job was interrupted, or its Incident finished or was deleted while it ran."""
+    """Return True if a custom fix was interrupted, or its Incident finished or was deleted while it ran."""
     if past.terminal and past.attempt.outcome in _BEING_WRITTEN:
-        return any(s.action is ActionName.RUN_JOB and s.target.kind != "CronJob" for s in past.attempt.steps)
-    return past.attempt.reason == JOB_RESULT_UNKNOWN
+        return past.attempt.delivery is None and any(
+            s.action in (ActionName.RUN_JOB, ActionName.SET_FIELD) and s.target.kind != "CronJob"
+            for s in past.attempt.steps
+        )
+    return past.attempt.reason in (JOB_RESULT_UNKNOWN, PATCH_RESULT_UNKNOWN)
 
 
 def may_have_written(attempt: Attempt) -> bool:

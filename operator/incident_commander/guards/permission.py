@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from incident_commander.api._custom_fields import name_resource
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.plan import Verb
@@ -48,4 +49,7 @@ def same_object(first: TargetRef, other: TargetRef) -> bool:
 def format_allow_command(target: TargetRef) -> str:
     """Return the kubectl command that re-enables remediation of the target."""
     namespace_flag = f" -n {target.namespace}" if target.namespace else ""
+    if resource := name_resource(target):
+        annotation = f"{ANNOTATION_ALLOWED_SINCE}=$(date -u +%FT%TZ)"
+        return f"kubectl annotate --overwrite {resource}/{target.name}{namespace_flag} {annotation}"
     return f"kubectl incident allow {target.kind.lower()}/{target.name}{namespace_flag}"

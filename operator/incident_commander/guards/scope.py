@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander.api._custom_fields import name_resource
 from incident_commander.api._jobs import TEMPLATE_TARGET_KINDS
+from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
@@ -17,7 +19,9 @@ def check_scope(inputs: GuardInput) -> GuardVerdict:
     """
     step, target, incident_namespace = inputs.step, inputs.target, inputs.incident.metadata.namespace
     action = CATALOGUE.get(step.action)
-    if action is None or fields.text(target, "kind") not in (TEMPLATE_TARGET_KINDS if step.job else action.kinds):
+    supported = TEMPLATE_TARGET_KINDS if step.job else action.kinds if action else ()
+    is_custom = step.action is ActionName.SET_FIELD and name_resource(step.target)
+    if not is_custom and fields.text(target, "kind") not in supported:
         return deny("KindNotAllowed", f"{step.action} does not support {reference(target)}")
     ref = step.target
     actual = (fields.text(target, "kind"), fields.namespace(target), fields.name(target))

@@ -114,7 +114,7 @@ def _find_user_revert(inputs: GuardInput, past: PastAttempt) -> tuple[str, datet
     )
     restored = set(past.before) & current
     is_uncertain = _may_have_unrecorded_write(past, inputs.target)
-    if not restored or not (past.attempt.outcome is StepOutcome.APPLIED or is_uncertain):
+    if not restored or inputs.step.is_trigger or not (past.attempt.outcome is StepOutcome.APPLIED or is_uncertain):
         return None
     known, writer = last_writer(
         inputs.target, [operation.path for operation in inputs.step.operations if operation.path]

@@ -36,7 +36,7 @@ def list_used_labels(runbook: Runbook) -> list[str]:
 def needs_symptom(runbook: Runbook) -> bool:
     """Return True if the Runbook applies only after Prometheus has confirmed its alert."""
     match = runbook.spec.match
-    is_offered_for_alert = any(step.runs_template for step in runbook.spec.steps)
+    is_offered_for_alert = any(map(_is_custom_fix, runbook.spec.steps))
     return bool(match.promql or (match.alerts and (is_offered_for_alert or list_used_labels(runbook))))
 
 
@@ -153,7 +153,7 @@ def iter_match_errors(runbook: Runbook) -> Iterator[tuple[str, str]]:
 
 
 def _is_custom_fix(step: RunbookStep) -> bool:
-    return step.action == "SetField" or step.runs_template
+    return step.action is ActionName.SET_FIELD or step.runs_template
 
 
 def _find_query_error(query: str) -> str:

@@ -18,7 +18,7 @@ from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.runbook import Precondition, Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence.config_state import edited_at, has_started_since
-from incident_commander.evidence.dependants import Dependant, find_dependants, group_by_owner
+from incident_commander.evidence.dependants import Dependant, find_dependants, find_operands, group_by_owner
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import list_owner_chain, selects
@@ -68,6 +68,8 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
     if step.verb is Verb.NONE:
         return StepImpact()
     target, related = situation.target, situation.related
+    if step.action is ActionName.SET_FIELD:
+        return StepImpact(find_operands(target, related))
     dependants = [*find_dependants(target, related), *_find_new_backends(step, situation), *situation.callers]
     written = {str(other.target) for other in plan.steps if other.verb is not Verb.NONE}
     if step.action is ActionName.ISOLATE_POD:  # The pod keeps its data, but its controller starts another.

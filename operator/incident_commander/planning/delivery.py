@@ -32,6 +32,8 @@ def choose_delivery(
     if not are_in_git:
         return True, None
     delivery = next(iter(list_deliveries(policy)), None) if all(are_in_git) else None
+    if delivery is not None and any(step.sets_field for step in steps):
+        delivery = Delivery.PULL_REQUEST  # Admission denies the annotations that would pause Flux for the resource.
     return delivery is not None, delivery
 
 

@@ -36,6 +36,7 @@ from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning import template
 from incident_commander.planning._change_steps import expand_step
 from incident_commander.planning._custom_fixes import explain_custom_fix, require_offered
+from incident_commander.planning._custom_resources import require_field_offered, resolve_resource
 from incident_commander.planning._harmful_changes import explain_doubtful_revert
 from incident_commander.planning._rollbacks import explain_unsafe_rollback
 from incident_commander.planning._symptoms import build_verification, needs_symptom
@@ -360,6 +361,8 @@ def derive(
         summary=_summarize(steps),
     )
     require_offered(incident, plan, runbook)
+    for step in (step for step in steps if step.sets_field):
+        require_field_offered(incident, runbook, step, situations[str(step.target)].target)
     plan = extend_verification(incident, plan)
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
     require_data_kept(plan, hypothesis, situations, policy)
@@ -402,7 +405,7 @@ def _build_step(
         situation = _require_situation(situations, ref)
     name = runbook_step.action
     edits_target = name not in (ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL) and not runbook_step.runs_template
-    if edits_target and _would_be_reverted(situation, policy):
+    if edits_target and "trigger" not in parameters and _would_be_reverted(situation, policy):
         name, parameters = ActionName.GITOPS_PROPOSAL, {"action": name.value, **parameters}
     return CATALOGUE[name].plan(
         situation, parameters, bounds=get_bounds(policy), issued_at=now, step_name=runbook_step.name
@@ -461,6 +464,8 @@ def _resolve_steps(
 
 def _resolve_target(incident: Incident, hypothesis: Hypothesis, step: RunbookStep) -> TargetRef | None:
     """Return the object that a Runbook step's ``on`` field selects, or None if it is unknown."""
+    if step.resource is not None:
+        return resolve_resource(incident, step, template.build_values(incident, hypothesis))
     if step.on == "Target":
         return incident.spec.target_ref
     subject = find_object(incident, hypothesis)

@@ -132,6 +132,11 @@ def _pair_parameters(incident: Incident, plan: Plan, expected: RunbookStep, step
             raise _build_refusal(plan, f"step {expected.name} acts outside the namespace of {plan.object}")
         if (own := PARAMETER_BY_ACTION.get(expected.action, "")) not in expected.parameters:
             parameters.pop(own, None)
+    elif (resource := expected.resource) is not None:
+        wanted = (ActionName.SET_FIELD, resource.api_version, resource.kind, incident.metadata.namespace)
+        if (expected.action, step.target.api_version, step.target.kind, step.target.namespace) != wanted:
+            raise _build_refusal(plan, f"step {expected.name} should set a field of a {resource.kind} in {wanted[-1]}")
+        yield resource.name, step.target.name
     elif expected.on in BY_FACT:
         kind, fact = BY_FACT[expected.on]
         if step.target.kind != kind.kind or step.target.namespace != plan.object.namespace:

@@ -7,10 +7,12 @@ from collections.abc import Iterator
 from difflib import get_close_matches
 
 from incident_commander.actions._job_offer import VARIABLE_NAME
+from incident_commander.actions._set_field import iter_parameter_errors
 from incident_commander.actions.action import Parameters
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook, RunbookStep
+from incident_commander.planning._custom_resources import iter_resource_errors
 
 
 def wrong_parameters(runbook: Runbook) -> list[str]:
@@ -19,6 +21,10 @@ def wrong_parameters(runbook: Runbook) -> list[str]:
         f"Runbook {runbook.metadata.name}: spec.steps[{index}].parameters: {problem}"
         for index, step in enumerate(runbook.spec.steps)
         for problem in _iter_parameter_errors(step)
+    ] + [
+        f"Runbook {runbook.metadata.name}: spec.steps[{index}].resource: {problem}"
+        for index, step in enumerate(runbook.spec.steps)
+        for problem in iter_resource_errors(step)
     ]
 
 
@@ -40,6 +46,8 @@ def _iter_parameter_errors(step: RunbookStep) -> Iterator[str]:
             yield f"{step.action} needs the parameter {name!r}"
     if accepted.at_least_one and not any(step.parameters.get(name) for name in accepted.at_least_one):
         yield f"{step.action} needs one of {', '.join(accepted.at_least_one)}"
+    elif step.action is ActionName.SET_FIELD:
+        yield from (f"SetField {problem}" for problem in iter_parameter_errors(step.parameters, is_template=True))
     if step.action is ActionName.SET_ENV and "value" in step.parameters and not step.parameters.get("name"):
         yield f"{step.action} needs the parameter 'name' with 'value'"
 

@@ -134,6 +134,7 @@ def add_executor(process: Process) -> None:
         settings=ExecutorSettings(
             operator_namespace=process.settings.namespace,
             disabled_actions=process.settings.disabled_actions,
+            custom_fields=process.settings.custom_fields,
             gitops=build_gitops_settings(process),
         ),
         telemetry=process.telemetry,
@@ -175,6 +176,7 @@ def add_agent(
         log_store=load_optional_log_store(process.settings),
         operator_namespace=process.settings.namespace,
         disabled_actions=process.settings.disabled_actions,
+        custom_fields=process.settings.custom_fields,
         history=_build_history(process, cluster),
     )
     lease = process.lease(component, cluster, {ANNOTATION_KEY_ID: key.key_id})

@@ -11,6 +11,7 @@ from pathlib import Path
 from incident_agents._symptom_matches import NO_CAUSE, match_symptoms
 from incident_agents.alert_series import find_named_owner
 from incident_agents.preflight import RulebookReader
+from incident_commander.api._custom_fields import assume_listed
 from incident_commander.api.incident import Incident, IncidentSpec, IncidentStatus
 from incident_commander.api.meta import Model, ObjectMeta
 from incident_commander.api.plan import Plan
@@ -143,8 +144,9 @@ async def _derive_plan(
     hypotheses = await _match(request, stored, runbook, now)
     incident = stored.model_copy(update={"status": IncidentStatus(hypotheses=stored.status.hypotheses)})
     changes = Memory(cluster, lambda: now, request.operator_namespace)
-    reader = RulebookReader(cluster, request.operator_namespace, changes=changes)
     refs = list_targets(incident, hypotheses, [runbook], ())
+    listed = assume_listed((ref, step.parameters) for ref in refs for step in runbook.spec.steps)
+    reader = RulebookReader(cluster, request.operator_namespace, changes=changes, custom_fields=listed)
     rulebook = await reader.read(incident, refs, now)
     if pods := list_drained_pods(incident, hypotheses, [runbook], (), rulebook.situations):
         rulebook = await reader.read(incident, [*refs, *pods], now)
@@ -161,6 +163,8 @@ async def _derive_plan(
         raise Refusal(candidates.declined[0].reason, candidates.declined[0].message)
     plan = candidates.plans[0]
     notes = [f"guard {verdict.guard} would block it: {verdict.message}" for verdict in rulebook.objections(plan)]
+    if listed.entries:
+        notes.append("assumed that the chart value customResourceFields lists the field")
     if rulebook.mode is Mode.OBSERVE:
         notes.append("no policy in mode Approve or Auto was found, so the plan would only be recommended")
     if plan.symptom and not request.addresses.prometheus:

@@ -103,7 +103,7 @@ def follow(view: View) -> Transition:
 def _handle_failed_attempt(view: View, draft: Draft, attempt: Attempt) -> Transition:
     message = f"{attempt.reason}: {attempt.message}"
     draft.condition(ConditionType.EXECUTED, False, Reason.EXECUTION_FAILED, message)
-    if attempt.job:  # The Job may have done part of its work, so no other plan is safe.
+    if any(step.is_custom_fix for step in attempt.steps):  # It may have taken effect, so no other plan is safe.
         return escalate(draft, Reason.EXECUTION_FAILED, message)
     draft.record(Reason.EXECUTION_FAILED, message, warning=True)
     if attempt.reason == Reason.PARTLY_APPLIED:

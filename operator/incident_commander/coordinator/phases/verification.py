@@ -209,8 +209,8 @@ def _handle_failure(view: View, draft: Draft, verdict: Verdict) -> Transition:
         return escalate(draft, Reason.VERIFICATION_FAILED, message)
     if effect is FixEffect.BETTER and is_reversible(incident):
         return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. The change was left in place; fix what remains")
-    if any(attempt.job for attempt in attempts) and not is_reversible(incident):
-        return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. Its Job template offers no undo")
+    if any(step.is_custom_fix for attempt in attempts for step in attempt.steps) and not is_reversible(incident):
+        return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. This custom fix has no undo")
     # No Event here: the undo's result or timeout emits one.
     draft.record(Reason.VERIFICATION_FAILED, verdict.message, event=False)
     return roll_back(view, draft, message)

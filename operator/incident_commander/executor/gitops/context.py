@@ -7,6 +7,8 @@ from datetime import timedelta
 
 from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import Address, get_address
+from incident_commander.api._custom_fields import name_resource
+from incident_commander.api.kinds import custom_kind
 from incident_commander.api.meta import TargetRef, format_time
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import Plan
@@ -111,4 +113,5 @@ class GitContext:
 
 
 def _locate(ref: TargetRef) -> Address:
-    return Address(_KINDS[ref.kind], ref.namespace, ref.name) if ref.kind in _KINDS else get_address(ref)
+    kind = custom_kind(ref.api_version, ref.kind) if name_resource(ref) else _KINDS.get(ref.kind)
+    return Address(kind, ref.namespace, ref.name) if kind else get_address(ref)

@@ -96,6 +96,8 @@ def list_replaced_pods(step: Step, situation: Situation) -> list[Object]:
 
 def removes_pods(step: Step, target: Object) -> bool:
     """Return True if the step may stop pods: a deletion, eviction, resize, rollout, suspension or scale-down."""
+    if step.action is ActionName.SET_FIELD:
+        return False  # Only the resource's operator knows what a field means.
     if step.target.kind == "Pod":
         # An in-place resize may restart containers.
         return step.verb in (Verb.DELETE, Verb.EVICT) or step.subresource == "resize"
