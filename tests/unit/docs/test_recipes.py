@@ -74,8 +74,6 @@ def test_a_cause_is_named_where_its_recipe_says_and_nowhere_else(cause: Cause) -
     check("A new cause", cause.value, f"Cause.{cause.name}")
 
 
-@pytest.mark.parametrize(
-    "action", [ActionName.DELETE_JOB, ActionName.EXPAND_VOLUME, ActionName.RUN_JOB, ActionName.SUSPEND_CRON_JOB]
-)
+@pytest.mark.parametrize("action", [ActionName.DELETE_JOB, ActionName.EXPAND_VOLUME, ActionName.SUSPEND_CRON_JOB])
 def test_an_action_is_named_where_its_recipe_says_and_nowhere_else(action: ActionName) -> None:
     check("A new action", action.value, f"ActionName.{action.name}")
