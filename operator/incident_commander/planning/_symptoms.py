@@ -140,7 +140,7 @@ def iter_match_errors(runbook: Runbook) -> Iterator[tuple[str, str]]:
         yield "spec.match.causes", "remove the causes to match on the symptom alone"
     for index, step in enumerate(() if match.causes else runbook.spec.steps):
         if not (_is_custom_fix(step) or (index and step.action is ActionName.ESCALATE)):
-            advice = "add spec.match.causes, or use SetField or RunJob with the parameter template"
+            advice = "add spec.match.causes, or use a Job template or a custom resource's field instead"
             yield f"spec.steps[{index}].action", f"this {step.action} step needs a diagnosed cause; {advice}"
     names = set()
     for field, checks in (("match", match.promql), ("verification", runbook.spec.verification.promql)):
