@@ -11,7 +11,7 @@ from pydantic import ValidationError
 from incident_commander.actions.ownership import OwnershipKind, get_ownership
 from incident_commander.api import kinds
 from incident_commander.doctor.facts import Facts, Unread
-from incident_commander.doctor.finding import Finding, fail, ok, skipped, unknown, warn
+from incident_commander.doctor.finding import Finding, fail, ok, skipped, warn
 from incident_commander.doctor.inputs import find_env_value
 from incident_commander.errors import ConfigurationError
 from incident_commander.evidence.collect.gaps import format_names
@@ -54,9 +54,9 @@ async def read_workload_checks(cluster: Cluster, facts: Facts, namespace: str) -
 
 
 def check_write_back(checks: WorkloadChecks | Unread, now: datetime) -> Iterator[Finding]:
-    """Report each repository once, and summarise the workloads."""
+    """Report each repository once, and summarise the workloads. Only a rejected token changes the exit code."""
     if isinstance(checks, Unread):
-        yield unknown(_WORKLOADS, checks.message, "request `list` permission on the namespace's workloads and events")
+        yield warn(_WORKLOADS, checks.message, "request `list` permission on the namespace's workloads and events")
         return
     repositories = sorted((c.repository for c in checks.values() if c and c.repository), key=lambda r: r.checked_at)
     for repository in {entry.url: entry for entry in repositories}.values():
@@ -72,10 +72,10 @@ def check_write_back(checks: WorkloadChecks | Unread, now: datetime) -> Iterator
             f"the executor checks every {format_age(readiness.INTERVAL)}; if this persists, check that"
             " gitOps.repositories lists the namespace, and read the executor's log"
         )
-        yield unknown(_WORKLOADS, f"Inconclusive: no recent result for {format_names(missing, 4)}", advice)
-    for result, report, text in ((Result.INCONCLUSIVE, unknown, "Inconclusive"), (Result.NO, warn, "limited")):
+        yield warn(_WORKLOADS, f"Inconclusive: no recent result for {format_names(missing, 4)}", advice)
+    for result, text in ((Result.INCONCLUSIVE, "Inconclusive"), (Result.NO, "limited")):
         if names := [name for name in results if result in results[name]]:
-            yield report(_WORKLOADS, f"{text} for {format_names(names, 4)}", "see the reason for each workload")
+            yield warn(_WORKLOADS, f"{text} for {format_names(names, 4)}", "see the reason for each workload")
     if results and not missing and all(own <= {Result.YES, Result.NOT_NEEDED} for own in results.values()):
         yield ok(_WORKLOADS, "the dry run passed for every workload")
 
@@ -85,7 +85,7 @@ def _check_access(check: RepositoryCheck, now: datetime) -> Iterator[Finding]:
     expiry = f"expires on {check.expires_at:%Y-%m-%d}" if check.expires_at else "reports no expiry"
     advice = "update the Secret that the repository's entry in gitOps.repositories names; no restart is needed"
     if check.state is AccessState.UNAVAILABLE:
-        yield unknown(_ACCESS, f"{subject}: {check.problem}", "check the forge, and networkPolicies.forgesTo")
+        yield warn(_ACCESS, f"{subject}: {check.problem}", "check the forge, and networkPolicies.forgesTo")
     elif check.state is AccessState.REJECTED:
         yield fail(_ACCESS, f"{subject}: {check.problem}", advice)
     elif check.state is AccessState.EXPIRING:

@@ -76,7 +76,7 @@ def site(monkeypatch):
 
 
 async def test_dry_runs_are_spread_over_rounds_and_repeated_after_a_change(site):
-    assert (await site.run_round(), site.runs) == (["OK", "UNKNOWN"], [*"ab"])
+    assert (await site.run_round(), site.runs) == (["OK", "WARN"], [*"ab"])
     site.problem = "hard-coded"
     for _ in range(2):
         assert (await site.run_round(), site.runs) == (["OK", "WARN"], [*"abc"])
@@ -84,16 +84,16 @@ async def test_dry_runs_are_spread_over_rounds_and_repeated_after_a_change(site)
     site.objects["app"]["status"]["sync"] = {"revision": "1" * 40}
     assert (await site.run_round(), site.runs) == (["OK", "OK"], [*"abcac"])
     (await site.list(kinds.EVENT))[0]["metadata"]["annotations"][ANNOTATION] = "{"
-    assert await site.run_doctor() == ["OK", "UNKNOWN"]
+    assert await site.run_doctor() == ["OK", "WARN"]
     site.clock.advance(3600)
-    assert await site.run_doctor() == ["UNKNOWN"]
+    assert await site.run_doctor() == ["WARN"]
 
 
 @pytest.mark.parametrize(
     ("response", "state", "verdict"),
     [
         (ForgeUnauthorized("ForgeRefused", "HTTP 401"), "Rejected", "FAIL"),
-        (ForgeUnavailable("HTTP 503"), "Unavailable", "UNKNOWN"),
+        (ForgeUnavailable("HTTP 503"), "Unavailable", "WARN"),
         (Access(expires_at=EPOCH + timedelta(days=13)), "Expiring", "WARN"),
         (Access(expires_at=EPOCH + timedelta(days=15)), "Valid", "OK"),
     ],
@@ -111,4 +111,4 @@ async def test_a_fix_cancels_a_dry_run(site, monkeypatch):
         return [Editability("image")]
 
     monkeypatch.setattr(_probe, "check_editable", start_fix)
-    assert await site.run_round() == ["OK", "UNKNOWN"]
+    assert await site.run_round() == ["OK", "WARN"]
