@@ -11,6 +11,7 @@ from joserfc import jwt
 
 from incident_commander.adapters.forges._objects import DIRECTORY, build_trees
 from incident_commander.ports.forge import RequestState, compute_blob_id
+from incident_rehearsal.clock import EPOCH
 from incident_rehearsal.forge import SimulatedForge, SimulatedRequest
 
 TOKEN = "token-of-the-fake"
@@ -154,7 +155,10 @@ class FakeGitHub(Fake):
                 del git.branches["/".join(name)]
                 raise web.HTTPNoContent
             case ["GET", "pulls", number, "commits"]:
-                return [{"sha": sha} for sha in await self.list_request_commits(number)]
+                return [
+                    {"sha": sha, "commit": {"committer": {"date": git.commits[sha].committed_at.isoformat()}}}
+                    for sha in await self.list_request_commits(number)
+                ]
             case ["GET" | "PATCH", "pulls", number]:
                 if "body" in body:
                     await git.update_request(int(number), body["body"])
@@ -168,6 +172,7 @@ class FakeGitHub(Fake):
     def render(self, request):
         return {
             "number": request.number,
+            "created_at": EPOCH.isoformat(),
             "html_url": f"{self.git.url}/pull/{request.number}",
             "state": "open" if request.state is RequestState.OPEN else "closed",
             "merged_at": "2026-03-01T12:00:00Z" if request.merge_commit else None,
@@ -239,7 +244,10 @@ class FakeGitLab(Fake):
                 del git.branches[name]
                 raise web.HTTPNoContent
             case ["GET", "merge_requests", number, "commits"]:
-                return [{"id": sha} for sha in await self.list_request_commits(number)]
+                return [
+                    {"id": sha, "committed_date": git.commits[sha].committed_at.isoformat()}
+                    for sha in await self.list_request_commits(number)
+                ]
             case ["GET" | "PUT", "merge_requests", number]:
                 if "description" in body:
                     await git.update_request(int(number), body["description"])
@@ -253,6 +261,7 @@ class FakeGitLab(Fake):
     def render(self, request):
         return {
             "iid": request.number,
+            "created_at": EPOCH.isoformat(),
             "web_url": f"{self.git.url}/-/merge_requests/{request.number}",
             "state": "opened" if request.state is RequestState.OPEN else request.state.lower(),
             "sha": self.git.branches.get(request.branch),

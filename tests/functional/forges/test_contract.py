@@ -4,7 +4,7 @@ import inspect
 import subprocess
 from contextlib import AsyncExitStack
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
 
 import pytest
@@ -293,3 +293,16 @@ async def test_the_check_predicts_whether_gitea_accepts_the_commit(connect, tmp_
         assert [problem in text for text in access.denials + access.violations] == [True]
         with pytest.raises((ForgeRefused, ForgeUnavailable)):  # Gitea returns 500 if its hook rejects a commit.
             await forge.create_branch(branch, "main", "Fix", EDITS[1:2])
+
+
+@pytest.mark.parametrize("provider", ["GitHub", "GitLab"])
+async def test_a_branch_whose_only_commit_a_reviewer_amended_is_not_deleted(connect, provider):
+    forge, fake = await connect(provider)
+    git, base = fake.git, fake.git.push({"a": "a"}, "Add")
+    await submit(forge, RepositoryChange("", "main", (FileEdit("a", b"a", b"b"),)), "fix", "Fix", "Body")
+    git.branches["fix"] = base
+    amended = git.push({"a": "reviewed"}, "Fix", branch="fix")
+    git.commits[amended] = replace(git.commits[amended], committed_at=EPOCH + timedelta(minutes=1))
+    await forge.close_request(1, "Recovered")
+    await delete_branch(forge, "fix", 1)
+    assert await forge.get_head("fix") == amended

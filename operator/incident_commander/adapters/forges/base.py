@@ -164,12 +164,14 @@ class RestForge(ABC):
         await self._call("PATCH", f"pulls/{number}", {"body": body})
 
     async def delete_branch(self, branch: str, number: int) -> None:
-        """Delete the branch of a finished request if its head is the request's only commit."""
+        """Delete the branch of a finished request if its head is the request's only commit, and was not amended."""
         entry = await self._call("GET", f"{self._REQUESTS}/{number}")
         is_own = branch == (fields.text(entry, "head", "ref") or fields.text(entry, "source_branch"))
         if is_own and self._parse_request(entry).state is not RequestState.OPEN:
             commits = fields.items(await self._call("GET", f"{self._REQUESTS}/{number}/commits"))
-            if [self._parse_commit(commit).sha for commit in commits] == [await self.get_head(branch)]:
+            only = self._parse_commit(commits[0]) if len(commits) == 1 else None
+            opened_at = fields.moment(entry, "created_at")
+            if only and opened_at and only.committed_at <= opened_at and only.sha == await self.get_head(branch):
                 await self._delete(branch)
 
     def count_requests(self) -> int:
