@@ -11,11 +11,12 @@ from aiohttp.test_utils import TestServer
 
 from incident_commander.adapters._renderer.local import LocalRenderer
 from incident_commander.api.plan import ActionName
+from incident_commander.errors import Refusal
 from incident_commander.gitops._dry_run import check_editable
 from incident_commander.gitops.culprit import find_culprit
 from incident_commander.gitops.source import HELM_RELEASE, resolve_source
 from incident_commander.ports._renderer import KustomizeRequest
-from tests.unit.actions.workloads import plan, workload
+from tests.unit.actions.workloads import container, plan, replica_set, template, workload
 from tests.unit.gitops import test_change
 from tests.unit.gitops.test_change import (
     DEFAULTS,
@@ -418,3 +419,64 @@ async def test_an_override_never_copies_a_value_that_only_the_cluster_has(create
     assert await site.get_reason(RAISE) == "SourceAmbiguous"
     site.push({"chart/values.yaml": "example: {password: hunter2, memory: 128Mi}"})
     assert await site.compute(RAISE)
+
+
+@slow
+@pytest.mark.parametrize("pattern", ["values-{}.yaml", "envs/{}/values.yaml"])
+async def test_common_values_are_shared_with_an_environment_that_only_a_file_reveals(create, pattern):
+    own, other = map(pattern.format, ("prod", "staging"))
+    files = chart() | {"common.yaml": DEFAULTS, own: f"a: 1\n«{OVERRIDE}|»", other: "a: 2"}
+    helm = {"valueFiles": ["/common.yaml", f"/{own}"]}
+    assert not (await create(files, helm=helm).check_fix(RAISE)).environments
+    files |= chart(image="web:{{ .Values.tag }}") | {"common.yaml": "tag: «1|2»", own: "a: 1"}
+    assert (await create(files, helm=helm).check_fix(ROLLBACK)).environments == (other,)
+
+
+@slow
+async def test_a_rollback_does_not_revert_a_secret_for_the_sake_of_its_checksum(create):
+    checksum = "  template:\n    metadata: {annotations: {checksum: '{{ len .Values.db }}'}}\n"
+    files = chart("tag: «1|2»\ndb: «swordfish|tuna»\n", LIMITS, "web:{{ .Values.tag }}")
+    files["prod/templates/web.yaml"] = files["prod/templates/web.yaml"].replace("  template:\n", checksum)
+    files["prod/templates/db.yaml"] = RANDOM.partition("data: {a")[0] + "stringData: {db: {{ .Values.db }}}"
+    old, new = (template(container() | {"image": f"web:{tag}"}) for tag in (1, 2))
+    old["metadata"]["annotations"], new["metadata"]["annotations"] = {"checksum": "9"}, {"checksum": "4"}
+    live = workload(spec={"template": new})
+    sets = [replica_set(live, 1, old), replica_set(live, 2, new)]
+    site, step = create(files), plan(ActionName.ROLLBACK_ROLLOUT, live, {"replicasets.apps": sets})
+    change = await site.compute(step)
+    assert change.edits[0].after == b"tag: 1\ndb: tuna\n"
+    assert await site.ends_pause(change.fixed_fields, {"prod/values.yaml": change.edits[0].after})
+
+
+@slow
+async def test_a_revert_of_only_a_secret_warns_and_hides_its_values(create, renderer):
+    site = create(
+        {
+            KUSTOMIZE: "resources: [web.yaml]\nsecretGenerator: [{name: db, files: [db.yaml]}]",
+            "prod/web.yaml": WEB + "          envFrom: [{secretRef: {name: db}}]",
+            "prod/db.yaml": "db: «swordfish|tuna»\n",
+        }
+    )
+    builds = [
+        await renderer.render({path: text.encode() for path, text in files.items()}, KustomizeRequest("prod"))
+        for files in (site.good, site.bad)
+    ]
+    names = [obj["metadata"]["name"] for build in builds for obj in build if obj["kind"] == "Secret"]
+    change = await site.check_fix(roll_back(*({"envFrom": [{"secretRef": {"name": name}}]} for name in names)))
+    assert ("swordfish" in change.diff, "tuna" in change.diff, "prod/db.yaml" in change.diff) == (False, False, True)
+    assert "rotated" in change.warnings[0]
+
+
+@slow
+@pytest.mark.parametrize(
+    "files",
+    [
+        {KUSTOMIZE: "secretGenerator: [{name: db, literals: [DB=swordfish, broken]}]"},
+        {KUSTOMIZE: "patches: [{patch: '{kind: Secret, stringData: {db: swordfish}}'}]"},
+        chart("db: swordfish", "{{ range .Values.db }}{{ end }}"),
+    ],
+)
+async def test_a_failed_build_does_not_quote_a_secret(create, files):
+    with pytest.raises(Refusal) as refused:
+        await create(files).compute(RAISE)
+    assert "swordfish" not in str(refused.value)

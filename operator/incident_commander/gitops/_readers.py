@@ -41,6 +41,9 @@ from incident_commander.gitops.source import (
 from incident_commander.ports import Object
 
 UNKNOWN_READERS = "possibly others (the repository is too large to search)"
+_ENVIRONMENT = re.compile(
+    r"(?<![a-z])(?:(?:pre-?)?prod(?:uction)?|prd|staging|stage|stg|dev(?:elopment)?|qa|uat|test)(?![a-z])"
+)
 _DECLARATION = re.compile(rb"""kind["']?: *["']?(Application|Kustomization|HelmRelease)""")
 
 
@@ -88,6 +91,7 @@ class Readers:
                 self._others.append(reader)
         if self._is_complete:
             await self._add_undeclared({*inputs, *(path for other in self._others for path in other.inputs.paths)})
+        self._add_sibling_values()
         for reader in (reader for reader in declared if any(_is_same(reader, other) for other in own)):
             # Every cluster that applies this declaration also reads its files.
             parents = [other for other in self._others if reader.file in other.inputs.named]
@@ -164,6 +168,20 @@ class Readers:
                 candidates[path] = _Reader(directory or ".", inputs)
         included = {name for path, reader in candidates.items() for name in reader.inputs.named - {path}}
         self._others += [reader for path, reader in candidates.items() if path not in included]
+
+    def _add_sibling_values(self) -> None:
+        """Add the unread values files whose paths differ from one of this release's only in the environment's name.
+
+        Such a file may be the only trace of another cluster, which also reads the chart and the common values.
+        """
+        build = self._build
+        own = [path for path in build.value_files if not is_chart(self._tree, path.removesuffix("/values.yaml"))]
+        patterns = {_ENVIRONMENT.sub("*", path) for path in own}
+        known = {*build.value_files, *(path for other in self._others for path in other.inputs.named)}
+        siblings = [path for path in self._tree.files.keys() - known if _ENVIRONMENT.sub("*", path) in patterns]
+        inputs = Inputs(self._tree)
+        inputs.named.update(path for path in build.paths if not _ENVIRONMENT.search(path))
+        self._others += [_Reader(path, inputs) for path in sorted(siblings)]
 
     async def _follow(self, reconciler: Object, file: str = "") -> _Reader:
         """Collect the files of the branch that a reconciler reads."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from incident_commander.errors import Refusal
 from incident_commander.evidence.citing import redact_and_truncate
@@ -64,12 +64,14 @@ async def edit_by_rendering(tools: Tools, source: Source, head: Tree, intents: S
     ]
     readers = Readers(manifests, start)
     await readers.load()
-    for intent, planned in zip(intents, goals, strict=True):
+    for index, (intent, planned) in enumerate(zip(intents, goals, strict=True)):
         goal = Goal(manifests, build, planned.target, planned.changes)
         if not intent.is_revert or not intent.has_history:
             build = await set_values(goal, readers, is_revert=intent.is_revert)
         elif not goal.is_met(build):
             draft.culprit, build = await _revert(goal, readers)
+            goal, build = await _keep_secrets(goal, build, readers)
+            goals[index] = replace(planned, changes=goal.changes)
     if not all(goal.is_met(build) for goal in goals):
         raise Refusal("SourceAmbiguous", "the plan's steps need different values for the same setting")
     for path in head.list_changed(build.tree):
@@ -83,6 +85,8 @@ async def edit_by_rendering(tools: Tools, source: Source, head: Tree, intents: S
     draft.environments = [redact_and_truncate(name) for name in await readers.list_affected(build)]
     if len(draft.environments) > MAX_LISTED:
         draft.environments[MAX_LISTED - 1 :] = [f"{len(draft.environments) - MAX_LISTED + 1} more"]
+    if _changes_secret(await manifests.compare(start, build)):
+        draft.warnings.append("This edit changes a Secret. Do not merge it if that restores a rotated credential.")
     if unread := " or ".join(
         sorted({kind for other in build.iter_builds() for kind in other.unread} & {"ConfigMap", "Secret"})
     ):
@@ -137,6 +141,26 @@ async def _revert(goal: Goal, readers: Readers) -> tuple[Commit | None, Renderin
     for path in (tree.files.keys() & goal.start.list_inputs()) - {*build.list_inputs(), *earlier.files}:
         tree = tree if readers.list_file_readers(path) else write_text(tree, path, None)
     return culprit, await goal.manifests.render(tree)
+
+
+async def _keep_secrets(goal: Goal, build: Rendering, readers: Readers) -> tuple[Goal, Rendering]:
+    """Leave out the checksums that would revert a Secret, which a rollback in the cluster does not change either."""
+    checksums = [change for change in goal.changes if change.keys[-3:-1] == ("metadata", "annotations")]
+    if checksums and _changes_secret(await goal.manifests.compare(goal.start, build)):
+        for omitted in (*([change] for change in checksums), checksums):
+            narrower = replace(goal, changes=[change for change in goal.changes if change not in omitted])
+            with suppress(Refusal):
+                edited = (await _revert(narrower, readers))[1] if narrower.changes else build
+                if not _changes_secret(await goal.manifests.compare(goal.start, edited)):
+                    return narrower, edited
+    return goal, build
+
+
+def _changes_secret(differences: Differences) -> bool:
+    """Return True if the content of a Secret differs, or that of a source such as a SealedSecret."""
+    return any(
+        key.kind.endswith("Secret") and keys[0] != "metadata" and not is_metadata(keys) for key, keys in differences
+    )
 
 
 def _describe(effects: Differences, namespace: str) -> list[str]:

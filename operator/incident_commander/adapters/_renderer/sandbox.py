@@ -14,6 +14,7 @@ from tempfile import TemporaryDirectory, TemporaryFile
 
 from incident_commander.adapters._renderer import confine
 from incident_commander.adapters._renderer.files import MAX_OUTPUT_BYTES, MIB, check_output_size, check_size
+from incident_commander.evidence.redaction.settings import HIDDEN_VALUE
 from incident_commander.ports._renderer import Files, RenderFailure, RenderRefusal
 
 MAX_TOOL_SECONDS = 20
@@ -76,6 +77,14 @@ class Sandbox:
             )
 
 
+def _hide_quoted_values(message: str) -> str:
+    """Remove the patches, literals and values that a tool quotes. Redaction cannot recognise a password in them."""
+    message = re.sub(r"(?s)(?:[`{]|\[(?!no[A-Z]|\d+\])).*(?:[`}\]])", HIDDEN_VALUE, message)
+    return re.sub(
+        r"(?<=iterate over ).*|(?<=literal source )[^,]*|(?<=: )'.*'(?= does not match)", HIDDEN_VALUE, message
+    )
+
+
 def _explain_exit(tool: str, status: int, errors: str) -> RenderRefusal:
     if status == confine.EXIT_NOT_CONFINED:
         return RenderRefusal(RenderFailure.UNAVAILABLE, f"cannot start {tool} under Linux seccomp: {errors}")
@@ -85,4 +94,4 @@ def _explain_exit(tool: str, status: int, errors: str) -> RenderRefusal:
     # Warnings precede the error, and may quote values.
     message = re.split(r"(?m)^Error: ", errors, maxsplit=1)[-1].partition("Use --debug flag")[0].strip()
     failure = RenderFailure.NOT_FETCHABLE if "socket: operation not permitted" in message else RenderFailure.INVALID
-    return RenderRefusal(failure, f"{tool} failed: {message}")
+    return RenderRefusal(failure, f"{tool} failed: {_hide_quoted_values(message)}")
