@@ -21,6 +21,7 @@ from incident_commander.executor.gather import read_incident
 from incident_commander.executor.gitops._mitigation import locate_object
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.gitops import pause
+from incident_commander.gitops._faults import RENDERED
 from incident_commander.gitops._flux_sources import HELM_CHART
 from incident_commander.gitops._progress import (
     describe_failure,
@@ -32,7 +33,7 @@ from incident_commander.gitops.culprit import has_changed, has_fix, retains_faul
 from incident_commander.gitops.pause import Hold
 from incident_commander.gitops.plans import list_git_steps
 from incident_commander.gitops.reconcilers import iter_reconcilers
-from incident_commander.gitops.source import APPLICATION_SET, Source, find_reconciler
+from incident_commander.gitops.source import APPLICATION_SET, Source, find_reconciler, join_path
 from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
 from incident_commander.ports import Object
 
@@ -224,7 +225,10 @@ class Pauses:
             return None
         # The fix may be in a chart that Flux packages again only for a new version.
         forge = self._git.connect(hold.workload.namespace, source.url)
-        commits = await forge.list_commits(source.fetched, source.chart_path, 1)
+        # Rendering has already ignored any change to a chart whose version is the same.
+        is_rendered = any(fault.startswith(RENDERED) for fault in hold.fixed_fields)
+        path = join_path(source.chart_path, "Chart.yaml") if is_rendered else source.chart_path
+        commits = await forge.list_commits(source.fetched, path, 1)
         if not commits or await forge.contains(hold.revision, commits[0].sha):
             return None
         name = f"{HELM_CHART.kind}/{fields.text(release, 'status', 'helmChart')}"
