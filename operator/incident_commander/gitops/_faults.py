@@ -10,6 +10,7 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
+from incident_commander.api.incident import StepRecord
 from incident_commander.api.plan import Step
 from incident_commander.evidence.kube.mounts import keys_read, pod_spec, read_by
 from incident_commander.gitops._build import Rendering
@@ -42,6 +43,13 @@ def identify_faults(steps: Sequence[tuple[Step, Object]]) -> list[str]:
         for change in _select_essential(list_field_changes(step, obj))
     }
     return sorted(ids)[:_MAX_FIELDS]
+
+
+def has_faulty_value(step: StepRecord, live: Object) -> bool:
+    """Return True if the object has any value that the step replaces. A new image stands for its whole release."""
+    changes, values = _select_essential(list_field_changes(step, live)), flatten_object(live)
+    images = [change for change in changes if change.keys[-1] == "image"]
+    return any(has_value(values, change.keys, change.old) for change in images or changes)
 
 
 def identify_field(target: Identity, keys: Keys) -> str:

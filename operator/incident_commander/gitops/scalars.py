@@ -10,6 +10,7 @@ import jsonpointer
 
 from incident_commander.actions import withheld
 from incident_commander.actions.fields import ABSENT, decode, pointer, same
+from incident_commander.api.incident import StepRecord
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.plan import Step
 from incident_commander.evidence.kube import fields
@@ -50,7 +51,7 @@ class Scalar:
         return same(pointer(*self.change.keys), actual, expected)
 
 
-def list_field_changes(step: Step, obj: Object) -> list[FieldChange]:
+def list_field_changes(step: Step | StepRecord, obj: Object) -> list[FieldChange]:
     """Return the scalar fields that a step changes, except the restart annotation, which git does not hold."""
     before = {entry.path: entry.value for entry in step.pre_image}
     changes: list[FieldChange] = []

@@ -18,6 +18,7 @@ from incident_commander.errors import ForgeUnavailable, Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.executor.gitops.context import GitContext
+from incident_commander.gitops._faults import has_faulty_value
 from incident_commander.gitops._progress import describe_failure, describe_health_check
 from incident_commander.gitops.change import RepositoryChange
 from incident_commander.gitops.pause import has_manual_sync
@@ -89,7 +90,7 @@ class Requests:
                 if (
                     diagnosed
                     and source.revision != diagnosed.revision
-                    and not (is_patched or already_undone(step, obj))
+                    and not (is_patched or already_undone(step, obj) or has_faulty_value(step, obj))
                 ):
                     return source.revision
         return ""
