@@ -2947,6 +2947,15 @@ spec:
                               description: Link to the commit.
                               type: string
                               maxLength: 1024
+                        files:
+                          description: >-
+                            The files that configure the target and its ConfigMaps, by Kind/namespace/name, highest precedence
+                            first.
+                          type: object
+                          additionalProperties:
+                            type: array
+                            x-kubernetes-list-type: atomic
+                            items: {type: string, maxLength: 256}
                     preparation:
                       description: The repository change for a proposed plan, computed before the vote.
                       type: object

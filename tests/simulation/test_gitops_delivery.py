@@ -11,7 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api._effect import FixEffect
 from incident_commander.api.incident import CheckResult, Outcome, Phase
 from incident_commander.coordinator.phases import verification
-from incident_commander.errors import ForgeRefused, Refusal
+from incident_commander.errors import ForgeRefused, Invalid, Refusal
 from incident_commander.executor.gitops import pauses
 from incident_commander.executor.gitops._requests import Requests
 from incident_commander.executor.gitops.context import GitContext
@@ -139,6 +139,7 @@ def test_missing_edit_is_mitigated_until_a_user_commits_the_fix(obstacle, tool, 
     proposal = Stage.of(shop.incident).run("proposal", shop.incident.metadata.name).out
     assert ("Helm values" in proposal, "patch: |" in proposal) == (True, True)
     assert ("git revert" in proposal) is (obstacle != "forge")
+    assert ("shop/deployment-web.yaml" in proposal) is (obstacle != "forge")
     shop.git.push({"README.md": "Hello"}, "Add a README")
     shop.run(60)
     assert shop.paused
@@ -254,3 +255,29 @@ def test_merge_waits_for_the_health_check_of_the_faulty_revision():
     shop.reach(Phase.AWAITING_MERGE).run(800)
     assert (shop.incident.status.phase, "health check" in shop.incident.status.message) == (Phase.EXECUTING, True)
     shop.reach(Phase.RESOLVED).assert_converged()
+
+
+@pytest.mark.parametrize(
+    ("delivery", "since"),
+    [("PullRequest", Phase.DIAGNOSING), ("Mitigate", Phase.DIAGNOSING), ("Mitigate", Phase.EXECUTING)],
+)
+def test_policy_that_admits_only_argo_cd_leaves_the_request(delivery, since):
+    shop = Shop(delivery)
+    denial = "ValidatingAdmissionPolicy 'argo' with binding 'argo' denied request: use git"
+    rule = {"verb": "patch", "resource": kinds.DEPLOYMENT.resource, "times": None}
+    shop.during(since, lambda: shop.world.faults.inject(lambda: Invalid(denial), **rule))
+    shop.reach(Phase.AWAITING_MERGE, 900).run(20)
+    assert ("use git" in shop.body, shop.paused) == (delivery == "Mitigate", False)
+    shop.git.merge(1)
+    shop.reach(Phase.RESOLVED).assert_converged()
+
+
+def test_request_is_withdrawn_if_its_patch_made_the_service_worse(monkeypatch):
+    shop = build_shop(family="grown-working-set").reach(Phase.VERIFYING)
+    monkeypatch.setattr(verification, "decide_verdict", lambda *_, **__: Verdict(CheckResult.FAIL, "no pod serves"))
+    monkeypatch.setattr(verification, "_assess_effect", lambda _: FixEffect.WORSE)
+    monkeypatch.setattr("incident_commander.executor.undo._explain_kept_fix", AsyncMock(return_value=""))
+    shop.reach(Phase.ESCALATED).run(30)
+    assert (shop.attempt.pull_request.state, shop.paused) == ("Withdrawn", False)
+    assert "worse" in shop.git.forge.requests[0].comments[0]
+    assert not any("merge" in text for text in (shop.incident.status.message, shop.pager.notices[-1].wanted))

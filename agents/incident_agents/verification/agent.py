@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 from datetime import datetime
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.preflight import RulebookReader
 from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, vote
+from incident_commander.actions._admission import explain_denied_client
 from incident_commander.actions.send import fetch_object, send
 from incident_commander.actions.write import build_apply_request, get_address, written_address
 from incident_commander.api.detection import is_detected, is_regression
+from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import AlertStatus, Incident, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import agent_field_manager
@@ -57,11 +60,23 @@ class VerificationAgent:
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote on whether the plan passes the guards and a server-side dry run, and can be undone and verified."""
         dry_runs, instruments, rulebook = await asyncio.gather(
-            asyncio.gather(*(self._dry_run_step(step) for step in plan.steps)),
+            asyncio.gather(*(self._check_step(plan, step) for step in plan.steps)),
             self._probe_checks(case.incident, plan, case.now),
             self._rules.read(case.incident, (step.target for step in plan.steps), case.now),
         )
         return vote(plan, dry_runs, instruments, rulebook.certain(plan))
+
+    async def _check_step(self, plan: Plan, step: Step) -> DryRun:
+        """Dry-run a step. A pull request does not need admission control to allow this client's writes."""
+        result = await self._dry_run_step(step)
+        if result.outcome is not DryRunOutcome.REFUSED or plan.delivery is not Delivery.PULL_REQUEST:
+            return result
+        for _ in range(_MAX_ATTEMPTS):
+            with suppress(ClusterError):
+                current = await fetch_object(self._cluster, get_address(step.target)) or {}
+                denial = await explain_denied_client(self._cluster, step, current, _FIELD_MANAGER)
+                return DryRun(step.name, DryRunOutcome.CLIENT_DENIED, denial) if denial else result
+        return result
 
     async def _dry_run_step(self, step: Step) -> DryRun:
         """Run one step as a server-side dry run and classify the response. A resourceVersion conflict is retried."""

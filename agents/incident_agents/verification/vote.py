@@ -24,6 +24,8 @@ class DryRunOutcome(enum.StrEnum):
     """The object has changed since planning."""
     UNKNOWN = "Unknown"
     """There was no usable response, or the agent lacks permission."""
+    CLIENT_DENIED = "ClientDenied"
+    """Admission control denies even an empty patch, and the plan is delivered as a pull request."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +85,9 @@ def vote(
     if unknown := [t for t in tries if t.outcome is DryRunOutcome.UNKNOWN]:
         return Ballot(Decision.ABSTAIN, VoteReason.DRY_RUN_UNKNOWN, _format_dry_runs(unknown))
     undo = "all steps can be undone" if all(s.undo.possible for s in plan.steps) else "not every step can be undone"
-    message = f"the dry run passed; {undo}; {measurability.message}"
+    is_denied = any(t.outcome is DryRunOutcome.CLIENT_DENIED for t in tries)
+    result = "was denied only as a direct write, which a pull request does not need" if is_denied else "passed"
+    message = f"the dry run {result}; {undo}; {measurability.message}"
     return Ballot(Decision.APPROVE, VoteReason.DRY_RUN_PASSED, message)
 
 

@@ -7,8 +7,10 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from incident_commander.actions._admission import explain_denied_client
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import GuardResult, Incident
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
@@ -175,11 +177,16 @@ def evaluate_guards(
     return Cleared(reading.step, surroundings.situation.target, surroundings.policy, tuple(guards), now)
 
 
-async def dry_run_step(cluster: Cluster, cleared: Cleared) -> None:
-    """Dry-run the write on the API server. Raises ``Refusal`` (DryRunRefused, ...) or ``ClusterError``."""
+async def dry_run_step(cluster: Cluster, cleared: Cleared, *, is_for_git: bool = False) -> None:
+    """Dry-run the write on the API server. Raises ``Refusal`` (DryRunRefused, ...) or ``ClusterError``.
+
+    ``is_for_git`` accepts a denial that applies to any patch by the executor.
+    """
     if cleared.step.verb is Verb.NONE:
         return
     try:
         await write(cluster, cleared.step, cleared.target, dry_run=True)
     except (Invalid, Forbidden) as error:
+        if is_for_git and await explain_denied_client(cluster, cleared.step, cleared.target, FIELD_MANAGER_EXECUTOR):
+            return
         raise Refusal("DryRunRefused", f"the API server rejected the dry run: {error}") from error

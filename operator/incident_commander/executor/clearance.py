@@ -113,20 +113,20 @@ class Clearance:
         plan, attempt, cleared = await self._decide_under_lock(read, decide)
         try:
             for cleared_step in cleared:
-                await dry_run_step(self._cluster, cleared_step)
+                await dry_run_step(self._cluster, cleared_step, is_for_git=plan.delivery is not None)
         except BaseException:
             self._ledger.release(incident, attempt)
             raise
         return plan, attempt, cleared
 
-    async def clear_step(self, incident: Incident, plan: Plan, step: Step) -> Cleared:
+    async def clear_step(self, incident: Incident, plan: Plan, step: Step, *, is_for_git: bool = False) -> Cleared:
         """Re-check the guards and dry-run one step of a running attempt. Raises the same errors as ``clear_plan``."""
 
         async def read() -> Reading:
             return await self._read_step(cache_reads(self._cluster), incident, plan, step)
 
         cleared = await self._decide_under_lock(read, lambda reading: self._evaluate_guards(reading, incident, plan))
-        await dry_run_step(self._cluster, cleared)
+        await dry_run_step(self._cluster, cleared, is_for_git=is_for_git)
         return cleared
 
     async def clear_leftover(self, snapshot: Cluster, incident: Incident, pod: TargetRef) -> None:

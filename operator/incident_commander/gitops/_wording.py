@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander.api._effect import FixEffect
 from incident_commander.api.gitops import PlannedChange, PullRequestState
 from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome
 
@@ -26,6 +27,13 @@ def describe_patch(incident: Incident, attempt: Attempt) -> tuple[str, str]:
     return f"The cluster is already patched; verification {verdict}", detail if result else ""
 
 
+def is_undone_as_harmful(incident: Incident, attempt: Attempt) -> bool:
+    """Return True if the attempt's patch was undone after verification found that it made the service worse."""
+    check = incident.status.verification
+    is_worse = check is not None and check.attempt_id == attempt.id and check.effect is FixEffect.WORSE
+    return is_worse and attempt.outcome is StepOutcome.UNDONE
+
+
 def get_change(incident: Incident, attempt: Attempt) -> PlannedChange | None:
     """Return the attempt's repository change, unless a newer plan has replaced it."""
     plan = incident.status.plan
@@ -35,7 +43,7 @@ def get_change(incident: Incident, attempt: Attempt) -> PlannedChange | None:
 def describe_git_task(incident: Incident, *, is_brief: bool = False) -> str:
     """Return what a user must still do so that git has a mitigation's fix, or an empty string."""
     attempt = next(iter(incident.status.execution.attempts[-1:]), None)
-    if attempt is None or not attempt.is_mitigation:
+    if attempt is None or not attempt.is_mitigation or is_undone_as_harmful(incident, attempt):
         return ""
     request, change = attempt.pull_request, get_change(incident, attempt)
     manual = change.manual_sync if change else None

@@ -48,6 +48,8 @@ def describe_source_change(plan: Plan, source: GitSource | None) -> str:
     if plan.repository_change and plan.repository_change.diff:
         lines += plan.repository_change.diff.splitlines()
     for step in (step for step in build_plan_view(plan).steps if step.action is ActionName.GITOPS_PROPOSAL):
+        if source and (files := (source.files or {}).get(str(step.target))):
+            lines.append(f"{'Files, highest precedence first' if files[1:] else 'File'}: {', '.join(files)}")
         lines.append(f"Change the manifest or Helm values so that {step.target} has:")
         lines += [f"  {line.mark:1} {line.text}" for part in step.diff for line in part]
     return "".join(

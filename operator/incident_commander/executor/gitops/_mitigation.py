@@ -7,10 +7,13 @@ import re
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
+from incident_commander.actions._admission import explain_denied_client
 from incident_commander.actions.value_sources import restore_step
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import Plan
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.api.plan import Plan, Verb
 from incident_commander.errors import ForgeUnavailable, Refusal
+from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
@@ -84,6 +87,15 @@ async def _read_repositories(git: GitContext, reconciler: Object) -> tuple[list[
     metadata = {"namespace": fields.namespace(reconciler), **ref}
     repository = await git.fetch(build_target_ref(GIT_REPOSITORY.body(metadata=metadata)))
     return [fields.text(repository, "spec", "url")], fields.text(repository, "status", "artifact", "revision")[-40:]
+
+
+async def explain_denied_patch(git: GitContext, plan: Plan) -> str:
+    """Return why admission control denies the executor any patch of the plan's objects, or an empty string."""
+    for step in (step for step in plan.steps if step.verb is Verb.PATCH):
+        current = await git.fetch(step.target) or {}
+        if denial := await explain_denied_client(git.cluster, step, current, FIELD_MANAGER_EXECUTOR):
+            return f"admission control denies direct changes: {redact_and_truncate(denial, 512)}"
+    return ""
 
 
 async def explain_missing_references(git: GitContext, source: Source, plan: Plan) -> str:

@@ -18,6 +18,7 @@ from incident_commander.executor import journal, record
 from incident_commander.executor.check import Cleared, GuardDeferred
 from incident_commander.executor.clearance import Clearance
 from incident_commander.executor.gitops._mitigation import (
+    explain_denied_patch,
     explain_missing_references,
     limit_repository_read,
     locate_plan,
@@ -28,7 +29,7 @@ from incident_commander.executor.gitops.pauses import Pauses, Review, explain_re
 from incident_commander.executor.step_writer import StepWriter
 from incident_commander.gitops._faults import identify_faults
 from incident_commander.gitops._progress import explain_running_write
-from incident_commander.gitops._wording import get_change
+from incident_commander.gitops._wording import get_change, is_undone_as_harmful
 from incident_commander.gitops.change import RepositoryChange
 from incident_commander.gitops.pause import has_manual_sync
 from incident_commander.gitops.plans import list_git_steps
@@ -124,6 +125,8 @@ class GitDelivery:
         git, namespace, steps = self._git, incident.metadata.namespace, list_git_steps(plan)
         if attempt.pull_request is not None and attempt.open_request is None:
             raise Refusal(Reason.PLAN_STALE, f"the pull request was {attempt.pull_request.state.lower()} first")
+        if denial := await explain_denied_patch(git, plan):
+            raise Refusal("DryRunRefused", denial)
         source = await locate_plan(git, namespace, plan)
         objects = [await git.fetch(step.target) or {} for step in steps]
         if attempt.pause is not None:
@@ -158,7 +161,7 @@ class GitDelivery:
         """Evaluate the guards, immediately before a request is opened or a pause is set."""
         try:
             for step in list_git_steps(plan):
-                await self._clearance.clear_step(incident, plan, step)
+                await self._clearance.clear_step(incident, plan, step, is_for_git=True)
         except GuardDeferred as deferral:
             raise Refusal(deferral.reason, str(deferral)) from deferral
         require_unclaimed((await self._writer.require_active_attempt(incident)).spec.claim)
@@ -324,6 +327,8 @@ def _explain_withdrawal(incident: Incident, attempt: Attempt) -> str:
         return "a newer commit has replaced the fix"
     if attempt.is_mitigation and attempt.has_drift:
         return ""
+    if is_undone_as_harmful(incident, attempt):
+        return "the same change made the service worse in the cluster, and was undone"
     if incident.undo_asked(attempt) and attempt.outcome is StepOutcome.UNDONE:
         return "the fix was undone at a user's request"
     if status.phase in (Phase.RESOLVED, Phase.CLOSED) or incident.spec.closure:

@@ -19,6 +19,7 @@ from incident_commander.evidence.kube.mounts import pod_spec, read_by
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.executor.gather import read_incident
 from incident_commander.executor.gitops._mitigation import (
+    explain_denied_patch,
     explain_missing_references,
     limit_repository_read,
     locate_plan,
@@ -26,11 +27,12 @@ from incident_commander.executor.gitops._mitigation import (
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.executor.gitops.health import HealthyRevisions
 from incident_commander.executor.gitops.pauses import explain_refusal
-from incident_commander.gitops.culprit import find_culprit
+from incident_commander.gitops.culprit import find_culprit, take_snapshot
 from incident_commander.gitops.pause import has_manual_sync, read_holds
 from incident_commander.gitops.plans import list_git_steps
 from incident_commander.gitops.request import summarise_change, summarise_commit
 from incident_commander.gitops.source import Source
+from incident_commander.gitops.tree import Tree
 from incident_commander.ports import PatchType
 
 RETRY_SECONDS = 10.0
@@ -40,6 +42,7 @@ MAX_PAGE_DELAY = timedelta(seconds=30)
 """How long a plan waits for an unavailable forge before it continues without a pull request."""
 MAX_OUTAGE = timedelta(hours=4)
 _MAX_CONFIG_MAPS = 4
+_MAX_FILES = 6
 
 _log = structlog.get_logger(__name__)
 
@@ -109,6 +112,7 @@ class SourceReader:
         healthy, commits = self.healthy.get(source.reconciler), []
         names = [name for kind, name in read_by(pod_spec(target)) if kind is kinds.CONFIG_MAP][:_MAX_CONFIG_MAPS]
         configs = [TargetRef(api_version="v1", kind="ConfigMap", namespace=ref.namespace, name=name) for name in names]
+        files: dict[str, list[str]] = {}
         for candidate in (ref, *configs):
             with suppress(Refusal, Forbidden):
                 obj, own = (target, source) if candidate is ref else await self._git.resolve(candidate)
@@ -116,6 +120,9 @@ class SourceReader:
                     commits.append(
                         await find_culprit(forge, own, obj, self.healthy.get(own.reconciler), tools=self._git.tools)
                     )
+                    layers = (await take_snapshot(await Tree(forge).checkout(own.revision), own, obj)).layers
+                    paths = (layer.node.file[:256] for layer in reversed(layers) if not layer.is_template)
+                    files[str(candidate)] = list(dict.fromkeys(filter(None, paths)))[:_MAX_FILES]
         last = max(filter(None, commits), key=lambda commit: commit.committed_at, default=None)
         return GitSource(
             reconciler=reference(source.reconciler)[:256],
@@ -125,6 +132,7 @@ class SourceReader:
             revision=source.revision[:256],
             last_healthy_revision=healthy[:256],
             commit=summarise_commit(last) if last else None,
+            files=files or None,
         )
 
     async def _prepare(self, incident: Incident, plan: Plan, healthy: str) -> Preparation:
@@ -166,7 +174,7 @@ class SourceReader:
         is_manual = bool(source.refresh) and has_manual_sync(source.reconciler)
         update: dict[str, object] = {"manual_sync": reconciler if is_manual else None}
         if plan.delivery is Delivery.MITIGATE:
-            problem = await explain_refusal(self._git, source, plan)
+            problem = await explain_denied_patch(self._git, plan) or await explain_refusal(self._git, source, plan)
             if problem := problem or await explain_missing_references(self._git, source, plan):
                 warning = f"{problem[:900]}; the cluster is unchanged until the merge"
                 update |= {"patch_problem": problem[:1024], "warnings": [warning, *change.warnings[:7]]}
