@@ -6,7 +6,7 @@ import json
 import pytest
 import yaml
 
-from charts.helm import template
+from charts.helm import HelmError, template
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import ANNOTATION_PAUSES
 from tests.controlplane import ApiError, ControlPlane
@@ -100,3 +100,9 @@ def build_crd(kind):
             "versions": [{"name": kind.version, "served": True, "storage": True, "schema": schema}],
         },
     }
+
+
+@pytest.mark.parametrize(("key", "value"), [("branchPrefix", "refs/heads/"), ("commitMessage", "{ticket}: {title}")])
+def test_push_settings_that_the_executor_rejects_fail_the_installation(key, value):
+    with pytest.raises(HelmError, match=rf"repositories\[0\].{key}"):
+        template("--set-json", f"gitOps.repositories={json.dumps([REPOSITORY | {key: value}])}")

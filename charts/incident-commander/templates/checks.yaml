@@ -76,6 +76,14 @@ Rejects invalid combinations of values that values.schema.json accepts individua
 {{- fail (printf "audit.sinks.%s has type file, so its events would be lost with the pod; set audit.volumeClaim" $name) -}}
 {{- end -}}
 {{- end -}}
+{{- range $index, $repository := (.Values.gitOps).repositories -}}
+{{- with regexFind `\.\.|/[/.]|\.lock/|^refs/` ($repository.branchPrefix | default "") -}}
+{{- fail (printf "gitOps.repositories[%d].branchPrefix has %q; use the start of a git branch name, such as hotfix/" $index .) -}}
+{{- end -}}
+{{- with without (regexFindAll `\{\w*\}` ($repository.commitMessage | default "") -1) "{title}" "{incident}" -}}
+{{- fail (printf "gitOps.repositories[%d].commitMessage has %s; the only placeholders are {title} and {incident}" $index (first .)) -}}
+{{- end -}}
+{{- end -}}
 {{- if and (.Values.memory).store (.Values.memory).volumeClaim -}}
 {{- fail "memory.store and memory.volumeClaim are both set; choose one" -}}
 {{- end -}}
