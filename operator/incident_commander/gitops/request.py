@@ -8,9 +8,11 @@ from urllib.parse import quote
 
 from incident_commander.api.gitops import PlannedChange, SourceCommit
 from incident_commander.api.incident import Attempt, Incident, StepOutcome
+from incident_commander.api.plan import Plan
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.gitops._wording import describe_patch
 from incident_commander.gitops.change import RepositoryChange
+from incident_commander.gitops.plans import list_git_steps
 from incident_commander.ports.forge import Commit, Forge, PullRequest
 
 _MAX_CITATIONS = 6
@@ -54,7 +56,7 @@ def describe_request(
     parts = [f"Proposed fix for Incident {f'[{name}]({_quote_url(link)})' if link else name}."]
     parts += _describe_state(incident, change, attempt)
     parts += [f"**Warning:** {_escape(warning)}" for warning in change.warnings]
-    parts += ["### Change", *_describe_change(change)]
+    parts += ["### Change", *_describe_steps(plan), *_describe_change(change)]
     hypothesis = next((h for h in incident.status.hypotheses if h.cause is plan.cause), None)
     parts += ["### Cause", plan.cause + (f": {_escape(hypothesis.summary)}" if hypothesis else "")]
     if hypothesis and (cited := hypothesis.evidence[:_MAX_CITATIONS]):
@@ -83,13 +85,22 @@ def _describe_state(incident: Incident, change: PlannedChange, attempt: Attempt 
         yield f"{_quote(str(change.manual_sync))} has no automated sync: **sync it manually after the merge.**"
 
 
+def _describe_steps(plan: Plan) -> Iterator[str]:
+    for step in list_git_steps(plan):
+        if step.summary:
+            yield _escape(f"{step.summary[0].upper()}{step.summary[1:]}.")
+
+
 def _describe_change(change: PlannedChange) -> Iterator[str]:
     if commit := change.reverts:
-        yield f"Reverts these lines of commit {commit.sha} by {_escape(commit.author)} ({_escape(commit.subject)}):"
+        yield f"Reverts these lines of commit {commit.sha} ({_escape(commit.subject)}) by {_escape(commit.author)}:"
     yield "```diff\n" + _disarm(change.diff.replace("`", "'")) + "\n```"
-    for heading, entries in (("objects", change.other_changes), ("environments", change.environments)):
+    for heading, entries in (
+        ("The merge also changes", change.other_changes),
+        ("These environments also read an edited file and may change", change.environments),
+    ):
         if entries:
-            yield f"**The merge also affects these {heading}:**"
+            yield f"**{heading}:**"
             yield "\n".join(f"- {_escape(entry)}" for entry in entries)
 
 

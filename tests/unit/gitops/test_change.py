@@ -374,6 +374,13 @@ async def test_untrusted_text_in_a_request_is_redacted_and_inert():
     assert not re.search("@|<|/merge", re.sub(r"```[^`]+```|`[^`\n]+`", "", body))
 
 
+async def test_a_request_names_the_setting_that_its_diff_changes():
+    fix = SimpleNamespace(cause=Cause.BAD_COMMAND, object=RAISE.target, steps=[RAISE], digest="sha256:0")
+    incident = SimpleNamespace(key="shop/web-1", status=SimpleNamespace(plan=fix, hypotheses=[]))
+    _, body = describe_request(incident, await Site({"prod/web.yaml": PATCH}).compute(RAISE))
+    assert re.search("memory.*256Mi", body.partition("```diff")[0])
+
+
 async def test_an_application_in_another_cluster_is_mapped_for_its_namespace_only():
     site = Site(RELEASE)
     forges = SimpleNamespace(connect=lambda *_: site.forge)
