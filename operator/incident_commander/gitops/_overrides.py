@@ -70,7 +70,8 @@ async def iter_patches(
     """Yield the tree with a field set in the object's own manifest or patch, and then in a new Kustomize patch."""
     root = Node("", (), build.find(target))
     body = _shape(root, change.keys, change.new)
-    edits = [(node, body) for node in await _find_documents(build, target)]
+    documents = sorted(await _find_documents(build, target), key=lambda node: _rank_patch(node, change.keys))
+    edits = [(node, body) for node in documents]
     edits += await _list_new_patches(build, target, body)
     # Kustomize replaces the lists of a custom resource instead of merging them, so that needs a JSON patch.
     keys = root.get(*change.keys).keys
@@ -79,6 +80,13 @@ async def iter_patches(
     edits += await _list_new_patches(build, target, [operation])
     async for edited in _apply(build.tree, edits, readers):
         yield edited
+
+
+def _rank_patch(patch: Node, keys: Keys) -> tuple[bool, bool, int]:
+    """Prefer a patch with related settings. Avoid one with the image, which a promotion copies or overwrites."""
+    missing = sum(patch.get(*keys[: index + 1]).value is None for index in range(len(keys)))
+    has_image = any(path[-1] == "image" for path in flatten_object(patch.value))
+    return patch.get(*keys[:-2]).value is None, has_image, missing
 
 
 async def _apply(tree: Tree, edits: list[tuple[Node, Any]], readers: Readers) -> AsyncIterator[Tree]:
