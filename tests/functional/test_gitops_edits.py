@@ -3,6 +3,8 @@
 import io
 import tarfile
 import textwrap
+from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 import yaml
@@ -10,12 +12,17 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 
 from incident_commander.adapters._renderer.local import LocalRenderer
+from incident_commander.adapters.forges import HttpForges
+from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
 from incident_commander.gitops._dry_run import check_editable
-from incident_commander.gitops.culprit import find_culprit
-from incident_commander.gitops.source import HELM_RELEASE, resolve_source
+from incident_commander.gitops.culprit import find_culprit, retains_fault
+from incident_commander.gitops.repositories import Repository
+from incident_commander.gitops.source import HELM_RELEASE, KUSTOMIZATION, resolve_source
 from incident_commander.ports._renderer import KustomizeRequest
+from incident_rehearsal.clock import VirtualClock
+from tests.gitea import run_gitea
 from tests.unit.actions.workloads import container, plan, replica_set, template, workload
 from tests.unit.gitops import test_change
 from tests.unit.gitops.test_change import (
@@ -480,3 +487,106 @@ async def test_a_failed_build_does_not_quote_a_secret(create, files):
     with pytest.raises(Refusal) as refused:
         await create(files).compute(RAISE)
     assert "swordfish" not in str(refused.value)
+
+
+@slow
+async def test_a_limit_joins_the_patch_that_configures_the_container(create):
+    header, container = WEB.partition("  template:")[0], WEB.partition("          image:")[0]
+    patches = {
+        "prod/replicas.yaml": header,
+        "prod/version.yaml": f"{container}          image: web:2\n",
+        "prod/web.yaml": f"{container}          args: [a, b]\n«{textwrap.indent(OVERRIDE, ' ' * 10)}|»",
+        KUSTOMIZE: OVERLAY + "patches: [{path: replicas.yaml}, {path: version.yaml}, {path: web.yaml}]",
+    }
+    await create(BASE | STAGING | patches).check_fix(RAISE)
+
+
+SECRET_REFS = [{"kind": "Secret", "name": "values"}]
+LOOKUP = '{{ $_ := (lookup "v1" "Secret" "shop" "db").data.password }}'
+TAGGED = WEB.replace("web:2", "{{ .Values.image.repository }}:{{ .Values.image.tag }}")
+IMAGE = {"repository": "web", "tag": "«1|2»"}
+
+
+def declare_release(create, files, spec, **kustomization):
+    """Return a site with a HelmRelease that no other environment shares."""
+    spec = {"chart": {"spec": {"chart": "chart", "sourceRef": FLUX[1]["sourceRef"]}}} | spec
+    release = HELM_RELEASE.body(metadata={"name": "web", "namespace": "shop"}, spec=spec)
+    site = create(files | {"prod/web.yaml": yaml.safe_dump(release, allow_unicode=True)})
+    live = yaml.safe_load(site.bad["prod/web.yaml"])["spec"]
+    site.use_flux((HELM_RELEASE, live), (KUSTOMIZATION, FLUX[1] | kustomization))
+    return site
+
+
+@slow
+@pytest.mark.parametrize(
+    ("template", "origin"),
+    [
+        (TAGGED + '{{ $_ := required "no password" .Values.password }}', "valuesFrom"),
+        ("{{ if .Values.enabled }}\n" + TAGGED + "{{ end }}", "valuesFrom"),
+        (TAGGED.replace("image.repository", 'name | default "other"'), "valuesFrom"),
+        (TAGGED + "{{ $_ := mustFromJson .Values.settings }}", "substituteFrom"),
+        (TAGGED + LOOKUP, "lookup"),
+    ],
+    ids=["required", "condition", "image name", "variable", "lookup"],
+)
+async def test_a_chart_that_needs_cluster_values_gives_an_unproven_edit(create, template, origin):
+    files, refs = chart(at="chart") | {"chart/templates/web.yaml": template}, {origin: SECRET_REFS}
+    spec = {"values": {"image": IMAGE, "settings": "${SETTINGS}"}, "valuesFrom": refs.get("valuesFrom", [])}
+    site = declare_release(create, files, spec, postBuild={"substituteFrom": refs.get("substituteFrom", [])})
+    change = await site.check_fix(ROLLBACK)
+    assert (change.is_rendered, change.culprit.sha) == (False, site.culprit)
+    assert all(word in change.warnings[0] for word in ("unproven", "Secret"))
+    source = await resolve_source(site, site.web)
+    hold = SimpleNamespace(revision=site.culprit, fixed_fields=change.fixed_fields, cause=Cause.BAD_COMMAND)
+    for commit, is_faulty in (({"README": "new"}, True), (site.good, False)):
+        source = replace(source, fetched=site.push(commit))
+        assert await retains_fault(site.forge, source, [site.web], hold, tools=site.tools) == is_faulty
+
+
+@slow
+async def test_cluster_values_excuse_neither_drift_nor_a_broken_branch(create):
+    files = chart(at="chart") | {"chart/templates/web.yaml": TAGGED}
+    site = declare_release(create, files, {"values": {"image": IMAGE}, "valuesFrom": SECRET_REFS})
+    assert await site.get_reason(roll_back({"image": "web:1"}, {"image": "web:3"})) == "SourceAmbiguous"
+    site.push({"chart/templates/new.yaml": "{{ broken"})
+    assert await site.get_reason(ROLLBACK) == "SourceInvalid"
+
+
+@slow
+@pytest.mark.parametrize(("version", "ram", "step"), [("«1|2».0.0", "128Mi", ROLLBACK), ("2.x", "«256|128»Mi", RAISE)])
+async def test_a_release_from_a_helm_repository_is_rendered(charts, version, ram, step):
+    url, create = charts
+    template = {"chart": "web", "version": version, "sourceRef": {"kind": "HelmRepository", "name": "charts"}}
+    site = declare_release(create, {}, {"chart": {"spec": template}, "values": {"ram": ram}})
+    metadata = {"namespace": "shop", "name": "charts"}
+    site.objects.append({"kind": "HelmRepository", "metadata": metadata, "spec": {"url": url}})
+    change = await site.check_fix(step)
+    assert (change.is_rendered, change.warnings, change.other_changes) == (True, (), ())
+
+
+@slow
+async def test_a_revert_across_merge_commits_retains_the_other_branches(tmp_path):
+    text, site = WEB + test_change.OTHER, RenderedSite(test_change.RELEASE)
+    changes = [("replicas: 3", "replicas: 4"), ("web:2", "web:3"), ("api:2", "api:3")]
+    with run_gitea(tmp_path) as gitea:
+        team, commits = await gitea.create_repository("deploy"), []
+        await team.push({"prod/web.yaml": text}, "Add")
+        for index, (old, new) in enumerate(changes):
+            await team.call("POST", "branches", {"new_branch_name": (branch := f"change-{index}")})
+            commits.append(await team.push({"prod/web.yaml": text.replace(old, new, 1)}, new, branch))
+            await team.call("POST", "pulls", {"head": branch, "base": "main", "title": new})
+        (tmp_path / "secret").mkdir()
+        (tmp_path / "secret/token").write_text(gitea.operator_token)
+        repository = Repository(url=team.url, provider="Gitea", namespaces=["shop"], credentials="secret")
+        forges = HttpForges([repository], tmp_path, VirtualClock())
+        try:
+            site.forge = forges.connect("shop", team.url)
+            for number in (1, 2, 3):
+                await team.merge(number, "merge")
+                commits.append(await site.forge.get_head("main"))
+            site.sync["revision"] = commits[-1]
+            change = await site.compute(roll_back({}, {"image": "web:3"}))
+        finally:
+            await forges.close()
+    assert [edit.after.decode() for edit in change.edits] == [text.replace(*changes[0], 1).replace(*changes[2])]
+    assert (change.culprit.sha, change.other_changes) == (commits[4], ())

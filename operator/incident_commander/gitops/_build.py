@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import reduce
 
 from incident_commander.errors import ForgeUnavailable, Refusal
 from incident_commander.evidence.kube import fields
-from incident_commander.gitops._inputs import Inputs, find_kustomization, relate
+from incident_commander.gitops._inputs import Inputs, find_kustomization, is_template, list_dependencies, relate
 from incident_commander.gitops._objects import Identity, find_identity, identify, merge_values
 from incident_commander.gitops.documents import Node
 from incident_commander.gitops.source import join_path
@@ -40,8 +41,16 @@ class NotRenderable(Refusal):
         super().__init__(RenderFailure.NOT_FETCHABLE.value, message)
 
 
+class NeedsClusterValues(NotRenderable):
+    """The applied revision cannot be reproduced, and may depend on a Secret or Helm's ``lookup``."""
+
+
 class InvalidSource(Refusal):
     """A revision or a proposed edit does not build."""
+
+
+class IncompleteSource(InvalidSource):
+    """A chart does not build, possibly for lack of a value that only the cluster has."""
 
 
 @dataclass(slots=True)
@@ -116,6 +125,11 @@ class Rendering:
         """The tree together with the pinned files."""
         return replace(self.tree, files={**self.tree.files, **self.pinned}) if self.pinned else self.tree
 
+    @property
+    def has_unread_values(self) -> bool:
+        """Whether values or variables of this build, or of one that configures it, could not be read."""
+        return any(build.unread for build in self.iter_builds())
+
     def iter_builds(self) -> Iterator[Rendering]:
         """Yield this build and those that configure it."""
         yield self
@@ -180,7 +194,22 @@ class Rendering:
         """Render a chart and add its objects."""
         extra = (dump_json(self.extra_values),) if self.extra_values else ()
         probe = replace(request, values=request.values + extra)
-        self.add(await self.runner.run(await self._read_chart(request), probe, is_fresh=self.is_fresh), request)
+        files = await self._read_chart(request)
+        try:
+            self.add(await self.runner.run(files, probe, is_fresh=self.is_fresh), request)
+        except InvalidSource as error:
+            if self.has_unread_values or await self._may_call_lookup(request, files):
+                raise IncompleteSource(error.reason, str(error)) from error
+            raise
+
+    async def _may_call_lookup(self, request: HelmRequest, files: Mapping[str, bytes]) -> bool:
+        """Return True if a template calls ``lookup``, or if remote or packed templates might."""
+        if not isinstance(request.chart, str) or await list_dependencies(self.checkout, request.chart):
+            return True
+        return any(
+            path.endswith(".tgz") or (re.search(rb"\blookup\s", content) and is_template(self.checkout, path))
+            for path, content in files.items()
+        )
 
     async def read_values(self, request: HelmRequest) -> Object:
         """Return a release's values, with the defaults of packed and remote charts, by rendering one more template."""

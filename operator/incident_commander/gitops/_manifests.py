@@ -13,7 +13,14 @@ from incident_commander.api.kinds import Kind
 from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.gitops._argo_build import render_application
-from incident_commander.gitops._build import InvalidSource, NotRenderable, Rendering, Runner
+from incident_commander.gitops._build import (
+    IncompleteSource,
+    InvalidSource,
+    NeedsClusterValues,
+    NotRenderable,
+    Rendering,
+    Runner,
+)
 from incident_commander.gitops._flux_build import render_kustomization, render_release
 from incident_commander.gitops._objects import Identity, identify, list_differences
 from incident_commander.gitops.documents import Keys
@@ -75,8 +82,11 @@ class Manifests:
         self.views = (
             [replace(self.source, branch=name) for name in names] if self.source.branch in names else [self.source]
         )
-        self.source = await self._attach_parents(self.source, tree, is_applied, 0)
-        self.base = await self._render(self.source, tree)
+        try:
+            self.source = await self._attach_parents(self.source, tree, is_applied, 0)
+            self.base = await self._render(self.source, tree)
+        except IncompleteSource as error:
+            raise NeedsClusterValues(str(error)) from error
         return self.base
 
     async def _attach_parents(self, source: Source, tree: Tree, is_applied: bool, depth: int) -> Source:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from incident_commander.errors import Refusal
 from incident_commander.evidence.citing import redact_and_truncate
-from incident_commander.gitops._build import Rendering
+from incident_commander.gitops._build import NeedsClusterValues, Rendering
 from incident_commander.gitops._faults import Comparison
 from incident_commander.gitops._goal import Goal
 from incident_commander.gitops._manifests import Differences, Manifests, Tools
@@ -18,6 +18,7 @@ from incident_commander.gitops._readers import Readers
 from incident_commander.gitops._reverts import find_revert
 from incident_commander.gitops._text_edits import write_text
 from incident_commander.gitops.editable import require_unencrypted
+from incident_commander.gitops.layers import split_image
 from incident_commander.gitops.scalars import FieldChange, flatten_object
 from incident_commander.gitops.source import Source
 from incident_commander.gitops.tree import Tree
@@ -98,6 +99,8 @@ async def _check_applied(manifests: Manifests, head: Rendering, intent: Intent) 
     """Return the changes that belong in git, after checking that the branch renders their live values."""
     target, applied = identify(intent.obj), manifests.base
     if not (rendered := flatten_object(applied.find(target))):
+        if applied.has_unread_values:
+            raise NeedsClusterValues(f"{target} is not rendered without the values that could not be read")
         raise Refusal("SourceUnknown", f"no manifest in {manifests.source.path or '.'} declares {target}")
     if target in applied.duplicates:
         raise Refusal("SourceAmbiguous", f"{target} is declared more than once")
@@ -111,12 +114,20 @@ async def _check_applied(manifests: Manifests, head: Rendering, intent: Intent) 
         # A label or annotation may depend on a lookup, or come from another controller.
         is_incidental = is_metadata(change.keys) or manifests.is_random(target, change.keys)
         if change not in changes and not (changes and is_incidental):
+            if applied.has_unread_values and _is_partly_rendered(change, str(rendered.get(change.keys))):
+                raise NeedsClusterValues(f"{change} of {target} may depend on a value that could not be read")
             raise Refusal(
                 "SourceAmbiguous",
                 f"{change} of {target} differs from what revision {manifests.source.revision[:7]} renders: it was"
                 " changed in the cluster, or comes from a value outside the repository",
             )
     return changes
+
+
+def _is_partly_rendered(change: FieldChange, rendered: str) -> bool:
+    """Return True if a value still has a variable, or is an image that differs from the live one only in its name."""
+    is_image = change.keys[-1] == "image"
+    return "${" in rendered or (is_image and split_image(rendered)[1:] == split_image(str(change.old))[1:])
 
 
 async def _revert(goal: Goal, readers: Readers) -> tuple[Commit | None, Rendering]:

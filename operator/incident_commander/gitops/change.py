@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from incident_commander.actions.write import RESTORING_ACTIONS
 from incident_commander.api.plan import Step
 from incident_commander.errors import ForgeRefused, Refusal
-from incident_commander.gitops._build import NotRenderable
+from incident_commander.gitops._build import NeedsClusterValues, NotRenderable
 from incident_commander.gitops._manifests import Tools
 from incident_commander.gitops._matched_change import edit_by_matching
 from incident_commander.gitops._rendered_change import Intent, edit_by_rendering
@@ -85,7 +85,7 @@ async def compute_change(
 async def translate_intents(
     forge: Forge, source: Source, intents: Sequence[Intent], healthy: str, tools: Tools | None
 ) -> RepositoryChange:
-    """Find the edits by rendering, or by name if there is no renderer or a chart cannot be fetched."""
+    """Find the edits by rendering, or by name if the renderer, a chart or its values are unavailable."""
     branch = source.branch or await forge.get_default_branch()
     revision = await forge.get_head(branch)
     if revision is None:
@@ -105,6 +105,8 @@ async def translate_intents(
             except Refusal as refusal:
                 raise Refusal(refusal.reason, f"{refusal}; the source was not rendered: {obstacle}") from refusal
             cause = "a chart or base cannot be fetched" if tools.renderer else "no renderer is installed"
+            if isinstance(obstacle, NeedsClusterValues):
+                cause = "the deployed revision could not be reproduced; it may need values from a Secret or lookup"
             draft.warnings.insert(0, _UNPROVEN_WARNING.format(cause))
     edits = await head.list_edits(draft.tree, head.list_changed(draft.tree))
     if not edits:
