@@ -281,7 +281,7 @@ detector:
 agents:
   # -- Number of replicas per agent, with leader election. The quorum is four of the six agents, so voting tolerates an unavailable agent.
   replicas: 1
-  # -- Let the resolution and verification agents read container logs, like the diagnosis agent, and let the executor record the logs of custom fixes. If false, a plan needs approval when it rests on logs or when one of these three agents does not vote for it.
+  # -- Let the resolution and verification agents read container logs, like the diagnosis agent. If false, a plan needs approval when it rests on logs or when one of these three agents does not vote for it.
   crossCheckLogs: true
   # -- Resource requests and limits per agent.
   resources:

@@ -29,7 +29,3 @@ subjects:
   - kind: ServiceAccount
     name: agent-verification
     namespace: incident-commander
-  # Record the end of a custom fix's log.
-  - kind: ServiceAccount
-    name: executor
-    namespace: incident-commander

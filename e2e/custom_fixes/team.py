@@ -61,6 +61,10 @@ class Team:
             },
         }
         await api.apply([account, template, runbook, policy])
+        await self.kubectl("create", "role", "fix-logs", "--verb=get", "--resource=pods/log")
+        await self.kubectl(
+            "create", "rolebinding", "fix-logs", "--role=fix-logs", "--serviceaccount=incident-commander:executor"
+        )
 
     async def kubectl(self, *arguments: str) -> str:
         """Run kubectl, with the `incident` plugin, in the team's namespace."""

@@ -159,9 +159,7 @@ class TestReading:
         self, installed_cluster: Installed, who: str
     ) -> None:
         client = installed_cluster.service_account(who)
-        assert client.may("get", "pods/log") is (
-            who in ("agent-diagnosis", "agent-resolution", "agent-verification", "executor")
-        )
+        assert client.may("get", "pods/log") is (who in ("agent-diagnosis", "agent-resolution", "agent-verification"))
         assert client.may("list", "configmaps") is (who in AGENTS)
 
     @pytest.mark.parametrize("who", ["coordinator", "executor"])

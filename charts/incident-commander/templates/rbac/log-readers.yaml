@@ -30,10 +30,4 @@ subjects:
   - kind: ServiceAccount
     name: agent-verification
     namespace: {{ .Release.Namespace }}
-  {{- if (.Values.actions).RunJob }}
-  # Record the end of a custom fix's log.
-  - kind: ServiceAccount
-    name: executor
-    namespace: {{ .Release.Namespace }}
-  {{- end }}
 {{- end }}
