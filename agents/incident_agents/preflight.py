@@ -214,7 +214,9 @@ class RulebookReader:
             reads[key] = asyncio.ensure_future(read())
         return reads[key]
 
-    async def read(self, incident: Incident, targets: Iterable[TargetRef], now: datetime) -> Rulebook:
+    async def read(
+        self, incident: Incident, targets: Iterable[TargetRef], now: datetime, *, with_job_templates: bool = False
+    ) -> Rulebook:
         """Read the guard inputs for the targets. May raise ``ClusterError``."""
         if incident.status.phase not in (Phase.DIAGNOSING, Phase.PLANNING):
             incident = apply_plan_target(incident, incident.status.plan)
@@ -227,18 +229,27 @@ class RulebookReader:
         # The proposer and the executor read every pod, and the executor refuses a blast radius that omits a caller.
         plan = incident.status.plan
         is_vote = incident.status.phase is Phase.VOTING and plan is not None and plan.blast_radius is not None
+        with_job_templates = with_job_templates or bool(plan and plan.job)
 
         def read_target(ref: TargetRef) -> Awaitable[Situation]:
             is_listed = self._custom_fields.has_kind(ref)
             return read_situation(
-                cluster, ref, self._changes, with_config=with_config, trust_templates=is_vote, with_custom=is_listed
+                cluster,
+                ref,
+                self._changes,
+                with_config=with_config,
+                trust_templates=is_vote,
+                with_custom=is_listed,
+                with_job_templates=with_job_templates,
             )
 
         policies, situations, namespaces = await asyncio.gather(
             self._read_once(incident, "policies", partial(read_policies, cluster)),
             _gather_existing(
                 {
-                    n: self._read_once(incident, n, partial(_try_read_situation, read_target, ref))
+                    n: self._read_once(
+                        incident, f"{n} {with_job_templates}", partial(_try_read_situation, read_target, ref)
+                    )
                     for n, ref in refs.items()
                 }
             ),
@@ -320,9 +331,12 @@ class RulebookReader:
         ]
         runbooks = [runbook for runbook in runbooks if runbook not in disabled]
         refs = list_targets(incident, hypotheses, runbooks, tried)
-        rulebook = await self.read(incident, refs, now)
+        matched = match_runbooks(incident, hypotheses, runbooks, tried)
+        has_template = any(step.runs_template for _, runbook in matched for step in runbook.spec.steps)
+        read = partial(self.read, incident, now=now, with_job_templates=has_template)
+        rulebook = await read(refs)
         if pods := list_drained_pods(incident, hypotheses, runbooks, tried, rulebook.situations):
-            rulebook = await self.read(incident, [*refs, *pods], now)
+            rulebook = await read([*refs, *pods])
         derive = partial(
             derive_candidates,
             incident=incident,
@@ -334,7 +348,7 @@ class RulebookReader:
         )
         derived = derive(situations=rulebook.situations, check=rulebook.refuse)
         if derived.plans and (stuck := list_stuck_pods(derived.plans[0], rulebook.situations)):
-            rulebook = await self.read(incident, [*refs, *pods, *map(build_target_ref, stuck)], now)
+            rulebook = await read([*refs, *pods, *map(build_target_ref, stuck)])
             derived = derive(situations=rulebook.situations, check=rulebook.refuse)
         names = dict.fromkeys(
             runbook.metadata.name for _, runbook in match_runbooks(incident, hypotheses, disabled, tried)

@@ -73,6 +73,7 @@ async def read_situation(
     with_callers: bool = True,
     trust_templates: bool = False,
     with_custom: bool = False,
+    with_job_templates: bool = False,
 ) -> Situation:
     """Read the target and its related objects. ``changes`` is the change journal, if there is one.
 
@@ -110,7 +111,7 @@ async def read_situation(
     if target.kind == "PersistentVolumeClaim":
         requests[kinds.STORAGE_CLASS] = _read_storage_class(cluster, obj)
     if namespace is not None and kind.namespaced:
-        requests |= _request_namespaced_objects(cluster, target)
+        requests |= _request_namespaced_objects(cluster, target, with_job_templates)
     responses = await _run_requests(cluster, requests.values())
     ancestors = await _read_owners(cluster, obj)
     related = {requested.resource: items for requested, items in zip(requests, responses, strict=True)}
@@ -314,13 +315,15 @@ async def _run_requests(cluster: Cluster, requests: Collection[_ListRequest]) ->
             request.close()  # requests after a failed one were never awaited
 
 
-def _request_namespaced_objects(cluster: Cluster, target: TargetRef) -> dict[Kind, _ListRequest]:
+def _request_namespaced_objects(
+    cluster: Cluster, target: TargetRef, with_job_templates: bool
+) -> dict[Kind, _ListRequest]:
     """Request the autoscalers, disruption budgets and Job templates that may apply to the target."""
     requests: dict[Kind, _ListRequest] = {}
     if target.kind in _SCALABLE:
         requests[kinds.HORIZONTAL_POD_AUTOSCALER] = _read_autoscalers(cluster, target)
     requests[kinds.POD_DISRUPTION_BUDGET] = cluster.list(kinds.POD_DISRUPTION_BUDGET, target.namespace)
-    if target.kind in (*_HISTORY, "Pod"):
+    if with_job_templates and target.kind in (*_HISTORY, "Pod"):
         requests[kinds.CRON_JOB] = _read_job_templates(cluster, target.namespace)
     return requests
 

@@ -69,7 +69,14 @@ async def read_target_context(
     steps = incident.status.plan.steps if incident.status.plan is not None else []
     is_custom = any(step.action is ActionName.SET_FIELD and step.target == target for step in steps)
     try:
-        situation = await read_situation(cluster, target, history, with_config=with_config, with_custom=is_custom)
+        situation = await read_situation(
+            cluster,
+            target,
+            history,
+            with_config=with_config,
+            with_custom=is_custom,
+            with_job_templates=any(step.job for step in steps),
+        )
     except Forbidden as error:
         if not is_custom:
             raise

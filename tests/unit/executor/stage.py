@@ -101,7 +101,7 @@ class Stage:
         self.world.clock.advance_to(self.world.clock.now() + timedelta(seconds=seconds))
 
     async def plan(self) -> Plan:
-        situation = await read_situation(self.admin, self.target)
+        situation = await read_situation(self.admin, self.target, with_job_templates=True)
         policy = RemediationPolicy.model_validate(await self.admin.get(kinds.REMEDIATION_POLICY, None, "p"))
         now = self.world.clock.now()
         step = CATALOGUE[self.action].plan(

@@ -219,3 +219,11 @@ async def test_an_alert_that_prometheus_did_not_confirm_runs_nothing() -> None:
     await site.status(plan=None)
     await site.certify(plan)
     assert ((await site.run()).reason, site.started) == ("RunbookDiffers", [])
+
+
+async def test_a_built_in_fix_lists_no_templates() -> None:
+    stage = Stage()
+    await stage.prepare()
+    stage.world.faults.inject(lambda: AssertionError("listed CronJobs"), resource=kinds.CRON_JOB.resource)
+    await stage.executor().reconcile("shop", stage.inc)
+    assert (await stage.attempt()).outcome is StepOutcome.APPLIED

@@ -147,7 +147,7 @@ async def _derive_plan(
     refs = list_targets(incident, hypotheses, [runbook], ())
     listed = assume_listed((ref, step.parameters) for ref in refs for step in runbook.spec.steps)
     reader = RulebookReader(cluster, request.operator_namespace, changes=changes, custom_fields=listed)
-    rulebook = await reader.read(incident, refs, now)
+    rulebook = await reader.read(incident, refs, now, with_job_templates=True)
     if pods := list_drained_pods(incident, hypotheses, [runbook], (), rulebook.situations):
         rulebook = await reader.read(incident, [*refs, *pods], now)
     candidates = derive_candidates(
