@@ -70,6 +70,7 @@ async def test_the_symptom_decides_the_verdict_of_a_job_that_succeeded(after_fix
 async def test_a_failed_precondition_is_reported():
     status = await Database().leak(3)
     assert (status.outcome, [r.reason for r in status.rejected_plans]) == ("Escalated", ["PreconditionFailed"])
+    assert "precondition idle" in status.message
 
 
 async def test_an_exporters_alert_uses_the_default_target_and_its_policy():
@@ -128,3 +129,28 @@ async def test_a_diagnosed_cause_is_fixed_first_unless_the_priority_is_higher(pr
     status = await database.leak()
     assert (status.phase, status.action) == (Phase.AWAITING_APPROVAL, action), status.message
     assert status.cause != "Unknown"
+
+
+@pytest.mark.parametrize(("sessions", "runs"), [(3, []), (9, ["orders"])])
+async def test_the_symptom_is_checked_while_the_executor_waits(sessions, runs):
+    database = Database()
+    status = await database.leak()
+    database.system.engine.stop("executor")
+    approval = {"approver": "ana", "decision": "Approve", "planDigest": status.plan.digest}
+    database.decide(database.incident(), approval=approval)
+    await database.wait(10)
+    assert database.incident().status.phase is Phase.EXECUTING
+    database.sessions = sessions
+    await database.wait(60)
+    database.system.engine.start("executor")
+    await database.wait(30)
+    assert database.runs == runs
+    assert runs or "precondition idle" in database.incident().status.message
+
+
+@pytest.mark.parametrize(("alert", "phase"), [("IdleSessions", "AwaitingApproval"), ("Other", "Escalated")])
+async def test_a_silent_proposer_is_replaced_if_a_runbook_names_the_alert(alert, phase):
+    database = Database(manifests=MANIFESTS.replace("IdleSessions", alert))
+    database.system.engine.stop("resolution")
+    status = await database.leak()
+    assert (status.phase, status.proposer == "verification") == (phase, alert == "IdleSessions"), status.message

@@ -1,5 +1,6 @@
 """A custom fix's Jobs, as the coordinator follows them and as users see them."""
 
+import pytest
 from rich.console import Console, Group
 
 from incident_commander.api import kinds
@@ -21,10 +22,10 @@ LOG = "[red]ended <b>3</b> sessions"
 
 
 class Reversible(Database):
-    def __init__(self, after_fix=0, seconds=2.0, code=0):
+    def __init__(self, after_fix=0, seconds=2.0, code=0, **spec):
         manifests = MANIFESTS.replace("      target:", "      check: [ping]\n      undo: [restore]\n      target:")
         manifests = manifests.replace("      template:\n", "      activeDeadlineSeconds: 900\n      template:\n")
-        super().__init__(after_fix, manifests)
+        super().__init__(after_fix, manifests, **spec)
         self.fix = Behaviour(exit_after=seconds, exit=Exit(code, (LOG,)))
 
     def _run_job(self, container):
@@ -88,3 +89,18 @@ async def test_a_killed_job_escalates_and_is_shown_and_scored():
         .actions
     )
     assert (row.action, row.readiness) == ("RunJob (end-sessions)", "NotSupported")
+
+
+@pytest.mark.parametrize("checks_health", [True, False])
+async def test_an_alert_with_other_label_values_does_not_undo_a_fix(checks_health):
+    database = Reversible(verification={"windowSeconds": 300, "workloadHealthy": checks_health})
+    labels = database.labels | {"db": "users"}
+    database.world.prometheus.exporters["other"] = lambda: [
+        ("idle_sessions", labels, 9.0 if database.sessions or database.runs else 0.0)
+    ]
+    await database.wait(300)
+    status = await database.leak()
+    if status.plan.job.variables["DB"] == "users":
+        labels["db"], database.labels["db"] = "orders", "users"
+    status = await database.approve()
+    assert (database.runs, status.phase) == (["ping", "end-idle"], "Escalated"), status.message

@@ -107,6 +107,8 @@ def _decide(view: View) -> Transition:
         return gitops.verify_resume(view) or draft.build()
     if phase is not Phase.PENDING and (ended := _finish_if_obsolete(view, draft)) is not None:
         return ended
+    if phase is Phase.EXECUTING and view.stale:
+        return vote.replace_stale_plan(view, draft, view.stale)
     return _PHASE_HANDLERS[phase](view)
 
 

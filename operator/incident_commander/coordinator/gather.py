@@ -27,6 +27,7 @@ from incident_commander.coordinator._failure.tracking import add_symptoms, is_fa
 from incident_commander.coordinator.cascades import Topologies, read_effect
 from incident_commander.coordinator.failures import Audience
 from incident_commander.coordinator.measurement import observe, observe_undo
+from incident_commander.coordinator.phases.execution import current_attempt
 from incident_commander.coordinator.phases.gitops import RESUME_CHECKS, find_unverified_resume, follow_escalation
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
@@ -38,9 +39,10 @@ from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
 from incident_commander.intake.cascade import Effect
-from incident_commander.planning._symptoms import apply_plan_target
+from incident_commander.planning._symptoms import apply_plan_target, list_matching_alerts
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.recompute import confirm_step, describe_changed_field
+from incident_commander.planning.runbooks import parse_runbooks
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification._preconditions import require_symptom
 from incident_commander.verification.cause import is_cause_check_requested
@@ -76,6 +78,8 @@ class CoordinatorContext:
 async def gather_view(context: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]) -> View:
     """Read the inputs that ``decide`` needs in the current phase. Raises ``ClusterError``."""
     view = await add_symptoms(context.cluster, await _gather_for_phase(context, incident, earlier))
+    if await _is_symptom_proposal_overdue(context.cluster, view):
+        view = replace(view, has_symptom_runbook=True)
     if not is_forecast_followed(incident):
         return view
     if incident.status.phase.terminal:
@@ -84,6 +88,15 @@ async def gather_view(context: CoordinatorContext, incident: Incident, earlier: 
     namespace = context.settings.operator_namespace
     runway = await read_runway(context.cluster, context.metrics, context.clock, incident, namespace)
     return replace(view, runway=runway, superseded_by=await find_early_warning(context.cluster, incident))
+
+
+async def _is_symptom_proposal_overdue(cluster: Cluster, view: View) -> bool:
+    """Return True if a proposal is overdue for a Runbook that needs no cause."""
+    incident = view.incident
+    if incident.status.phase is not Phase.DIAGNOSING or not view.overdue or view.proposal or not incident.spec.alerts:
+        return False
+    runbooks, _ = parse_runbooks(await cluster.list(kinds.RUNBOOK))
+    return any(not runbook.spec.match.causes and list_matching_alerts(incident, runbook) for runbook in runbooks)
 
 
 async def _gather_for_phase(
@@ -124,7 +137,7 @@ async def _gather_for_phase(
     stale = ""
     if phase is Phase.AWAITING_APPROVAL and state not in (TargetState.MISSING, TargetState.REPLACED):
         state, stale = await _check_plan_targets(context.cluster, incident, state)
-        stale = stale or await _recheck_symptom(context, incident)
+    stale = stale or await _recheck_symptom(context, incident)
     cited, violations, policy, observation = await asyncio.gather(
         _read_cited_objects(context.cluster, incident, agents),
         _find_catalogue_violations(context.cluster, incident, statements, obj),
@@ -268,9 +281,15 @@ async def _read_plan_policy(
 
 
 async def _recheck_symptom(context: CoordinatorContext, incident: Incident) -> str:
-    """Return why the symptom of a plan that was just approved is no longer confirmed, or an empty string."""
+    """Return why the symptom of an approved plan that has not started is no longer confirmed, if so."""
     plan, approval = incident.status.plan, incident.spec.approval
-    if plan and plan.symptom and approval and (approval.plan_digest, approval.decision) == (plan.digest, "Approve"):
+    if plan is None or plan.symptom is None:
+        return ""
+    phase = incident.status.phase
+    is_approved = approval and (approval.plan_digest, approval.decision) == (plan.digest, "Approve")
+    if (phase is Phase.AWAITING_APPROVAL and is_approved) or (
+        phase is Phase.EXECUTING and not current_attempt(incident)
+    ):
         try:
             await require_symptom(context.metrics, plan.symptom, context.clock.now())
         except Refusal as refusal:
@@ -356,7 +375,9 @@ async def _find_catalogue_violations(
         if step.action is ActionName.REVERT_CHANGE:
             continue  # derived from the change journals, which voters and the executor read
         try:
-            situation = await read_situation(cluster, step.target, with_callers=False)
+            situation = await read_situation(
+                cluster, step.target, with_callers=False, with_job_templates="template" in step.parameters
+            )
             confirm_step(proposal.plans[0], step, situation, bounds)
         except NotFound:
             continue

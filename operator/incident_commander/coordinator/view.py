@@ -82,7 +82,7 @@ class View:
     policy: RemediationPolicy | None = None
     target: TargetState = TargetState.UNKNOWN
     stale: str = ""
-    """How the plan's objects changed while it awaited approval; empty if they did not."""
+    """How the plan's objects or symptom changed before its execution; empty if they did not."""
     observation: Observation | None = None
     runway: Runway | None = None
     """The coordinator's own forecast for a predicted Incident."""
@@ -103,6 +103,8 @@ class View:
     target_object: Object | None = None
     symptoms: Symptoms | None = None
     """The target's present failure; read only while the Incident could hide a new one."""
+    has_symptom_runbook: bool = False
+    """True if a Runbook without causes names one of the alerts; read only once a proposal is overdue."""
 
     @property
     def mode(self) -> Mode:

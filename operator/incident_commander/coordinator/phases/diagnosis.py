@@ -98,7 +98,7 @@ def diagnose(view: View) -> Transition:
         return ended
     alerts = view.incident.spec.alerts
     no_data = bool(alerts) and view.incident.spec.target_ref is None and not any(map(is_measured, alerts))
-    if has_cause and not no_data:
+    if (has_cause or has_symptom_fix or view.has_symptom_runbook) and not no_data:
         remaining = _get_planning_seconds_left(view)
         if (replaced := replace_failed_proposer(view, timed_out=remaining <= 0)) is not None:
             return replaced
@@ -138,11 +138,12 @@ def _has_symptom_fix(view: View) -> bool:
 
 
 def _escalate_unknown(view: View, draft: Draft, summary: str) -> Transition:
+    message = f"no cause was identified with enough confidence for an automatic fix: {summary}"
     if view.proposal is not None and view.proposal.provisional:
+        message = f"the custom fix was not started ({truncate_middle(view.proposal.message, 400)}), and {message}"
         draft.set(rejected_plans=view.proposal.rejected)
         _record_rejected_plans(draft, view.proposal.message)
     step = suggest_next_step(draft.fields.get("hypotheses", draft.incident.status.hypotheses))
-    message = f"no cause was identified with enough confidence for an automatic fix: {summary}"
     message = truncate_middle(message, max(_MAX_MESSAGE_LENGTH // 2, _MAX_MESSAGE_LENGTH - len(step)))
     return escalate(draft, Reason.CAUSE_UNKNOWN, f"{message.rstrip('.')}. {step}" if step else message)
 

@@ -116,6 +116,8 @@ def _await_executor(view: View, draft: Draft, guard: GuardResult | None) -> Tran
     until = view.incident.status.execution.waiting_until
     if guard is not None and guard.reason == Reason.CLAIMED and until is not None and until > view.now:
         report_blocking_claim(draft, guard.message)
+    if (plan := view.incident.status.plan) and plan.symptom:
+        return draft.build(view.until_deadline(view.settings.look_seconds))
     return draft.build(view.until_deadline())
 
 

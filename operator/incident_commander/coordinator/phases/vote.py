@@ -320,7 +320,7 @@ def await_approval(view: View) -> Transition:
     if status.plan is not None and view.mode is Mode.OBSERVE:
         return _recommend(view, draft, status.plan)  # A stricter policy applies immediately.
     if stale := view.stale or _find_policy_conflict(view):
-        return _replan(view, draft, stale)
+        return replace_stale_plan(view, draft, stale)
     if approval is None or approval.plan_digest != digest:
         return draft.build(view.until_deadline(view.settings.look_seconds))
     if status.approval is not None:
@@ -372,8 +372,8 @@ def _find_policy_conflict(view: View) -> str:
     return ""
 
 
-def _replan(view: View, draft: Draft, stale: str) -> Transition:
-    """Discard a plan that went stale while awaiting approval, and request a new one."""
+def replace_stale_plan(view: View, draft: Draft, stale: str) -> Transition:
+    """Discard a plan that went stale before its execution, and request a new one."""
     draft.set(consensus=discard_round(view, stale), approval=None)
     draft.condition(ConditionType.APPROVED, False, Reason.PLAN_STALE, stale)
     draft.record(Reason.PLAN_STALE, f"{stale}; requesting a new plan", warning=True)
