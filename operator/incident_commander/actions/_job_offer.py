@@ -85,7 +85,9 @@ def parse_offer(cron_job: Object) -> Offer:
     """Return the offer of a usable template. Raises ``Refusal`` (``InvalidTemplate``), naming the field."""
     text, path = get_offer_text(cron_job), f"metadata.annotations[{ANNOTATION_OFFER}]"
     if not 0 < len(text) <= MAX_OFFER_LENGTH:
-        raise _build_refusal(cron_job, path, f"is required, with at most {MAX_OFFER_LENGTH} characters")
+        raise _build_refusal(
+            cron_job, path, f"is required as text (offer: |), with at most {MAX_OFFER_LENGTH} characters"
+        )
     try:
         # BaseLoader yields only strings, so that `off` or `010` in a list keeps its spelling.
         offer = Offer.model_validate(yaml.BaseLoader(text).get_single_data())
@@ -127,6 +129,8 @@ def _check_template(cron_job: Object, offer: Offer, offer_path: str) -> None:
     path, containers = f"{path}.template.spec.containers", fields.items(spec, "template", "spec", "containers")
     if len(containers) != 1:
         raise _build_refusal(cron_job, path, "must have one entry; move sidecars to initContainers")
+    if not fields.text(spec, "template", "spec", "restartPolicy"):
+        raise _build_refusal(cron_job, path.replace("containers", "restartPolicy"), "set it to Never")
     parts = {f"{path}[0].{key}": value for key, value in containers[0].items()}
     for field, value in (parts | {f"{offer_path}.check": offer.check, f"{offer_path}.undo": offer.undo}).items():
         if name := next((name for name in offer.parameters if f"$({name})" in json.dumps(value, default=str)), None):

@@ -39,25 +39,38 @@ def require_field_offered(incident: Incident, runbook: Runbook | None, step: Ste
     """Raise ``Refusal`` (``NotOffered``, ``InvalidOffer``) unless the resource's owner allows this write."""
     if runbook is None:
         raise Refusal("NotOffered", f"the Runbook that would change {step.target} no longer exists")
-    name, alerts, (first, *others) = runbook.metadata.name, set(runbook.spec.match.alerts), runbook.spec.steps
-    offer = next((offer for offer in _parse_offers(resource) if offer.runbook == name), None)
     key, target = get_key(step.parameters), incident.spec.target_ref
     value = step.parameters.get("value") or str(decode(step.operations[0].value))
-    if first.name != step.name or any(other.action is not ActionName.ESCALATE for other in others):
-        problem = "must be set by the Runbook's first step, and only Escalate may follow"
-    elif step.target.namespace != incident.metadata.namespace:
+    if step.target.namespace != incident.metadata.namespace:
         problem = f"is offered only to Incidents in namespace {step.target.namespace}"
-    elif offer is None or key not in offer.parameters:
-        problem = f"is not offered to Runbook {name}; its owner must add it to the annotation {ANNOTATION_OFFER}"
-    elif not alerts or not alerts <= set(offer.alerts):
-        problem = f"is offered for {', '.join(offer.alerts)[:500]}; limit the Runbook's spec.match.alerts to these"
-    elif not fnmatchcase(target.short_ref if target else "", offer.target):
-        problem = f"is offered only to Incidents about {offer.target[:256]}"
-    elif requirement := offer.parameters[key].explain_mismatch(value):
-        problem = f"must {requirement[:300]}, not {value!r}"
     else:
-        return
-    raise Refusal("NotOffered", f"{key} of {step.target} {problem}")
+        problem = explain_unoffered_field(runbook, step, resource, value, target.short_ref if target else "")
+    if problem:
+        raise Refusal("NotOffered", f"{key} of {step.target} {problem}")
+
+
+def explain_unoffered_field(
+    runbook: Runbook, step: Step | RunbookStep, resource: Object, value: str | None, target: str | None
+) -> str:
+    """Return why the resource's offer does not cover the step, or an empty string. Raises ``Refusal``.
+
+    A ``value`` or ``target`` of None is not yet known, and is not checked.
+    """
+    name, alerts, (first, *others) = runbook.metadata.name, set(runbook.spec.match.alerts), runbook.spec.steps
+    offer, key = (
+        next((offer for offer in _parse_offers(resource) if offer.runbook == name), None),
+        get_key(step.parameters),
+    )
+    if first.name != step.name or any(other.action is not ActionName.ESCALATE for other in others):
+        return "must be set by the Runbook's first step, and only Escalate may follow"
+    if offer is None or key not in offer.parameters:
+        return f"is not offered to Runbook {name}; its owner must add it to the annotation {ANNOTATION_OFFER}"
+    if not alerts or not alerts <= set(offer.alerts):
+        return f"is offered for {', '.join(offer.alerts)[:500]}; limit the Runbook's spec.match.alerts to these"
+    if target is not None and not fnmatchcase(target, offer.target):
+        return f"is offered only to Incidents about {offer.target[:256]}"
+    requirement = "" if value is None else offer.parameters[key].explain_mismatch(value)
+    return requirement and f"must {requirement[:300]}, not {value!r}"
 
 
 def _parse_offers(resource: Object) -> list[_FieldOffer]:

@@ -87,7 +87,8 @@ def parse_runbook(document: object, source: str) -> Runbook:
         runbook = Runbook.model_validate(document)
     except ValidationError as error:
         first = error.errors()[0]
-        raise InvalidPayload(f"{source}: {_format_path(first['loc'])}", str(first["msg"])) from error
+        advice = "; put it in quotes" if first["type"] == "string_type" else ""
+        raise InvalidPayload(f"{source}: {_format_path(first['loc'])}", first["msg"] + advice) from error
     if not runbook.metadata.name:
         raise InvalidPayload(f"{source}: metadata.name", "a Runbook needs a name")
     _reject_unknown_fields(document["spec"], runbook.to_json()["spec"], f"{source}: spec")

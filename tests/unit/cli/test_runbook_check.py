@@ -45,6 +45,10 @@ def test_valid_files_need_no_cluster(check, encoding):
         ('DB: "${alert.labels.db}"', 'DB: "a b"', "parameters.DB: must match"),
         ('DB: "${alert.labels.db}"', 'DB: "${facts.pod}"', "without spec.match.causes"),
         ("DB:", "DATABASE:", "parameters.DB: is required"),
+        ("  match:", "  defaultTarget: StatefulSet/web\n  match:", "spec.defaultTarget: CronJob end-idle is offered"),
+        ("restartPolicy: Never", "", "restartPolicy: set it to Never"),
+        ("offer: |", "offer:", "as text"),
+        ('threshold: "5"', "threshold: 5", "put it in quotes"),
         ("suspend: true", "suspend: false", "spec.suspend"),
         ("runbook: end-sessions", "runbook: other", "offered to Runbook other"),
         ("kind: Runbook", "kind: [", "invalid YAML"),
@@ -92,3 +96,45 @@ def test_a_bundle_is_planned_offline(check, tmp_path, is_exported):
     ran = check("--bundle", str(bundle), "--context", "nowhere", "-o", "json", *options)
     assert ran.code == 0, ran
     assert json.loads(ran.out)["runbooks"][0]["plan"]["steps"][0]["parameters"]["DB"] == "orders"
+
+
+FIELD_MANIFESTS = (
+    MANIFESTS.partition("      action:")[0]
+    + """      action: SetField
+      resource: {apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: db}
+      parameters: {field: /spec/instances, type: Integer, value: "4"}
+---
+apiVersion: postgresql.cnpg.io/v1
+kind: Cluster
+metadata:
+  name: db
+  annotations:
+    incidentcommander.io/offer: |
+      runbook: end-sessions
+      alerts: [IdleSessions]
+      parameters: {/spec/instances: {minimum: 3, maximum: 5}}
+spec: {instances: 3}
+"""
+)
+
+
+def test_a_field_change_is_planned(check):
+    ran = check("--incident", "idle", text=FIELD_MANIFESTS, stage=Stage.of(build_incident("orders")))
+    assert (ran.code, "3 → 4" in words(ran.out)) == (0, True), ran
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "code", "expected"),
+    [
+        ('"4"', '"6"', 1, "from 3 to 5"),
+        ('"4"', '"${alert.labels.count}"', 0, "valid"),
+        ("runbook: end-sessions", "runbook: other", 1, "is not offered to Runbook end-sessions"),
+        ("[IdleSessions]", "[Other]", 1, "spec.match.alerts"),
+        ("minimum", "min", 1, "offer].parameters./spec/instances.min"),
+        ("field: /spec/instances, ", "", 1, "spec.steps[0]"),
+        ("name: db}", "name: other}", 0, "Cluster other was not checked"),
+    ],
+)
+def test_the_offer_of_a_custom_resource_is_validated(check, old, new, code, expected):
+    ran = check(text=FIELD_MANIFESTS.replace(old, new, 1))
+    assert (ran.code, expected in words(ran.out)) == (code, True), ran

@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
 from pathlib import Path
 
 from incident_commander.actions._job_offer import parse_offer
+from incident_commander.actions._set_field import get_key
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.names import DNS_SUBDOMAIN
 from incident_commander.api.runbook import Runbook, RunbookStep
@@ -15,6 +17,7 @@ from incident_commander.cli.work.failure import CommandError
 from incident_commander.cli.work.files import read_objects
 from incident_commander.errors import InvalidPayload, Refusal
 from incident_commander.evidence.kube import fields
+from incident_commander.planning._custom_resources import explain_unoffered_field
 from incident_commander.planning.fact_names import unknown_facts
 from incident_commander.planning.promql import find_invalid_queries
 from incident_commander.planning.runbooks import parse_runbook
@@ -33,18 +36,24 @@ class Manifests:
     objects: list[tuple[Path, Object]] = field(default_factory=list)
     errors: list[str] = field(default_factory=list)
 
-    def find_templates(self, step: RunbookStep) -> list[tuple[Path, Object]]:
-        """Return the CronJobs that a step names as its template."""
-        name = step.parameters.get("template")
-        return [(path, obj) for path, obj in self.objects if (obj.get("kind"), fields.name(obj)) == ("CronJob", name)]
+    def find_offered(self, step: RunbookStep) -> list[tuple[Path, Object]]:
+        """Return the CronJobs or custom resources that a step names."""
+        name = _name_offered_object(step)
+        return [(path, obj) for path, obj in self.objects if f"{obj.get('kind')} {fields.name(obj)}" == name]
 
-    def list_unchecked_templates(self, runbook: Runbook) -> list[str]:
-        """Return a note for each of the Runbook's templates that is not in the files."""
+    def list_unchecked_offers(self, runbook: Runbook) -> list[str]:
+        """Return a note for each of the Runbook's templates and resources that is not in the files."""
         return [
-            f"CronJob {step.parameters['template']} was not checked; pass its manifest too"
+            f"{name} was not checked; {'use --incident' if list_references(name) else 'pass its manifest too'}"
             for step in runbook.spec.steps
-            if step.runs_template and not self.find_templates(step)
+            if (name := _name_offered_object(step)) and not self.find_offered(step)
         ]
+
+
+def _name_offered_object(step: RunbookStep) -> str:
+    if step.resource is not None:
+        return f"{step.resource.kind} {step.resource.name}"
+    return f"CronJob {step.parameters['template']}" if step.runs_template else ""
 
 
 def load_manifests(paths: Sequence[Path]) -> Manifests:
@@ -67,7 +76,7 @@ def load_manifests(paths: Sequence[Path]) -> Manifests:
             continue
         errors = [f"{path}: {error}" for error in _iter_errors(runbook, manifests)]
         errors += _iter_template_errors(path, runbook, manifests)
-        if errors:
+        if errors := errors or list(_iter_field_errors(path, runbook, manifests)):
             manifests.errors += errors
         else:
             manifests.runbooks.append((path, runbook))
@@ -98,11 +107,25 @@ def _iter_errors(runbook: Runbook, manifests: Manifests) -> Iterator[str]:
         )
 
 
+def _iter_field_errors(path: Path, runbook: Runbook, manifests: Manifests) -> Iterator[str]:
+    """Yield each SetField step of an otherwise valid Runbook that its resource's offer does not cover."""
+    for index, step in enumerate(runbook.spec.steps):
+        for resource_path, resource in manifests.find_offered(step) if step.resource else ():
+            value = step.parameters.get("value")
+            literal = value if value and not list_references(value) else None
+            try:
+                if problem := explain_unoffered_field(runbook, step, resource, literal, runbook.spec.default_target):
+                    where = f"{path}: Runbook {runbook.metadata.name}: spec.steps[{index}]"
+                    yield f"{where}: {get_key(step.parameters)} {problem}"
+            except Refusal as refusal:
+                yield f"{resource_path}: {refusal}"
+
+
 def _iter_template_errors(path: Path, runbook: Runbook, manifests: Manifests) -> Iterator[str]:
     """Yield the errors in the Runbook's Job templates, and each use that their offers do not cover."""
     where, alerts = f"{path}: Runbook {runbook.metadata.name}", set(runbook.spec.match.alerts)
     for index, step in enumerate(runbook.spec.steps):
-        for template_path, cron_job in manifests.find_templates(step):
+        for template_path, cron_job in manifests.find_offered(step) if step.runs_template else ():
             try:
                 offer, template = parse_offer(cron_job), f"CronJob {fields.name(cron_job)}"
             except Refusal as refusal:
@@ -112,6 +135,8 @@ def _iter_template_errors(path: Path, runbook: Runbook, manifests: Manifests) ->
                 yield f"{where}: metadata.name: {template} is offered to Runbook {offer.runbook}; use the same name"
             if not alerts or not alerts <= set(offer.alerts):
                 yield f"{where}: spec.match.alerts: list only what {template} offers: {', '.join(offer.alerts)}"
+            if (target := runbook.spec.default_target) and not fnmatchcase(target, offer.target):
+                yield f"{where}: spec.defaultTarget: {template} is offered for {offer.target}, not for {target}"
             for name in sorted({*step.parameters, *offer.parameters} - {"template"}):
                 parameter, value = f"{where}: spec.steps[{index}].parameters.{name}", step.parameters.get(name)
                 if name not in offer.parameters:

@@ -30,7 +30,7 @@ async def check_files(
     if is_planning:
         previews = await preview_plans(context, request, runbooks, [obj for _, obj in manifests.objects])
     else:
-        previews = [Preview(notes=manifests.list_unchecked_templates(runbook)) for runbook in runbooks]
+        previews = [Preview(notes=manifests.list_unchecked_offers(runbook)) for runbook in runbooks]
     results = list(zip(manifests.runbooks, previews, strict=True))
     if output is Output.TABLE:
         for (_, runbook), preview in results:
