@@ -24,6 +24,9 @@ docs/custom-fixes.md:
 docs/gitops.md:
   "kubectl -n incident-commander create secret generic shop-forge --from-file=token":
     reason: the token comes from a git hosting service
+docs/gitops-checks.md:
+  "kubectl incident doctor -n shop":
+    runs: tests/functional/cli/test_doctor_gitops.py
 docs/audit.md:
   "incident-commander audit verify events.jsonl":
     runs: tests/unit/cli/test_audit.py
