@@ -209,6 +209,20 @@ def test_manual_sync_needs_no_pause(state, crashes):
     assert (shop.attempt.pull_request.state, shop.attempt.needs_follow_up, shop.list_violations()) == (state, False, {})
 
 
+def test_manual_sync_without_an_edit_requests_the_commit_and_names_the_risk(monkeypatch):
+    monkeypatch.setattr(GitContext, "translate", AsyncMock(side_effect=Refusal("SourceEncrypted", "SOPS")))
+    shop = build_shop()
+    shop.run(430)
+    shop.edit_reconciler(MANUAL)
+    acting, ended = shop.reach(Phase.RESOLVED).pager.notices
+    for text in (acting.wanted, ended.wanted, shop.facts["In git"]):
+        assert "commit the fix" in text
+        assert "sync redeploys the fault" in text
+    shop.git.sync("shop")
+    shop.run(30)
+    assert not shop.web.is_healthy()
+
+
 @pytest.mark.parametrize(("is_checked", "crashes"), [(True, False), (True, True), (False, False)])
 def test_helm_release_resumes_only_with_the_fixed_values(is_checked, crashes, monkeypatch):
     shop = build_shop(crashes, tool=FLUX)

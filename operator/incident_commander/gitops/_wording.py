@@ -63,4 +63,7 @@ def describe_git_task(incident: Incident, *, is_brief: bool = False) -> str:
         task = "commit the fix" if is_brief else f"commit the fix (`{command}` prints it)"
     else:
         return ""
-    return f"{task} and only then sync {manual} manually" if manual else task
+    if manual is None:
+        return task
+    risk = ", because an earlier sync redeploys the fault" if attempt.has_drift and not is_brief else ""
+    return f"{task} and only then sync {manual} manually{risk}"

@@ -72,7 +72,8 @@ def describe_delivery(change: PlannedChange, delivery: Delivery | None = None) -
             f"You must commit the fix yourself, because no pull request is possible: {change.edit_problem}"
         )
     if change.manual_sync:
-        sentences.append(f"Sync {change.manual_sync} manually once git has the fix")
+        risk = ", because an earlier sync redeploys the fault" if delivery is Delivery.MITIGATE else ""
+        sentences.append(f"Sync {change.manual_sync} manually once git has the fix{risk}")
     if change.other_changes:
         sentences.append(f"The merge also changes {'; '.join(change.other_changes)}")
     if change.environments:
