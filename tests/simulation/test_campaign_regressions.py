@@ -135,3 +135,11 @@ def test_slow_release_is_not_blamed_on_a_database_that_is_only_configured() -> N
     trace = run_without_violations(generate_trial(993, Inputs()))
     assert "DependencySlow" not in trace
     assert "PlanApplied: roll Deployment/orders/invoices back" in trace
+
+
+def test_an_alert_that_follows_a_failed_verification_joins_its_incident():
+    service = ServiceSpec("shop", "web", traits=("gitops",))
+    fault, merge = Fault("reapplied-release", service.key, 688), Activity("merge", service.key, 585)
+    trial = Trial(0, (service,), (fault,), (merge,), policy={"gitOps": "Mitigate"})
+    result = run_trial(trial, Inputs(), trace=True)
+    assert (result.violations, result.incidents) == ((), 1), "\n".join(result.trace)

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Outcome, Phase, StepOutcome
+from incident_commander.api.incident import CheckResult, Outcome, Phase, StepOutcome
 from incident_commander.api.names import LABEL_RESTORED, LABEL_TARGET_HASH
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Severity
@@ -61,7 +61,7 @@ class StoredIncident:
     open: bool
     """Alerts may join: not ended, and not being deleted."""
     escalated: bool
-    """Escalated or closed unresolved, with an alert still firing.
+    """Escalated or closed unresolved, with an alert still firing or about to fire.
 
     The same fault should cause neither a second Incident nor a retry of a failed fix.
     """
@@ -197,14 +197,29 @@ def _has_same_target(status: Mapping[str, Any]) -> bool:
 
 
 def _is_escalated_and_firing(obj: Object, alerts: Sequence[Any]) -> bool:
-    """Return True if the Incident was escalated or closed unfixed, and an alert still fires for the same object."""
+    """Return True if the Incident was escalated or closed unfixed, and an alert fires or is due for the same object."""
     status = fields.mapping(obj, "status")
     phase, outcome = status.get("phase"), status.get("outcome")
     if not _has_same_target(status):
         return False
     escalated = phase == Phase.ESCALATED.value or (phase == Phase.CLOSED.value and outcome in _UNRESOLVED_OUTCOMES)
     escalated = escalated and not fields.text(status, "problem", "recoveredAt")
-    return escalated and any(alert.firing for alert in _parse_alerts(alerts).values())
+    entries = _parse_alerts(alerts).values() if escalated else ()
+    return escalated and (any(alert.firing for alert in entries) or _is_alert_due(status, entries))
+
+
+def _is_alert_due(status: Mapping[str, Any], alerts: Iterable[StoredAlert]) -> bool:
+    """Return True if a verification escalated a failure that no alert has reported yet.
+
+    A fix resolves the alerts of the pods that it replaces, and verification can fail before a rule's ``for`` elapses.
+    """
+    finished_at = fields.moment(status, "finishedAt")
+    if finished_at is None or status.get("phase") != Phase.ESCALATED or fields.text(status, "problem", "healthySince"):
+        return False
+    has_failed = any(
+        check.get("result") == CheckResult.FAIL for check in fields.items(status, "verification", "checks")
+    )
+    return has_failed and all((alert.ends_at or alert.starts_at) <= finished_at for alert in alerts)
 
 
 def _get_explained_end(obj: Object) -> datetime | None:

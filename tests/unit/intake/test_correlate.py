@@ -566,3 +566,27 @@ def test_recorded_and_counted_together_are_what_was_sent(numbers: list[int], cut
     for stored in board.specs:
         assert isinstance(stored, Incident)
         assert len(stored.spec.alerts) <= 50
+
+
+@pytest.mark.parametrize(
+    ("late", "status", "fate"),
+    [
+        (alert("a2", at=299), {}, Fate.JOINED),
+        (alert("a2", at=1200), {}, Fate.JOINED),
+        (alert("a1", at=330), {}, Fate.UPDATED),
+        (alert("a2", at=1600), {}, Fate.CREATED),
+        (alert("a2", at=330, severity="critical"), {}, Fate.CREATED),
+        (alert("a2", at=330), {"verification": {"checks": [{"result": "Pass"}]}}, Fate.CREATED),
+        (alert("a2", at=330), {"problem": {"healthySince": "2026-01-31T12:05:10Z"}}, Fate.CREATED),
+        (alert("a2", at=330), {"finishedAt": "2026-01-31T12:00:30Z"}, Fate.CREATED),
+        (alert("a2", at=330), {"failure": {"fixRevision": "other"}}, Fate.CREATED),
+    ],
+)
+def test_a_failed_verification_takes_only_the_alert_of_that_failure(late: Alert, status: dict, fate: Fate) -> None:
+    board = Board(replace(LANE, revision="r"))
+    board.send(alert())
+    board.send(alert(resolved=True))
+    board.escalate(at=300)
+    failed = {"verification": {"checks": [{"result": "Fail"}]}, "execution": {"attempts": [{"outcome": "Applied"}]}}
+    board.incidents[0]["status"] |= failed | status
+    assert board.send(late) == [fate]

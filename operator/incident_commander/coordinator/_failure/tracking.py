@@ -106,6 +106,9 @@ async def _update_baseline(cluster: Cluster, view: View, transition: Transition)
     is_merged = (before, after) == (Phase.ESCALATED, Phase.VERIFYING)
     if is_merged or (before in _WRITING_PHASES and any(map(may_have_written, incident.status.current_attempts[-1:]))):
         failure = failure.model_copy(update={"fix_revision": revision_digest(target)})
+    elif (before, after) == (Phase.VERIFYING, Phase.ESCALATED) and revision_digest(target) == failure.identity.revision:
+        # If another client reverted the fix, the page is about the diagnosed revision, and so are later alerts.
+        failure = failure.model_copy(update={"fix_revision": failure.identity.revision})
     if (
         after is Phase.DIAGNOSING
         or before is Phase.ROLLING_BACK
