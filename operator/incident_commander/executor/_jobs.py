@@ -91,6 +91,13 @@ class JobRunner:
     async def _start(self, incident: Incident, attempt: Attempt, job: PlannedJob, stage: JobStage) -> float | None:
         address = written_address(attempt.steps[0])
         body = await read_stage_job(self.cluster, address, job, stage)
+        if stage is not JobStage.FIX:  # Clearance has dry-run the fix. Admission may judge another command differently.
+            try:
+                await self.cluster.create(
+                    kinds.JOB, address.namespace, body, dry_run=True, field_manager=FIELD_MANAGER_EXECUTOR
+                )
+            except (AlreadyExists, Forbidden, Invalid) as error:
+                raise Refusal("JobNotStarted", f"the {stage.lower()} Job could not be created: {error}") from error
         run = JobRun(stage=stage, name=fields.name(body), started_at=self.clock.now())
         execution = record.with_attempt(incident.status.execution, _with_run(attempt, run))
         # Not retried on a conflict: the Incident may have been claimed or closed, or another executor may have won.
