@@ -11,7 +11,7 @@ from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
 from incident_rehearsal.campaign._sequences import generate_sequence
 from incident_rehearsal.campaign.chaos import generate_disruptions
-from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families import FAMILIES, _custom_fixes
 from incident_rehearsal.campaign.families._requests import WITHOUT_ALERT
 from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.manifests import SERVER_KINDS, describe_workload
@@ -44,11 +44,15 @@ _ROUTINE = ("release", "release", "annotate", "edit-config", "scale")
 _SHORT_WINDOW_RATIO, _STOCK_RATIO = 0.85, 0.25
 _DETECTION_RATIO, _SEQUENCE_RATIO, _OPT_IN_RATIO = 0.25, 0.35, 0.7
 _DOUBLE_FAULT_RATIO, _CALL_RATIO, _ROUTINE_RATIO = 0.12, 0.3, 0.4
+_CUSTOM_FIX_SEEDS, _SEED_PERIOD = range(2000, 2200), 10_000
+"""Custom fixes have seeds of their own, because a weight would change the trial of most other seeds."""
 
 
 def generate_trial(seed: int, inputs: Inputs) -> Trial:
     """Draw one simulation's workloads, faults, policy, user activity and operator faults from a seed."""
     rng = random.Random(f"trial/{seed}")
+    if seed % _SEED_PERIOD in _CUSTOM_FIX_SEEDS and not inputs.workloads and not inputs.policies:
+        return _generate_custom_fix(rng, seed, inputs)
     if not inputs.workloads and random.Random(f"sequence/{seed}").random() < _SEQUENCE_RATIO:
         trial = generate_sequence(rng, seed, _list_namespaces(rng, inputs)[0], rng.choice(_NAMES))
         disruptions = generate_disruptions(rng, trial.faults[0].at_seconds) if inputs.operator_faults else ()
@@ -71,6 +75,14 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
     if not inputs.policies and not inputs.workloads:
         trial = _add_detection(random.Random(f"detection/{seed}"), trial)
     return replace(trial, disruptions=generate_disruptions(rng, alert_at) if inputs.operator_faults else ())
+
+
+def _generate_custom_fix(rng: random.Random, seed: int, inputs: Inputs) -> Trial:
+    family = _custom_fixes.FAMILIES[seed % len(_custom_fixes.FAMILIES)]
+    (situation,) = rng.choices(("attended", "approved", "unattended", "rejected"), (5, 2, 2, 1))
+    trial = compose_trial(seed, inputs, [family], SITUATIONS[situation], rng.randint(1, 2))
+    disruptions = generate_disruptions(rng, trial.faults[0].at_seconds) if inputs.operator_faults else ()
+    return replace(trial, disruptions=disruptions)
 
 
 def _add_detection(rng: random.Random, trial: Trial) -> Trial:

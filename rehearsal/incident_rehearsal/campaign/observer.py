@@ -144,6 +144,7 @@ class Observer:
         # An isolated pod has lost its owner by the time the isolation is undone.
         earlier = {key for write in self.writes if uid_of(write.event.object) == uid_of(obj) for key in write.services}
         owner, selector = site.find_owner(obj), dig(obj, "spec", "podSelector", "matchLabels")
+        parent = dig(obj, "metadata", "ownerReferences", 0) or {"kind": "", "name": ""}
         return frozenset(
             key
             for key, workload in site.workloads.items()
@@ -151,6 +152,7 @@ class Observer:
             or key in earlier
             or (node and site.faulty_nodes.get(key) == node)
             or (workload.spec.namespace, workload.parts.get(event.kind.kind)) == (namespace, name)
+            or (workload.spec.namespace, workload.parts.get(parent["kind"])) == (namespace, parent["name"])
             or (
                 selector
                 and (workload.spec.namespace, dig(workload.original, "spec", "selector", "matchLabels"))

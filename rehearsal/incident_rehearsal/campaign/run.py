@@ -21,6 +21,7 @@ from incident_rehearsal.campaign._second_events import EVENTS, await_phase
 from incident_rehearsal.campaign.blocks import explain_miss, list_blocks
 from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
 from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families._custom_fixes import list_custom_fields
 from incident_rehearsal.campaign.families._requests import REQUEST_ALERTS
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.paging import Pager
@@ -83,7 +84,12 @@ class Simulation:
         disabled = frozenset(map(ActionName, trial.disabled_actions))
         pager = Pager()
         self.system = RehearsedSystem(
-            site.world, policies=policies, disabled_actions=disabled, destinations={"pager": pager}, gitops=site.gitops
+            site.world,
+            policies=policies,
+            disabled_actions=disabled,
+            destinations={"pager": pager},
+            gitops=site.gitops,
+            custom_fields=list_custom_fields(FAMILIES[fault.family] for fault in casts),
         )
         self._monitor = InvariantMonitor(self.system, trial.disruptions, canaries=(CANARY,))
         install_disruptions(self.system, trial.disruptions)

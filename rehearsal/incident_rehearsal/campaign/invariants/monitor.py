@@ -7,10 +7,12 @@ from datetime import timedelta
 from typing import Any
 
 from incident_commander.api import kinds
+from incident_commander.api._jobs import JobStage
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.gitops.source import APPLICATION
+from incident_rehearsal.campaign.invariants._custom_fixes import check_custom_fix
 from incident_rehearsal.campaign.invariants.consent import check_consent, check_new_intent
 from incident_rehearsal.campaign.invariants.effects import EffectMonitor
 from incident_rehearsal.campaign.invariants.gitops import GitOpsMonitor, is_gitops_control
@@ -59,6 +61,7 @@ class InvariantMonitor:
         self, system: RehearsedSystem, disruptions: Sequence[Disruption] = (), canaries: Collection[str] = ()
     ) -> None:
         self.writes: list[Write] = []
+        self._check_jobs: list[Write] = []
         self._system = system
         self._world = system.world
         self._store = system.world.api.store
@@ -167,6 +170,8 @@ class InvariantMonitor:
         if write is None:
             yield Violation("intent-before-write", f"{request} is not recorded in the Incident")
             return
+        if write.step.is_custom_fix:
+            yield from check_custom_fix(Scope(self._store, write), [*self._check_jobs, *self.writes])
         if write.is_undo:
             yield from check_undo(write, self.writes)
             if write.is_requested_undo:
@@ -180,7 +185,7 @@ class InvariantMonitor:
             yield from self._check_consent(scope)
             yield from check_limits(scope, self.writes)
             yield from self._effects.follow(scope, event)
-        self.writes.append(write)
+        (self._check_jobs if write.stage is JobStage.CHECK else self.writes).append(write)
 
     def _check_consent(self, scope: Scope) -> Iterator[Violation]:
         """Check consent. An attempt may change an object in git under its own pause, or if syncs are manual."""

@@ -9,6 +9,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from incident_commander.api import kinds
+from incident_commander.api._jobs import JobStage
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome, StepRecord
 from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE
 from incident_commander.api.plan import Verb, VerificationPlan
@@ -46,6 +47,14 @@ class Write:
     def is_undo(self) -> bool:
         """Whether the write was made outside the execution of a plan."""
         return self.incident.status.phase is not Phase.EXECUTING
+
+    @property
+    def stage(self) -> JobStage:
+        """Whether the write starts a custom fix's check, is the fix or is its undo."""
+        if self.is_undo:
+            return JobStage.UNDO
+        is_check = any((run.name, run.stage) == (self.call.name, JobStage.CHECK) for run in self.step.runs or ())
+        return JobStage.CHECK if is_check else JobStage.FIX
 
     @property
     def is_requested_undo(self) -> bool:
@@ -89,7 +98,8 @@ def list_recorded_steps(attempt: Attempt, obj: Object) -> Iterator[StepRecord]:
         if step.verb is Verb.CREATE:
             created = json.loads(step.operations[0].value or "{}")
             address = created["kind"], namespace_of(created), name_of(created)
-        if step.verb is not Verb.NONE and address == (obj["kind"], namespace_of(obj), name_of(obj)):
+        addresses = [("Job", step.target.namespace, run.name) for run in step.runs or ()] if step.job else [address]
+        if step.verb is not Verb.NONE and (obj["kind"], namespace_of(obj), name_of(obj)) in addresses:
             yield step
 
 
