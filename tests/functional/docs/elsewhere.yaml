@@ -21,6 +21,8 @@ docs/custom-fixes.md:
   "incident-commander runbook check fix.yaml                          # errors name the file and field":
     runs: tests/unit/docs/test_custom_fixes.py
     reason: e2e/custom_fixes runs the commands that need a cluster, with the shipped examples
+  "kubectl create role fix-logs -n shop --verb=get --resource=pods/log":
+    runs: e2e/custom_fixes/team.py
 docs/gitops.md:
   "kubectl -n incident-commander create secret generic shop-forge --from-file=token":
     reason: the token comes from a git hosting service
