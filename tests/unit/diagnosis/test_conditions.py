@@ -11,7 +11,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.custom_resources.relations import find_alert_for
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import NOW, crash_looping, deployment, evidence, is_healthy, log, pod, running, told
-from tests.unit.diagnosis.custom_resources import QUIET, TROUBLES, Situation, web
+from tests.unit.diagnosis.custom_resources import QUIET, TROUBLES, Situation, resource, says, web
 from tests.unit.diagnosis.shop import shop
 from tests.unit.diagnosis.test_explained_alerts import alert
 from tests.unit.diagnosis.test_makers import custom, diagnosed
@@ -115,3 +115,22 @@ def test_an_alert_may_name_a_resource_in_its_words_alone(summary, named):
     said = custom("example.com/v1", "Widget", "main", status=condition("Synced", "False", message="no access"))
     seen = replace(evidence(None, said), alerts=(alert("Behind", summary=summary),))
     assert (find_alert_for(Case(seen, None, NOW), said) is not None) is named
+
+
+@pytest.mark.parametrize(
+    ("message", "cause"),
+    [
+        ("timeout waiting for: [Deployment/shop/web status: 'InProgress']", "Deployment"),
+        ("failed early due to stalled resources: [Deployment/shop/web status: 'Failed']", "Deployment"),
+        ("context deadline exceeded", "Deployment"),
+        ("Deployment/shop/web dry-run failed (Invalid): spec.selector: field is immutable", "HelmRelease"),
+    ],
+)
+def test_a_failed_flux_health_check_is_an_effect_of_the_workload(message: str, cause: str) -> None:
+    conditions = [
+        says("Stalled", "True", "RetriesExceeded", "Failed to upgrade after 1 attempt(s)"),
+        says("Ready", "False", "UpgradeFailed", f"Helm upgrade failed for release shop/web with chart a@1: {message}"),
+    ]
+    release = resource("helm.toolkit.fluxcd.io/v2", "HelmRelease", "web", status={"conditions": conditions})
+    diagnosis = Situation("", [*web(crash_looping(), helm_toolkit_fluxcd_io__name="web"), release]).diagnosed()
+    assert str(diagnosis.hypotheses[0].object) == f"{cause}/shop/web"

@@ -258,7 +258,9 @@ def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: 
         for w in (*find_resource_controllers(case, root), *_find_referenced_backends(case, root))
         if case.list_unhealthy_pods(w)
     )
-    dependencies = frozenset((*waits_for, *(w.ref for w in children if is_generic), *unhealthy))
+    # A failed Flux health check lists the workloads that it waited for.
+    awaited = (w.ref for w in case.workloads if f"{w.ref} status: " in f"{combined_text} {full_text}")
+    dependencies = frozenset((*waits_for, *awaited, *(w.ref for w in children if is_generic), *unhealthy))
     return replace(finding, depends_on=dependencies)
 
 
