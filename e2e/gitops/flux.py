@@ -13,14 +13,14 @@ from incident_commander.evidence.kube import fields
 from incident_commander.gitops.source import GIT_REPOSITORY, HELM_RELEASE, KUSTOMIZATION
 
 _SOURCE = {"kind": "GitRepository", "name": "app"}
-_HEALTH_TIMEOUT = "90s"
-"""Long enough that Flux is still waiting for the faulty release when the fix is approved."""
 
 
 class Kustomization(Layout):
     """Plain manifests with health checks and pruning."""
 
     waits = True
+    timeout = "90s"
+    """Long enough that Flux is still waiting for the faulty release when it is diagnosed."""
 
     @property
     def objects(self) -> list[Json]:
@@ -28,7 +28,7 @@ class Kustomization(Layout):
         spec = {"sourceRef": _SOURCE, "path": "./deploy", "interval": "30s", "prune": True}
         return [
             GIT_REPOSITORY.body(metadata=self._metadata, spec=source),
-            KUSTOMIZATION.body(metadata=self._metadata, spec=spec | {"wait": self.waits, "timeout": _HEALTH_TIMEOUT}),
+            KUSTOMIZATION.body(metadata=self._metadata, spec=spec | {"wait": self.waits, "timeout": self.timeout}),
         ]
 
     @property
@@ -48,6 +48,8 @@ class Kustomization(Layout):
 class FluxGenerator(Kustomization):
     """An overlay with a ``configMapGenerator``. Each release prunes the previous ConfigMap."""
 
+    timeout = "30s"
+
     def build_files(self, manifest: str) -> dict[str, str]:
         return build_overlay(manifest)
 
@@ -63,7 +65,7 @@ class HelmRelease(Kustomization):
             "interval": "30s",
             "chart": {"spec": {"chart": f"./{CHART}", "sourceRef": _SOURCE}},
             "driftDetection": {"mode": "enabled"},
-            "upgrade": {"timeout": _HEALTH_TIMEOUT},
+            "upgrade": {"timeout": self.timeout},
         }
         return HELM_RELEASE.body(metadata=self._metadata, spec=spec)
 
@@ -79,6 +81,12 @@ class HelmRelease(Kustomization):
 
     async def is_synced(self, commit: str) -> bool:
         return await super().is_synced(commit) and _is_ready(await self.api.get(path_of(self.reconciler)))
+
+
+class FailedHelmRelease(HelmRelease):
+    """A HelmRelease whose upgrade has timed out before the alert fires."""
+
+    timeout = "15s"
 
 
 def _is_ready(obj: Json) -> bool:

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable
 from typing import NamedTuple
 
 from e2e.gitops.argocd import Application, Environments, Generator
-from e2e.gitops.flux import FluxGenerator, HelmRelease, Kustomization
+from e2e.gitops.flux import FailedHelmRelease, FluxGenerator, HelmRelease, Kustomization
 from e2e.gitops.layout import MANIFEST, Layout
 from e2e.gitops.team import TIMEOUT_SECONDS, Team
 from e2e.harness.api import path_of
@@ -39,7 +39,7 @@ async def break_config_map(team: Team) -> None:
 async def break_generator(team: Team) -> None:
     await team.deploy("api", _SETTINGS)
     # No old pod survives, so the revision must be recorded as healthy, which takes two minutes.
-    await asyncio.sleep(90)
+    await asyncio.sleep(110)
     await team.release("WORKERS=4", "WORKERS=4x")
 
 
@@ -272,7 +272,7 @@ class Case(NamedTuple):
 # The longest scenarios start first.
 SCENARIOS = {
     "request-killed": Case("PullRequest", Application, release_bad_image, recover_despite_kills),
-    "blocked-parent": Case("Mitigate", HelmRelease, release_bad_image, merge_behind_blocked_parent),
+    "blocked-parent": Case("Mitigate", FailedHelmRelease, release_bad_image, merge_behind_blocked_parent),
     "mitigate-helmrelease": Case("Mitigate", HelmRelease, release_bad_image, mitigate),
     "mitigate-helmrelease-oom": Case("Mitigate", HelmRelease, exceed_memory_limit, mitigate),
     "mitigate-kustomization": Case("Mitigate", Kustomization, release_bad_image, mitigate),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -57,9 +58,11 @@ class Team:
         return await wait_for(what, poll, seconds=TIMEOUT_SECONDS, say=self.stage.say, every=every)
 
     async def deploy(self, workload: str, extra: str = "") -> None:
-        text = (ROOT / f"e2e/workloads/{workload}.yaml").read_text().replace(
-            "periodSeconds: 2", "periodSeconds: 5"
-        ) + extra
+        text = (ROOT / f"e2e/workloads/{workload}.yaml").read_text() + extra
+        # On a busy machine, short probe timeouts make healthy pods unready.
+        text = re.sub(
+            r"( +)periodSeconds: 2(\s+timeoutSeconds: \d+)?", r"\1periodSeconds: 5\n\1timeoutSeconds: 20", text
+        )
         self.workload = workload
         self.original = self.tool.build_files(Template(text).substitute(self.stage.variables))
         await self.stage.permit()
