@@ -123,6 +123,7 @@ def test_an_alert_may_name_a_resource_in_its_words_alone(summary, named):
         ("timeout waiting for: [Deployment/shop/web status: 'InProgress']", "Deployment"),
         ("failed early due to stalled resources: [Deployment/shop/web status: 'Failed']", "Deployment"),
         ("context deadline exceeded", "Deployment"),
+        ("client rate limiter Wait returned an error: rate: Wait(n=1) would exceed context deadline", "Deployment"),
         ("Deployment/shop/web dry-run failed (Invalid): spec.selector: field is immutable", "HelmRelease"),
     ],
 )

@@ -63,7 +63,7 @@ _WRAPPER = re.compile(
 )
 _GENERIC_MESSAGE = re.compile(
     r"(is|are|has|have|does|do)? ?n[o']t (been |have any |yet )?(be(en)? )?(ready|healthy|available|complete)|"
-    r"not have minimum availability|\d+/\d+ \w+ (are )?ready|no endpoints available|"
+    r"not have minimum availability|\d+/\d+ \w+ (are )?ready|no endpoints available|would exceed context deadline|"
     r"deadline exceeded|time[d ]*out|unavailable|degraded|unhealthy|unready|incomplete status|back-off restarting|"
     r"is in \W?\w+\W? state\b|^failed to \w+ after \d+ attempt\(s\)$",
     re.IGNORECASE,
