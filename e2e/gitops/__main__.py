@@ -152,10 +152,10 @@ def main() -> int:
     parser.add_argument(
         "--parallel",
         type=int,
-        default=13,
+        default=8,
         choices=range(1, len(known) + 1),
         metavar="N",
-        help="concurrent scenarios (default: 13)",
+        help="concurrent scenarios (default: 8)",
     )
     options = parser.parse_args()
     names = options.scenario or known
