@@ -241,8 +241,8 @@ cluster-down: ## stop the local cluster and remove its state
 bench: $(STAMP) ## run the performance benchmarks; prints a table and writes out/bench.json
 	@$(BIN)/python -m bench
 
-bench-scale: $(STAMP) ## compare a large cluster with an empty one (ARGS="--nodes 500 --pods 5000")
-	@$(BIN)/python -m bench.scale $(ARGS)
+bench-scale: $(STAMP) ## measure CPU, latency, start-up and memory at scale (BASE=commit to compare with; ARGS=--help)
+	@$(BIN)/python -m bench.scale $(if $(BASE),--base $(BASE)) $(ARGS)
 
 bench-diagnosis: $(STAMP) ## diagnose the bundles in BUNDLES=DIR and write OUT=FILE (WITHOUT=extra,events omits evidence)
 	@$(BIN)/python -m bench.diagnosis $(BUNDLES) -o $(or $(OUT),out/predictions.jsonl) $(if $(WITHOUT),--without $(WITHOUT))

@@ -1,56 +1,92 @@
-"""Compare rollbacks in an empty and a large cluster in one run. Prints a table and writes out/bench-scale.json."""
+"""Measure the working tree at scale, and optionally a base commit. Prints a table and writes out/bench-scale.json."""
 
 from __future__ import annotations
 
 import argparse
-import asyncio
+import itertools
 import json
-import logging
 import os
+import shutil
 import sys
 import tempfile
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, nullcontext
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-import structlog
 from rich.console import Console
 
-from bench.proc import peak_mib, resident_mib
+from bench.proc import cpu_seconds, peak_mib, resident_mib
 from bench.scale.population import CONTROLLER_MANAGER_FLAGS, REPLICAS, Size, populate, run_kwok
+from bench.scale.processes import compile_tree, export_commit, measure_commands, record_profiles
+from bench.scale.releases import FAULTS, FaultyReleases
 from bench.scale.report import build_rows
-from bench.scale.rollbacks import IMAGES, Rollbacks
-from bench.scale.simulated import count_calls
 from bench.table import show
 from tests.controlplane import Assets, ControlPlane, find_or_build
 from tests.controlplane.hollow_kubelet import HollowKubelet
 from tests.controlplane.stub_prometheus import StubPrometheus
-from tests.functional.house import House
+from tests.functional.house import ROOT, House
 from tests.functional.installed import install
 
 OUT = Path("out/bench-scale.json")
+_ROWS = ("wave", "growth", "related", "startup")
 _OPTIONS = {
-    "--nodes": (500, "nodes of the large cluster"),
-    "--pods": (5000, "its healthy pods"),
-    "--namespace-pods": (1000, "how many of them share the targets' namespace"),
-    "--samples": (5, "single Incidents in each cluster"),
-    "--concurrent": (20, "simultaneous Incidents in a wave"),
-    "--incidents": (100, "minimum number of Incidents in the large cluster"),
+    "--nodes": (20, "nodes of the large cluster"),
+    "--pods": (1000, "its healthy pods"),
+    "--namespace-pods": (1000, "at most this many of them share the targets' namespace"),
+    "--samples": (2, "single Incidents per fault and series"),
+    "--concurrent": (20, "simultaneous Incidents for the row `wave`"),
+    "--incidents": (1, "repeat that wave until this many Incidents have run"),
+    "--large-wave": (50, "simultaneous Incidents for the row `growth`, which skips the base commit"),
 }
 
 
 def main(arguments: Sequence[str]) -> int:
     """Run the benchmark and return 0 if every goal was met."""
     options = _parse_options(arguments)
-    structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.ERROR))
     assets = find_or_build(progress=_report_progress)
     if not isinstance(assets, Assets):
         sys.exit(f"no API server: {assets}")
-    result = {"options": vars(options), "cpus": os.cpu_count(), "simulated_calls": asyncio.run(count_calls())}
-    # Each Deployment calls the one before it, so a caller of the last depends on them all.
-    upstream = f"app-{options.namespace_pods // REPLICAS - 1 if options.related else 0}"
+    result: dict[str, Any] = {"options": vars(options), "cpus": os.cpu_count(), "head": {}, "base": {}}
+    OUT.parent.mkdir(exist_ok=True)
+    with tempfile.TemporaryDirectory() as folder:
+        trees = {"head": ROOT} | ({"base": export_commit(options.base, Path(folder))} if options.base else {})
+        for name, tree in trees.items():
+            _report_progress(f"starting {name}")
+            with _run_operator(assets, tree) as (house, releases):
+                for series, sample in _measure(house, releases, options, name):
+                    result[name].setdefault(series, []).append(sample)
+                    OUT.write_text(json.dumps(result, indent=2) + "\n")  # an interrupted run keeps its samples
+    rows = build_rows(result)
+    show(rows, Console())
+    return int(any(row["met"] is False for row in rows))
+
+
+def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="python -m bench.scale", description=__doc__)
+    parser.add_argument("--base", metavar="COMMIT", help="also measure this commit, with the same dependencies")
+    parser.add_argument("--rows", nargs="+", choices=_ROWS, default=_ROWS, help="what to measure (default: all)")
+    parser.add_argument("--fault", nargs="+", choices=list(FAULTS), default=list(FAULTS), help="(default: all)")
+    parser.add_argument("--related", action="store_true", help="make every target depend on all pods beside it")
+    parser.add_argument("--profile", metavar="DIR", help="write py-spy's folded stacks per sample and process")
+    for flag, (default, meaning) in _OPTIONS.items():
+        parser.add_argument(flag, type=int, default=default, help=f"{meaning} (default: {default})")
+    options = parser.parse_args(arguments)
+    if min(value for value in vars(options).values() if type(value) is int) < 1:
+        parser.error("every option must be at least 1")
+    if options.pods % REPLICAS or options.namespace_pods % REPLICAS:
+        parser.error(f"--pods and --namespace-pods must be multiples of {REPLICAS}")
+    if options.profile and not shutil.which("py-spy"):
+        parser.error("--profile needs py-spy in PATH: pip install py-spy")
+    options.namespace_pods = min(options.namespace_pods, options.pods)
+    return options
+
+
+@contextmanager
+def _run_operator(assets: Assets, tree: Path) -> Iterator[tuple[House, FaultyReleases]]:
+    """Run a source tree on a new API server, so that it inherits no history from another."""
     with (
         tempfile.TemporaryDirectory() as folder,
         StubPrometheus() as prometheus,
@@ -63,54 +99,59 @@ def main(arguments: Sequence[str]) -> int:
         HollowKubelet(plane, period_seconds=0.5, label="target"),
         run_kwok(plane),
     ):
-        install(plane)
+        install(plane, tree)
         house = House(plane, prometheus.url, Path(folder))
-        house.furnish()
+        house.settings.update(compile_tree(tree))
+        house.furnish(tree)
         try:
             house.start()
-            _measure_clusters(house, Rollbacks(house, prometheus, options.fault, upstream), options, result)
+            yield house, FaultyReleases(house, prometheus)
         finally:
             house.end()
-    rows = build_rows(result)
-    show(rows, Console())
-    return int(any(row["met"] is False for row in rows))
 
 
-def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="python -m bench.scale", description=__doc__)
-    for flag, (default, meaning) in _OPTIONS.items():
-        parser.add_argument(flag, type=int, default=default, help=f"{meaning} (default: {default})")
-    parser.add_argument("--fault", choices=list(IMAGES), default="bad-image", help="how the release fails")
-    parser.add_argument("--related", action="store_true", help="make the targets depend on every pod beside them")
-    options = parser.parse_args(arguments)
-    if min(value for value in vars(options).values() if type(value) is int) < 1:
-        parser.error("every option must be at least 1")
-    if options.namespace_pods > options.pods or options.pods % REPLICAS or options.namespace_pods % REPLICAS:
-        parser.error(f"--namespace-pods must not exceed --pods, and both must be multiples of {REPLICAS}")
-    return options
+def _measure(
+    house: House, releases: FaultyReleases, options: argparse.Namespace, tree: str
+) -> Iterator[tuple[str, dict[str, Any]]]:
+    """Yield the samples that the selected rows need, each with the name of its series."""
+    rows, singles = set(options.rows), [[fault] for fault in options.fault] * options.samples
 
+    def mix_faults(count: int) -> list[str]:
+        return list(itertools.islice(itertools.cycle(options.fault), count))
 
-def _measure_clusters(house: House, rollbacks: Rollbacks, options: argparse.Namespace, result: dict[str, Any]) -> None:
-    """Add the samples to ``result``, saving after each so that an interrupted run keeps them."""
+    def run(series: str, batches: list[list[str]]) -> Iterator[tuple[str, dict[str, Any]]]:
+        # Each Deployment calls the one before it, so a caller of the last depends on them all.
+        upstream = options.namespace_pods // REPLICAS - 1 if options.related or series == "related" else 0
+        for index, faults in enumerate(batches):
+            name = f"{tree}-{series}-{index}"
+            profiler = record_profiles(house, Path(options.profile, name)) if options.profile else nullcontext()
+            sample = releases.measure(faults, f"app-{upstream}", profiler)
+            _report_progress(
+                f"{name}: {faults[0] if len(faults) == 1 else len(faults)} patched after {sample.seconds:.2f} s, "
+                f"{sum(sample.cpu_seconds.values()):.2f} CPU s, {sample.calls} requests"
+            )
+            for problem in sample.problems:
+                _report_progress(problem)
+            yield series, asdict(sample) | _inspect_processes(house)
 
-    def measure(series: str, count: int) -> None:
-        sample = asdict(rollbacks.measure(count)) | _inspect_processes(house)
-        result.setdefault(series, []).append(sample)
-        OUT.parent.mkdir(exist_ok=True)
-        OUT.write_text(json.dumps(result, indent=2) + "\n")
-        _report_progress(f"{series}: {count} Incident(s), last patch after {sample['seconds']:.2f} s")
-        for problem in sample["problems"]:
-            _report_progress(f"not remediated: {problem}")
-
-    measure("warm_up", 1)
-    for _ in range(options.samples):
-        measure("empty", 1)
-    populate(house, Size(options.nodes, options.pods, options.namespace_pods))
-    _report_progress(f"{options.pods} pods are ready on {options.nodes} nodes")
-    for _ in range(options.samples):
-        measure("large", 1)
-    for _ in range(0, max(1, options.incidents - options.samples), options.concurrent):
-        measure("waves", options.concurrent)
+    yield "ready", {"cpu_seconds": {name: cpu_seconds(process.pid) for name, process in house.processes.items()}}
+    yield from run("first", [options.fault])
+    if "startup" in rows:
+        yield from (("commands", {"cpu_seconds": sample}) for sample in measure_commands(house))
+    if "related" in rows:
+        yield from run("empty", singles)
+    if rows != {"startup"}:
+        populate(house, Size(options.nodes, options.pods, options.namespace_pods))
+    if "related" in rows:
+        yield from run("related", singles)
+    if "wave" in rows:
+        yield from run(
+            "wave", [mix_faults(options.concurrent) for _ in range(0, options.incidents, options.concurrent)]
+        )
+    # Last, because peak memory is compared after the same work.
+    if "growth" in rows and tree == "head":
+        yield from run("alone", singles)
+        yield from run("large_wave", [mix_faults(options.large_wave)])
 
 
 def _inspect_processes(house: House) -> dict[str, Any]:

@@ -87,7 +87,10 @@ def populate(house: House, size: Size) -> None:
         return is_rolled_out and not _has_items(plane, f"{kinds.POD.path()}?fieldSelector=status.phase=Pending&limit=1")
 
     house.wait("all pods are ready", is_ready, seconds=_READY_SECONDS)
-    # In a running cluster, the Events of its creation have long expired.
+
+
+def delete_events(plane: ControlPlane) -> None:
+    """Delete the Events of the cluster's creation and of earlier samples, as if they had expired."""
     events = [
         kinds.EVENT.path(namespace, event["metadata"]["name"])
         for namespace in (NAMESPACE, "default")

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import math
-from collections.abc import Mapping
-from statistics import median
+from collections.abc import Callable, Iterator, Mapping
+from functools import partial
+from statistics import mean, median
 from typing import Any
 
 import yaml
@@ -12,42 +12,94 @@ import yaml
 from incident_commander.api.quantity import parse_quantity
 from tests.functional.house import ROOT
 
-MAX_LATENCY_RATIO, MAX_CALLS, MAX_CONCURRENT_RATIO, MAX_GROWTH_PERCENT = 2, 120, 15, 5
-_GROWTH_INCIDENTS = 100
+MAX_WAVE_RATIO, MAX_GROWTH_RATIO, MAX_RELATED_RATIO, MAX_STARTUP_RATIO, MAX_MEMORY_RATIO = 0.25, 1.5, 1.5, 0.5, 1.0
+
+Row = dict[str, Any]
+Series = Mapping[str, list[dict[str, Any]]]
+"""One source tree's samples, by series in the order of measurement."""
 
 
-def build_rows(result: Mapping[str, Any]) -> list[dict[str, Any]]:
+def build_rows(result: Mapping[str, Any]) -> list[Row]:
     """Return rows for ``bench.table.show``."""
-    empty, large, waves = (median(sample["seconds"] for sample in result[key]) for key in ("empty", "large", "waves"))
-    outcomes = [outcome for sample in (*result["large"], *result["waves"]) for outcome in sample["outcomes"]]
-    last, growth_waves = result["waves"][-1], math.ceil(_GROWTH_INCIDENTS / result["options"]["concurrent"])
-    rows = [
-        _build_row("alert to patch, empty cluster, median s", empty),
-        _build_row("alert to patch, large cluster, median s", large),
-        _build_row("  large ÷ empty", large / empty, MAX_LATENCY_RATIO),
-        _build_row("API calls to the patch, simulated", result["simulated_calls"]["to_patch"], MAX_CALLS),
-        _build_row("API calls to the patch, large cluster", median(sample["calls"] for sample in result["large"])),
-        _build_row(f"last of {result['options']['concurrent']} patches ÷ one", waves / large, MAX_CONCURRENT_RATIO),
-        _build_row(f"not remediated, of {len(outcomes)}", len(outcomes) - outcomes.count("Remediated"), 0),
-        _build_row("lost Leases", sum(sample["lost_leases"] for sample in (*result["large"], *result["waves"])), 0),
-    ]
-    if len(result["waves"]) > growth_waves:
-        before = result["waves"][-1 - growth_waves]
-        growth = max(peak / before["peak_mib"][name] - 1 for name, peak in last["peak_mib"].items())
-        rows.append(
-            _build_row(f"growth of peak RSS, last {_GROWTH_INCIDENTS} Incidents, %", 100 * growth, MAX_GROWTH_PERCENT)
-        )
+    head, base = result["head"], result["base"]
+    rows = [*_compare_trees(head, base), *_compare_loads(head, base)]
+    for name, tree in (("", head), ("base: ", base)):
+        if samples := [sample for series in tree.values() for sample in series if "faults" in sample]:
+            total, wrong = (sum(len(sample[key]) for sample in samples) for key in ("faults", "problems"))
+            rows.append(_build_row(f"{name}wrong or missing fixes, of {total}", wrong, None, 0))
+            rows.append(_build_row(f"{name}lost Leases", sum(sample["lost_leases"] for sample in samples), None, 0))
     values = yaml.safe_load((ROOT / "charts/incident-commander/values.yaml").read_text())
-    for name, peak in last["peak_mib"].items():
+    usage = []
+    for name, peak in head[_find_last_series(head)][-1]["peak_mib"].items():
         limit = values["agents" if name.startswith("agent-") else name]["resources"]["limits"]["memory"]
-        rows.append(_build_row(f"peak RSS of {name}, MiB", peak, int(parse_quantity(limit)) >> 20))
-    for name in last["cpu_seconds"]:
-        cpu = (median(sample["cpu_seconds"][name] for sample in result[key]) for key in ("empty", "large", "waves"))
-        value = " / ".join(f"{seconds:.2f}" for seconds in cpu)
-        rows.append({"figure": f"CPU s of {name}: empty / large / wave", "value": value, "goal": "", "met": None})
-    return rows
+        usage.append((peak, int(parse_quantity(limit)) >> 20))
+    peak, limit = max(usage, key=lambda pair: pair[0] / pair[1])
+    return [*rows, _build_row("peak MiB ÷ the chart's limit, worst", peak, limit, 1)]
 
 
-def _build_row(measure: str, value: float, limit: int | None = None) -> dict[str, Any]:
+def _compare_trees(head: Series, base: Series) -> Iterator[Row]:
+    def compare(label: str, measure: Callable[[Series], float], limit: float | None = None) -> Row:
+        if not base:
+            return _build_row(label, measure(head))
+        return _build_row(f"{label} ÷ base", measure(head), measure(base), limit)
+
+    if "wave" in head:
+        size = len(head["wave"][0]["faults"])
+        yield compare(f"CPU s, wave of {size}", lambda tree: size * _cpu_per_incident(tree, "wave"), MAX_WAVE_RATIO)
+        yield compare("  s to the last patch", lambda tree: _mean_seconds(tree, "wave"))
+    if "commands" in head:
+        for command in head["commands"][0]["cpu_seconds"]:
+            yield compare(f"CPU s, {command}", partial(_command_cpu, command), MAX_STARTUP_RATIO)
+        yield compare("CPU s, agent until ready", lambda tree: _agent_cpu(tree, "ready"), MAX_STARTUP_RATIO)
+        yield compare("  its first Incidents", lambda tree: _agent_cpu(tree, "first"))
+        yield compare("  both", lambda tree: _agent_cpu(tree, "ready") + _agent_cpu(tree, "first"))
+    last = _find_last_series(base or head)
+    yield compare("peak MiB, largest", lambda tree: max(tree[last][-1]["peak_mib"].values()), MAX_MEMORY_RATIO)
+    yield compare("peak MiB, sum", lambda tree: sum(tree[last][-1]["peak_mib"].values()), MAX_MEMORY_RATIO)
+
+
+def _compare_loads(head: Series, base: Series) -> Iterator[Row]:
+    if "large_wave" in head:
+        label = f"CPU s per Incident, {len(head['large_wave'][0]['faults'])} ÷ alone"
+        yield _build_row(
+            label, _cpu_per_incident(head, "large_wave"), _cpu_per_incident(head, "alone"), MAX_GROWTH_RATIO
+        )
+    for label, tree, limit in (
+        ("s to patch, related ÷ no pods", head, MAX_RELATED_RATIO),
+        ("base: the same", base, None),
+    ):
+        if "related" in tree:
+            yield _build_row(label, _mean_seconds(tree, "related"), _mean_seconds(tree, "empty"), limit)
+            for fault in tree["first"][0]["faults"]:
+                yield _build_row(
+                    f"  {fault}", _mean_seconds(tree, "related", fault), _mean_seconds(tree, "empty", fault)
+                )
+
+
+def _find_last_series(tree: Series) -> str:
+    return [name for name, samples in tree.items() if "peak_mib" in samples[-1]][-1]
+
+
+def _cpu_per_incident(tree: Series, series: str) -> float:
+    return float(mean(sum(sample["cpu_seconds"].values()) / len(sample["faults"]) for sample in tree[series]))
+
+
+def _mean_seconds(tree: Series, series: str, fault: str = "") -> float:
+    return float(mean(sample["seconds"] for sample in tree[series] if not fault or fault in sample["faults"]))
+
+
+def _command_cpu(command: str, tree: Series) -> float:
+    return float(median(sample["cpu_seconds"][command] for sample in tree["commands"]))
+
+
+def _agent_cpu(tree: Series, series: str) -> float:
+    return float(mean(cpu for name, cpu in tree[series][0]["cpu_seconds"].items() if name.startswith("agent-")))
+
+
+def _build_row(label: str, value: float, divisor: float | None = None, limit: float | None = None) -> Row:
+    text = f"{value:.{2 if value < 100 else 0}f}".removesuffix(".00")
+    if divisor is not None:
+        value /= divisor
+        text += f" ÷ {divisor:.{2 if divisor < 100 else 0}f} = {value:.2f}"
     goal, met = ("", None) if limit is None else (f"≤ {limit}", value <= limit)
-    return {"figure": measure, "value": round(value, 2), "goal": goal, "met": met}
+    return {"figure": label, "value": text, "goal": goal, "met": met}

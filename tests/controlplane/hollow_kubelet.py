@@ -1,7 +1,8 @@
 """A hollow node: binds Pods and writes the status that a kubelet would. No container ever runs. Simulation.
 
 What a Pod's container does is read from its image: a tag ``missing`` cannot be pulled, a tag ``crash`` keeps
-crashing, anything else runs and is ready. Conditions, reasons and messages are those of a real kubelet.
+crashing, a tag ``oom`` is OOM-killed, anything else runs and is ready.
+Conditions, reasons and messages are those of a real kubelet.
 Where a real scheduler places the Pods (`binds=False`), it plays the kubelets of whatever nodes there are.
 """
 
@@ -139,8 +140,9 @@ def _container(container: dict[str, Any], tag: str) -> dict[str, Any]:
         )
         waiting = {"reason": "ImagePullBackOff", "message": message}
         return status | {"ready": False, "started": False, "state": {"waiting": waiting}}
-    if tag == "crash":
-        ended = {"exitCode": 1, "reason": "Error", "startedAt": _now(), "finishedAt": _now()}
+    if tag in ("crash", "oom"):
+        code, reason = (1, "Error") if tag == "crash" else (137, "OOMKilled")
+        ended = {"exitCode": code, "reason": reason, "startedAt": _now(), "finishedAt": _now()}
         waiting = {
             "reason": "CrashLoopBackOff",
             "message": f"back-off 40s restarting failed container={container['name']}",

@@ -64,14 +64,14 @@ class House:
         for role, key in self.keys.items():
             (folder / f"{role}.pem").write_bytes(key.to_pem())
 
-    def furnish(self) -> None:
+    def furnish(self, root: Path = ROOT) -> None:
         """Agents, runbooks, and a ServiceAccount that may send alerts."""
         now = datetime.now(UTC)
         for role, key in self.keys.items():
             public = key.public_key(now - timedelta(minutes=1), now + timedelta(hours=6)).to_json()
             spec = {"role": role, "serviceAccount": f"agent-{role}", "publicKeys": [public]}
             self._make(kinds.AGENT, None, {"metadata": {"name": role}, "spec": spec})
-        for file in sorted((ROOT / "runbooks").glob("*.yaml")):
+        for file in sorted((root / "runbooks").glob("*.yaml")):
             for document in yaml.safe_load_all(file.read_text()):
                 self._make(kinds.RUNBOOK, None, document)
         self._make(kinds.SERVICE_ACCOUNT, OPERATOR_NAMESPACE, {"metadata": {"name": SENDER}})

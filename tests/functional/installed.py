@@ -56,23 +56,23 @@ _WAIT_SECONDS = 60.0
 _PROBE = "z-everything-holds.test"
 
 
-def manifests(*folders: str) -> list[dict[str, Any]]:
+def manifests(*folders: str, root: Path = ROOT) -> list[dict[str, Any]]:
     """The objects of all YAML files of these folders (of the project), in the order of their names."""
-    files = sorted(file for folder in folders for file in (ROOT / folder).rglob("*.yaml"))
+    files = sorted(file for folder in folders for file in (root / folder).rglob("*.yaml"))
     return [document for file in files for document in yaml.safe_load_all(file.read_text())]
 
 
-def install(plane: ControlPlane) -> None:
+def install(plane: ControlPlane, root: Path = ROOT) -> None:
     """Apply crds/ and deploy/ (without the samples) and wait until all of it holds. Raises ApiError, TimeoutError."""
-    found = manifests("crds", "deploy/rbac", "deploy/admission")
-    found += yaml.safe_load_all((ROOT / "deploy" / "namespace.yaml").read_text())
+    found = manifests("crds", "deploy/rbac", "deploy/admission", root=root)
+    found += yaml.safe_load_all((root / "deploy" / "namespace.yaml").read_text())
     # Policies are taken over in the order in which they were made: when the last one holds, all do.
     probe_policy, probe_binding = _probe()
     for kind in _INSTALLED:
         for manifest in [*found, probe_policy, probe_binding]:
             if manifest["kind"] == kind.kind:
                 _apply(plane, kind, manifest)
-    wait("CRDs are not served", lambda: established(plane))
+    wait("CRDs are not served", lambda: established(plane, root))
     wait("admission policies do not hold", lambda: _probe_refused(plane))
     for kind, manifest in ((_INSTALLED[-1], probe_binding), (_INSTALLED[-2], probe_policy)):
         plane.request("DELETE", kind.path(None, manifest["metadata"]["name"]))
@@ -114,13 +114,13 @@ def _probe_refused(plane: ControlPlane) -> bool:
     return False
 
 
-def established(plane: ControlPlane) -> bool:
+def established(plane: ControlPlane, root: Path = ROOT) -> bool:
     """Whether all kinds of crds/ are served."""
     try:
         resources = plane.request("GET", GROUP_PATH)["resources"]
     except ApiError:
         return False
-    return len([r for r in resources if "/" not in r["name"]]) == len(list((ROOT / "crds").glob("*.yaml")))
+    return len([r for r in resources if "/" not in r["name"]]) == len(list((root / "crds").glob("*.yaml")))
 
 
 def wait(problem: str, done: Callable[[], bool], seconds: float = _WAIT_SECONDS) -> None:
