@@ -80,7 +80,7 @@ class Team:
 
         async def check() -> Json:
             for incident in await self.app.list_incidents():
-                if any(item["name"] == alert for item in incident["spec"]["alerts"]):
+                if any(item["labels"]["alertname"] == alert for item in incident["spec"]["alerts"]):
                     status = incident.get("status", {})
                     if state in (status.get("phase"), status.get("outcome")):
                         return incident
