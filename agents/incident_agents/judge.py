@@ -2,72 +2,41 @@
 
 The voter trusts nothing in the plan that it can derive. It diagnoses from its own evidence, reads Runbooks, policies
 and objects, and plans again. One faulty or compromised component therefore cannot get a plan approved.
+
+This module reads, and ``_review`` decides. The evidence comes first, because its diagnosis names the objects to read.
 """
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from contextlib import closing
-from dataclasses import dataclass, replace
-from decimal import Decimal
 
+from incident_agents._review import (
+    Review,
+    add_log_facts,
+    adopt_edit_validity,
+    adopt_logged_hypothesis,
+    compare_with_candidates,
+    decide_vote,
+    mark_incomplete,
+    review_diagnosis,
+    select_confirmed_hypothesis,
+)
 from incident_agents.agent import Agent, Ballot, Case
-from incident_agents.diagnosis.engine import build_case
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
-from incident_agents.diagnosis.symptoms.health import is_starting
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.log_evidence import (
-    MISSING_EVIDENCE_REASONS,
-    add_reported_facts,
     find_logged_hypothesis,
-    has_application_alert,
-    has_failing_pods,
-    redact_diagnosis,
 )
-from incident_agents.preflight import Rulebook, RulebookReader
+from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import merge_runbooks
-from incident_commander.actions.action import Situation
-from incident_commander.api.blast_radius import BlastRadius
-from incident_commander.api.causes import Cause
-from incident_commander.api.kinds import POD, RUNBOOK
-from incident_commander.api.plan import ActionName, Plan, Step
-from incident_commander.api.quantity import parse_quantity
-from incident_commander.api.reasons import VoteReason
+from incident_commander.api.kinds import RUNBOOK
+from incident_commander.api.plan import Plan
 from incident_commander.api.runbook import Runbook
-from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
-from incident_commander.errors import Refusal
-from incident_commander.evidence.evidence import Evidence, reference
-from incident_commander.evidence.relevance import assess_relevance
-from incident_commander.gitops.plans import attach_change
-from incident_commander.planning._change_steps import MEASURED_HARM
-from incident_commander.planning.blast_radius import find_unrecorded
-from incident_commander.planning.invalid_edits import REJECTED_IN_LOGS
-from incident_commander.planning.planner import Candidates, find_object
-from incident_commander.planning.policy import get_bounds
-from incident_commander.planning.provenance import require_provenance, same_object
-from incident_commander.planning.recompute import confirm_step
+from incident_commander.api.statement import Diagnosis, Hypothesis
+from incident_commander.evidence.evidence import Evidence
 from incident_commander.planning.runbooks import parse_runbooks
-from incident_commander.planning.stuck_pods import list_flapping_pods
 from incident_commander.planning.tried import tried_runbooks
-from incident_commander.ports import Cluster, Object
-
-RELATIVE_TOLERANCE = Decimal("0.1")
-"""The relative difference allowed between two readings of a measured quantity."""
-ABSOLUTE_TOLERANCES = {"cpu": 0, "memory": 0, "maxReplicas": 1}
-"""Parameters that hold a measured quantity, with the absolute difference allowed for rounding."""
-_SYMPTOM_NOT_VISIBLE = (VoteReason.CAUSE_UNKNOWN, VoteReason.NOTHING_TO_COMPARE, VoteReason.WAITING_IS_BETTER)
-"""Votes that mean only that pods and resource usage look normal, which a measured symptom overrides."""
-
-
-@dataclass(frozen=True, slots=True)
-class Review:
-    """The result of re-deriving a plan."""
-
-    objection: Ballot | None
-    read_logs: bool
-    incomplete: Hypothesis | None = None
-    """The agent's own hypothesis, if the logs that it has not read could resolve the objection."""
+from incident_commander.ports import Cluster
 
 
 class Judge:
@@ -98,11 +67,8 @@ class Judge:
     async def review(self, case: Case, plan: Plan) -> Review:
         """Re-derive the plan, using the reported log lines only if log readers or a user must confirm them."""
         own = await self._check_own_evidence(case, plan)
-        logged = find_logged_hypothesis(plan, case.diagnosis())
-        if own.incomplete is None or logged is None or not (self._relies_on_readers or plan.rests_on_logs):
-            return own
-        combined = logged.model_copy(update={"facts": logged.facts | own.incomplete.facts})
-        return await self._rederive_plan(case, plan, combined, await self._cluster.list(RUNBOOK), read_logs=False)
+        logged = adopt_logged_hypothesis(case, plan, own, relies_on_readers=self._relies_on_readers)
+        return own if logged is None else await self._rederive_plan(case, plan, logged, read_logs=False)
 
     async def needs_logs(self, case: Case, plan: Plan) -> bool:
         """Return True if this agent sees the failure, but the plan depends on cited logs that it cannot read."""
@@ -115,224 +81,45 @@ class Judge:
         if plan.only_asks:
             return Review(None, read_logs=False)
         if plan.is_symptom_only:
-            return await self._rederive_plan(case, plan, None, await self._cluster.list(RUNBOOK), read_logs=False)
+            return await self._rederive_plan(case, plan, None, read_logs=False)
         if (review := await self._check_partial_evidence(case, plan)) is not None and review.objection is None:
             return review
-        # Request the full evidence first, so that other users of the source wait for it and reuse it.
-        (evidence, diagnosis), runbook_objects = await asyncio.gather(
-            self._source.diagnosis(case.incident, changes=True), self._cluster.list(RUNBOOK)
-        )
-        review = await self._check_diagnosis(case, plan, evidence, diagnosis, runbook_objects)
+        evidence, diagnosis = await self._source.diagnosis(case.incident, changes=True)
+        review = await self._check_diagnosis(case, plan, evidence, diagnosis)
         if review.objection is None or not evidence.omitted_hosts:
             return review
         evidence, diagnosis = await self._source.diagnosis(case.incident, changes=True, narrow=False)
-        return await self._check_diagnosis(case, plan, evidence, diagnosis, runbook_objects)
+        return await self._check_diagnosis(case, plan, evidence, diagnosis)
 
-    async def _check_diagnosis(
-        self, case: Case, plan: Plan, evidence: Evidence, diagnosis: Diagnosis, runbook_objects: Sequence[Object]
-    ) -> Review:
+    async def _check_diagnosis(self, case: Case, plan: Plan, evidence: Evidence, diagnosis: Diagnosis) -> Review:
         """Compare the plan with one diagnosis."""
         read_logs = self._source.has_read_logs(evidence)
-        if evidence.logs:  # An objection quotes the diagnosis.
-            diagnosis = redact_diagnosis(case, evidence, diagnosis)
-        if plan.cause is not Cause.HARMFUL_CHANGE:
-            diagnosis = _discount_timing(diagnosis)
-        support = find_supporting_hypothesis(plan, diagnosis, case)
-        if isinstance(support, Ballot):
-            if support.reason != VoteReason.CAUSE_UNKNOWN:
-                return Review(support, read_logs)
-            with closing(build_case(evidence, case.incident, case.now)) as lookups:
-                early = is_starting(lookups)
-                is_alerting = not diagnosis.healthy and has_application_alert(lookups, plan.object)
-            sees_failure = is_alerting or has_failing_pods(evidence, plan.object)
-            # Unknown names the Incident's target, which may be the Service in front of the plan's object.
-            unexplained = [h for h in diagnosis.hypotheses if is_alerting and h.cause is Cause.UNKNOWN]
-            may_be_logged = sees_failure and not read_logs and not early
-            own = [*filter_by_plan_object(plan, diagnosis.hypotheses, case), *unexplained] if may_be_logged else []
-            return Review(replace(support, deferred=early), read_logs, next(iter(own), None))
-        involvement = assess_relevance(evidence, plan.object)
-        if not involvement.relevant:
-            unknown = involvement.relevant is None
-            reason = VoteReason.OBJECT_UNKNOWN if unknown else VoteReason.HEALTHY_BYSTANDER
-            decision = Decision.ABSTAIN if unknown else Decision.REJECT
-            return Review(Ballot(decision, reason, involvement.description), read_logs)
-        review = await self._rederive_plan(case, plan, support, runbook_objects, read_logs=read_logs)
-        lacks_evidence = review.objection is not None and review.objection.reason in MISSING_EVIDENCE_REASONS
-        return replace(review, incomplete=support) if lacks_evidence and not read_logs else review
+        support = review_diagnosis(case, plan, evidence, diagnosis, read_logs=read_logs)
+        if isinstance(support, Review):
+            return support
+        return mark_incomplete(await self._rederive_plan(case, plan, support, read_logs=read_logs), support)
 
     async def _check_partial_evidence(self, case: Case, plan: Plan) -> Review | None:
         """Re-derive the plan from partial evidence. None or an objection is inconclusive."""
         confirmed = await self._source.certain(case.incident, plan.cause)
-        hypotheses = filter_by_plan_object(plan, confirmed[1], case) if confirmed is not None else []
-        if confirmed is None or not hypotheses or not assess_relevance(confirmed[0], plan.object).relevant:
+        if confirmed is None or (hypothesis := select_confirmed_hypothesis(case, plan, *confirmed)) is None:
             return None
-        runbook_objects, read_logs = await self._cluster.list(RUNBOOK), self._source.has_read_logs(confirmed[0])
-        return await self._rederive_plan(case, plan, hypotheses[0], runbook_objects, read_logs=read_logs)
+        return await self._rederive_plan(case, plan, hypothesis, read_logs=self._source.has_read_logs(confirmed[0]))
 
-    async def _rederive_plan(
-        self,
-        case: Case,
-        plan: Plan,
-        hypothesis: Hypothesis | None,
-        runbook_objects: Sequence[Object],
-        *,
-        read_logs: bool,
-    ) -> Review:
+    async def _rederive_plan(self, case: Case, plan: Plan, hypothesis: Hypothesis | None, *, read_logs: bool) -> Review:
         """Plan for the hypothesis, or without one for the symptom, and object if the result differs from ``plan``."""
-        incident = case.incident
-        hypotheses = [add_reported_facts(hypothesis, case.diagnosis(), read_logs=read_logs)] if hypothesis else []
-        if self._relies_on_readers and plan.reverts_invalid_edit:  # The error may postdate the published diagnosis.
-            hypotheses = [h.model_copy(update={"facts": h.facts | {REJECTED_IN_LOGS: "true"}}) for h in hypotheses]
-        runbooks = merge_runbooks(parse_runbooks(runbook_objects)[0], self._packaged)
+        incident, relies_on_readers = case.incident, self._relies_on_readers
+        if hypothesis is not None:
+            hypothesis = add_log_facts(case, plan, hypothesis, read_logs=read_logs, relies_on_readers=relies_on_readers)
+        runbooks = merge_runbooks(parse_runbooks(await self._cluster.list(RUNBOOK))[0], self._packaged)
         runbooks = [runbook for runbook in runbooks if runbook.spec.match.causes or plan.is_symptom_only]
         tried = tried_runbooks(incident.status.current_rounds, incident.status.current_attempts)
         derived, rulebook = await self._rules.candidates(
-            incident, hypotheses, runbooks, tried, case.now, plan.issued_at
+            incident, [hypothesis] if hypothesis else [], runbooks, tried, case.now, plan.issued_at
         )
-        if self._relies_on_readers:  # Logs show whether an edit is invalid, so the readers decide that.
-            claim = {"reverts_invalid_edit": plan.reverts_invalid_edit}
-            derived = replace(derived, plans=tuple(own.model_copy(update=claim) for own in derived.plans))
+        if relies_on_readers:
+            derived = adopt_edit_validity(plan, derived)
         return Review(compare_with_candidates(case, plan, derived, runbooks, rulebook), read_logs)
-
-
-def _discount_timing(diagnosis: Diagnosis) -> Diagnosis:
-    """Treat a change without measured harm as an unknown cause: it neither confirms nor contradicts another cause."""
-    hypotheses = [
-        h.model_copy(update={"cause": Cause.UNKNOWN, "facts": {}})
-        if h.cause is Cause.HARMFUL_CHANGE and MEASURED_HARM not in h.facts
-        else h
-        for h in diagnosis.hypotheses
-    ]
-    return diagnosis.model_copy(update={"hypotheses": hypotheses})
-
-
-def filter_by_plan_object(plan: Plan, hypotheses: Sequence[Hypothesis], case: Case) -> list[Hypothesis]:
-    """Return the hypotheses about the plan's object."""
-    refs = ((hypothesis, find_object(case.incident, hypothesis)) for hypothesis in hypotheses)
-    return [hypothesis for hypothesis, ref in refs if ref is not None and same_object(ref, plan.object)]
-
-
-def find_supporting_hypothesis(plan: Plan, diagnosis: Diagnosis, case: Case) -> Hypothesis | Ballot:
-    """Return a top-ranked hypothesis about the plan's object, or an objection if there is none.
-
-    A voter with less evidence may name a different cause. That is acceptable if it leads to the same fix.
-    """
-    top = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
-    if top is None or top.cause is Cause.UNKNOWN or top.confidence < CONFIDENCE_THRESHOLD:
-        summary = top.summary if top is not None else "no hypothesis"
-        return Ballot(Decision.ABSTAIN, VoteReason.CAUSE_UNKNOWN, f"the current evidence shows no cause: {summary}")
-    top_ranked = [h for h in diagnosis.hypotheses if h.confidence >= top.confidence - TIE_MARGIN]
-    if matching := filter_by_plan_object(plan, top_ranked, case):
-        return next((h for h in matching if h.cause is plan.cause), matching[0])
-    message = (
-        f"the evidence does not support {plan.cause} of {plan.object}; it indicates {top.cause} ({top.confidence}): "
-        f"{top.summary}"
-    )
-    return Ballot(Decision.REJECT, VoteReason.CAUSE_NOT_SUPPORTED, message, tuple(top.evidence[:6]))
-
-
-def compare_with_candidates(
-    case: Case, plan: Plan, own_candidates: Candidates, runbooks: Sequence[Runbook], rulebook: Rulebook
-) -> Ballot | None:
-    """Return an objection if the plan differs from ``own_candidates``, the voter's own candidates."""
-    expected = own_candidates.plans[0] if own_candidates.plans else None
-    # A different cause can lead to the same fix through another Runbook, so compare the steps.
-    if expected is None or (expected.runbook != plan.runbook and not _has_same_effect(plan, expected)):
-        declined = next((d for d in own_candidates.declined if d.runbook == plan.runbook), None)
-        if declined is not None:
-            message = f"Runbook {plan.runbook} yields no plan now: {declined.message}"
-            return Ballot(Decision.REJECT, declined.reason, message)
-        instead = f"Runbook {expected.runbook} comes first" if expected is not None else "no Runbook fits"
-        return Ballot(Decision.REJECT, VoteReason.OTHER_PLAN, f"{instead}, not {plan.runbook}")
-    try:
-        require_provenance(case.incident, plan, next((r for r in runbooks if r.metadata.name == plan.runbook), None))
-        prepared = case.incident.status.execution.preparation
-        own = attach_change(expected, prepared.change if prepared else None)
-        flapping = list_flapping_pods(own, rulebook.situations, case.now)
-        _require_same(
-            _omit_replacements(plan, flapping, rulebook), _omit_replacements(own, flapping, rulebook), rulebook
-        )
-    except Refusal as refusal:
-        return Ballot(Decision.REJECT, VoteReason.PLAN_STALE, f"the plan does not match the current state: {refusal}")
-    if expected.approval_reason and not plan.approval_reason:
-        return Ballot(Decision.REJECT, VoteReason.APPROVAL_NEEDED, expected.approval_reason)
-    return None
-
-
-def _omit_replacements(plan: Plan, flapping: Sequence[Object], rulebook: Rulebook) -> Plan:
-    """Confirm and remove the steps that replace these pods. The executor skips such a step while its pod is ready."""
-    by_ref, steps = {reference(pod): pod for pod in flapping}, []
-    for step in plan.steps:
-        if step.replaces_stuck_pod and (pod := by_ref.pop(str(step.target), None)):
-            confirm_step(plan, step, Situation(pod, {POD.resource: flapping}), get_bounds(rulebook.policy))
-        else:
-            steps.append(step)
-    return plan.model_copy(update={"steps": steps})
-
-
-def _has_same_effect(plan: Plan, expected: Plan) -> bool:
-    """Return True if both plans make the same writes and ``plan`` omits no escalation step.
-
-    Extra escalation steps are allowed: the proposer may know more from logs, such as a memory leak.
-    """
-    writes, expected_writes = (
-        [(step.action, str(step.target), step.parameters) for step in _list_writing_steps(candidate)]
-        for candidate in (plan, expected)
-    )
-    return writes == expected_writes and len(plan.steps) >= len(expected.steps)
-
-
-def _list_writing_steps(plan: Plan) -> list[Step]:
-    return [step for step in plan.steps if step.action is not ActionName.ESCALATE]
-
-
-def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
-    """Raise ``Refusal`` if the plans differ in more than wording and timestamps."""
-    if (plan.verification, plan.proposal_only) != (expected.verification, expected.proposal_only):
-        raise Refusal("Differs", "the plan's verification or proposalOnly setting differs")
-    if plan.symptom != expected.symptom or (plan.is_symptom_only and plan.object != expected.object):
-        raise Refusal("Differs", "this agent measured a different symptom")
-    if (plan.delivery, plan.repository_change) != (expected.delivery, expected.repository_change):
-        raise Refusal("Differs", "the plan's delivery or repository change differs")
-    if plan.cause is Cause.HARMFUL_CHANGE and expected.cause is not plan.cause and not plan.approval_reason:
-        raise Refusal("Differs", "this agent's own measurements do not show the harm")
-    if expected.reverts_invalid_edit and not plan.reverts_invalid_edit:
-        raise Refusal("Differs", "the plan would let an undo restore an invalid edit")
-    recorded, derived = plan.blast_radius or BlastRadius(), expected.blast_radius or BlastRadius()
-    if missing := find_unrecorded(recorded, derived):
-        raise Refusal("Differs", f"the plan's blast radius omits {missing[0]}")
-    if len(plan.steps) < len(expected.steps) or len(_list_writing_steps(plan)) != len(_list_writing_steps(expected)):
-        raise Refusal("Differs", f"expected {len(expected.steps)} steps, got {len(plan.steps)}")
-    for step, expected_step in zip(_list_writing_steps(plan), _list_writing_steps(expected), strict=True):
-        if (step.name, step.action, str(step.target)) != (
-            expected_step.name,
-            expected_step.action,
-            str(expected_step.target),
-        ):
-            actual = f"{step.name} ({step.action} on {step.target})"
-            raise Refusal(
-                "Differs",
-                f"step {expected_step.name} should be {expected_step.action} on {expected_step.target}, not {actual}",
-            )
-        for name, value in expected_step.parameters.items():
-            given = step.parameters[name]
-            if given != value and not (
-                name in ABSOLUTE_TOLERANCES and _is_within_tolerance(given, value, ABSOLUTE_TOLERANCES[name])
-            ):
-                raise Refusal("Differs", f"step {expected_step.name}: {name} should be {value}, not {given}")
-        confirm_step(plan, step, rulebook.situations[str(step.target)], get_bounds(rulebook.policy))
-
-
-def _is_within_tolerance(left: str, right: str, min_tolerance: int) -> bool:
-    """Return True if two quantities are within measurement tolerance.
-
-    Quantities fixed by the Runbook have already been compared exactly.
-    """
-    try:
-        first, second = parse_quantity(left), parse_quantity(right)
-    except ValueError:
-        return False
-    return abs(first - second) <= max(Decimal(min_tolerance), RELATIVE_TOLERANCE * max(abs(first), abs(second)))
 
 
 class JudgingAgent:
@@ -344,29 +131,15 @@ class JudgingAgent:
         self._judge = judge
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
-        """Return the agent's rejection, else any objection from re-deriving the plan, else the agent's vote.
-
-        A preventive plan has no symptom yet, so an abstention for that reason becomes an approval if the plan can be
-        re-derived. The ballot's ``extra_statement`` is always preserved.
-        """
+        """Run the re-derivation and the agent's own check concurrently, on shared reads, and combine them."""
         checks = self._judge.review(case, plan), self.agent.vote(case, plan)
         review, ballot = await asyncio.gather(*checks, return_exceptions=True)
         if isinstance(review, BaseException):
             raise review
-        objection = review.objection and replace(review.objection, read_logs=review.read_logs)
         if isinstance(ballot, BaseException):
+            objection = review.build_ballot()
             # A plan that cannot be re-derived may hold malformed values, which must not suppress the objection.
             if objection is not None and isinstance(ballot, AttributeError | LookupError | TypeError | ValueError):
                 return objection
             raise ballot
-        ballot = replace(ballot, read_logs=review.read_logs)
-        lacks_symptom = ballot.reason in (VoteReason.SYMPTOM_PREDICTED, VoteReason.NOTHING_TO_COMPARE)
-        if objection is None and lacks_symptom and plan.cause is Cause.EXHAUSTION_PREDICTED:
-            message = "nothing has failed yet, but this agent's own forecast confirms the risk"
-            return replace(ballot, decision=Decision.APPROVE, reason=VoteReason.WAITING_IS_WORSE, message=message)
-        if objection is None and plan.symptom and plan.is_symptom_only and ballot.reason in _SYMPTOM_NOT_VISIBLE:
-            message = f"this agent's own queries confirm that {plan.symptom.description}"
-            return replace(ballot, decision=Decision.APPROVE, reason=VoteReason.SYMPTOM_PRESENT, message=message)
-        if objection is None or ballot.decision is Decision.REJECT:
-            return ballot
-        return replace(objection, extra_statement=ballot.extra_statement)
+        return decide_vote(plan, review, ballot)

@@ -11,35 +11,33 @@ import asyncio
 import weakref
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any, TypeVar
 
 import structlog
 
+from incident_agents._rulebook import Rulebook
 from incident_agents._symptom_matches import match_symptoms
 from incident_commander.actions.action import Situation
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import ActionName, Plan, Step, Verb
-from incident_commander.api.policy import Mode, RemediationPolicy
+from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.kube import fields
 from incident_commander.evidence.situation import read_situation
-from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
-from incident_commander.guards.enabled import explain_disabled_action, how_to_enable
+from incident_commander.guards.enabled import how_to_enable
 from incident_commander.guards.gather import list_recorded_attempts, read_breaker, read_history, read_policies
-from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
+from incident_commander.guards.guard import Breaker, PastAttempt, deny
 from incident_commander.guards.rejections import apply_rejections
 from incident_commander.planning._symptoms import apply_default_target, apply_plan_target, list_matching_alerts
-from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.planner import (
     Candidates,
     Declined,
@@ -48,13 +46,9 @@ from incident_commander.planning.planner import (
     list_targets,
     match_runbooks,
 )
-from incident_commander.planning.policy import get_mode, select_policy
 from incident_commander.planning.stuck_pods import list_stuck_pods
 from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object
-from incident_commander.ports.freshness import may_reuse, stamp_read
-
-MAX_GUARD_WAIT = timedelta(minutes=5)
-"""How long the executor can wait for a guard before votes expire. Shorter delays do not cause a rejection."""
+from incident_commander.ports.freshness import may_reuse, stamp_new_reads
 
 HISTORY_TTL = timedelta(seconds=5)
 """How long the listed attempts of all Incidents are cached."""
@@ -65,113 +59,6 @@ _MAX_CONCURRENT_VOTES = 8
 T = TypeVar("T")
 
 _log = structlog.get_logger("incident_agents.refusals")
-
-
-@dataclass(frozen=True, slots=True)
-class Rulebook:
-    """All guard inputs. ``situations`` is keyed by ``str(TargetRef)`` and omits targets that do not exist.
-
-    ``broken`` is the denial to report if the attempt history cannot be parsed.
-    """
-
-    now: datetime
-    incident: Incident
-    situations: Mapping[str, Situation]
-    policies: Sequence[RemediationPolicy] = ()
-    namespaces: Mapping[str, Object] = field(default_factory=dict)
-    history: Sequence[PastAttempt] = ()
-    breaker: Breaker = field(default_factory=Breaker)
-    operator_namespace: str = "incident-commander"
-    disabled_actions: Collection[ActionName] = ()
-    broken: GuardVerdict | None = None
-    custom_fields: CustomFields = NO_CUSTOM_FIELDS
-
-    @property
-    def policy(self) -> RemediationPolicy | None:
-        """The policy for the Incident's target. None means Observe mode."""
-        ref = self.incident.spec.target_ref
-        return self._policy_for(ref) if ref is not None else None
-
-    @property
-    def mode(self) -> Mode:
-        """The mode of the target's policy."""
-        return get_mode(self.policy)
-
-    def objections(self, plan: Plan) -> list[GuardVerdict]:
-        """Return the plan's current guard denials, in guard order.
-
-        In Observe mode and for proposal-only plans, the only possible denial is a disabled action or field.
-        """
-        for step in plan.steps:
-            if problem := explain_disabled_action(step, self.disabled_actions):
-                return [deny(Reason.ACTION_DISABLED, f"step {step.name}: {problem}", guard="enabled")]
-            if step.sets_field and (problem := self.custom_fields.explain_unlisted(step.target, step.parameters)):
-                return [deny("FieldNotListed", f"step {step.name}: {problem}", guard="enabled")]
-        if self.mode is Mode.OBSERVE or plan.proposal_only:
-            return []
-        if self.broken is not None:
-            return [self.broken]
-        denials: dict[tuple[str, str], GuardVerdict] = {}
-        for step in plan.steps:
-            if step.verb is Verb.NONE:
-                continue
-            if str(step.target) not in self.situations:
-                return [deny(Reason.TARGET_DELETED, f"step {step.name}: {step.target} does not exist", guard="scope")]
-            for verdict in self.list_denials(plan, step):
-                objection = replace(verdict, message=f"step {step.name}: {verdict.message}")
-                denials.setdefault((verdict.guard, verdict.reason), objection)
-        return list(denials.values())
-
-    def list_denials(self, plan: Plan, step: Step) -> list[GuardVerdict]:
-        """Return the guards' denials of a step whose target exists, whatever the mode."""
-        situation = self.situations[str(step.target)]
-        guard_input = GuardInput(
-            now=self.now,
-            incident=self.incident,
-            plan=plan,
-            step=step,
-            target=situation.target,
-            policy=self._policy_for(step.target, situation.target),
-            namespace=self.namespaces.get(step.target.namespace or ""),
-            related=situation.related,
-            impact=compute_impact(plan, step, situation),
-            policies=self.policies,
-            history=self.history,
-            breaker=self.breaker,
-            operator_namespace=self.operator_namespace,
-            disabled_actions=self.disabled_actions,
-            custom_fields=self.custom_fields,
-        )
-        return [verdict for verdict in evaluate(guard_input, BEFORE_APPROVAL) if not verdict.allowed]
-
-    def refuse(self, plan: Plan) -> None:
-        """Raise ``Refusal`` with the guard's reason if a denial will not clear with time."""
-        permanent = next((o for o in self.objections(plan) if o.retry_at is None), None)
-        if permanent is not None:
-            raise Refusal(permanent.reason, permanent.message, summary=permanent.summary)
-
-    def certain(self, plan: Plan) -> GuardVerdict | None:
-        """Return a guard denial that is permanent or lasts longer than the executor can wait, or None."""
-        return next(
-            (o for o in self.objections(plan) if o.retry_at is None or o.retry_at > self.now + MAX_GUARD_WAIT), None
-        )
-
-    def find_temporary_denial(self, plan: Plan) -> GuardVerdict | None:
-        """Return the temporary denial that lasts longest, or None."""
-        temporary = [(o.retry_at, o) for o in self.objections(plan) if o.retry_at is not None]
-        return max(temporary, key=lambda pair: pair[0])[1] if temporary else None
-
-    def _policy_for(self, ref: TargetRef, target: Object | None = None) -> RemediationPolicy | None:
-        if target is None:
-            situation = self.situations.get(str(ref))
-            target = situation.target if situation is not None else None
-        return select_policy(
-            self.policies,
-            namespace=ref.namespace or "",
-            labels=fields.strings(target, "metadata", "labels"),
-            severity=self.incident.spec.severity,
-            target_kind=ref.kind,
-        )
 
 
 class RulebookReader:
@@ -365,8 +252,8 @@ class RulebookReader:
         async with self._lock:
             expired = self._history_expires_at is None or now >= self._history_expires_at
             if not may_reuse(self._history_stamp, expired=expired):
-                stamp = stamp_read()
-                self._history = await read_history(self._cluster, self._operator_namespace)
+                with stamp_new_reads() as stamp:
+                    self._history = await read_history(self._cluster, self._operator_namespace)
                 self._history_stamp, self._history_expires_at = stamp, now + HISTORY_TTL
         others = [past for past in self._history if past.incident_uid != incident.metadata.uid or past.rejected_by]
         return [*others, *list_recorded_attempts(incident)]

@@ -31,7 +31,7 @@ class _CachingCluster:
         return getattr(self._cluster, name)
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
-        return self._recent.pop_incident(kind, namespace, name) or await self._cluster.get(kind, namespace, name)
+        return await self._recent.get_object(kind, namespace, name, partial(self._cluster.get, kind, namespace, name))
 
     async def list(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, fields: str | None = None

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import json
 from collections import Counter
+from contextvars import ContextVar
 
+from incident_agents.judge import JudgingAgent
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.role import Role
+from incident_rehearsal.cluster import RehearsedCluster
 from tests.simulation.run import COMPONENTS, rehearse
 
 ALL, OF_A_VOTER = 300, 42
@@ -28,3 +31,28 @@ async def test_until_the_patch_are_few_and_the_record_is_short() -> None:
     assert asked.total() <= ALL, asked
     (stored,) = run.system.world.api.store.scan(INCIDENT)
     assert len(json.dumps(stored, separators=(",", ":"))) <= BYTES
+
+
+async def test_no_vote_repeats_a_request(monkeypatch):
+    requests, votes = ContextVar("requests"), {}
+    vote = JudgingAgent.vote
+
+    async def record_vote(agent, case, plan):
+        token = requests.set(Counter())
+        ballot = await vote(agent, case, plan)
+        votes[agent.role] = requests.get()
+        requests.reset(token)
+        return ballot
+
+    def count(read):
+        def counted(cluster, *args, **options):
+            requests.get(Counter())[*args, *options.values()] += 1
+            return read(cluster, *args, **options)
+
+        return counted
+
+    monkeypatch.setattr(JudgingAgent, "vote", record_vote)
+    for verb in ("get", "list"):
+        monkeypatch.setattr(RehearsedCluster, verb, count(getattr(RehearsedCluster, verb)))
+    await rehearse("bad-image", 5)
+    assert {role: max(counts.values()) for role, counts in votes.items()} == dict.fromkeys(Role, 1)

@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from incident_agents.agent import Ballot, Case
-from incident_agents.communication.story import build_account
-from incident_agents.communication.vote import vote
+from incident_agents.communication.vote import vote_with_account
 from incident_agents.preflight import RulebookReader
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Body
-from incident_commander.ports import Object
 
 
 class CommunicationAgent:
@@ -31,12 +27,4 @@ class CommunicationAgent:
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote on whether policy allows the plan now, and attach a summary for users."""
         rulebook = await self._rules.read(case.incident, (step.target for step in plan.steps), case.now)
-        denial = rulebook.certain(plan)
-        objects: dict[str, Object] = {}
-        ref = rulebook.incident.spec.target_ref
-        if ref is not None and str(ref) in rulebook.situations:
-            objects["target"] = rulebook.situations[str(ref)].target
-        if ref is not None and ref.namespace and ref.namespace in rulebook.namespaces:
-            objects["namespace"] = rulebook.namespaces[ref.namespace]
-        summary = build_account(case, plan, rulebook.policy, denial, objects)
-        return replace(vote(rulebook.policy, denial, plan), extra_statement=summary)
+        return vote_with_account(case, plan, rulebook)

@@ -2,13 +2,31 @@
 
 from __future__ import annotations
 
-from incident_agents.agent import Ballot
+from dataclasses import replace
+
+from incident_agents._rulebook import Rulebook
+from incident_agents.agent import Ballot, Case
+from incident_agents.communication.story import build_account
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision
 from incident_commander.guards.guard import GuardVerdict
 from incident_commander.planning.policy import needs_approval
+from incident_commander.ports import Object
+
+
+def vote_with_account(case: Case, plan: Plan, rulebook: Rulebook) -> Ballot:
+    """Vote by policy and attach a summary for users."""
+    denial = rulebook.certain(plan)
+    objects: dict[str, Object] = {}
+    ref = rulebook.incident.spec.target_ref
+    if ref is not None and str(ref) in rulebook.situations:
+        objects["target"] = rulebook.situations[str(ref)].target
+    if ref is not None and ref.namespace and ref.namespace in rulebook.namespaces:
+        objects["namespace"] = rulebook.namespaces[ref.namespace]
+    summary = build_account(case, plan, rulebook.policy, denial, objects)
+    return replace(vote(rulebook.policy, denial, plan), extra_statement=summary)
 
 
 def vote(policy: RemediationPolicy | None, denial: GuardVerdict | None, plan: Plan | None = None) -> Ballot:

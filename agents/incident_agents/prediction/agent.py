@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 from datetime import timedelta
-from decimal import Decimal
 
 import structlog
 
@@ -12,14 +12,13 @@ from incident_agents.agent import Ballot, Case
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.prediction.capacity import (
     Demand,
-    can_schedule,
     compute_free_capacity,
     get_demand,
     get_template,
     subtract_requests,
 )
 from incident_agents.prediction.forecast import build_forecast
-from incident_agents.prediction.vote import CapacityCheck, vote
+from incident_agents.prediction.vote import CapacityCheck, FreeCapacity, assess_capacity, vote
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.plan import ActionName, Plan, Step
@@ -79,32 +78,38 @@ class PredictionAgent:
     async def _check_capacity(self, plan: Plan) -> CapacityCheck:
         """Estimate whether each step's extra pods fit on the nodes, and how many schedulable nodes a cordon leaves.
 
-        If a read fails, a demand with an unknown fit is returned, so that the agent cannot approve.
+        One pass over the cluster's nodes and pods serves all steps.
         """
         nodes_after: int | None = None
-        demand, fits = Demand(0, {}), None
-        try:
-            for step in plan.steps:
+        demands: list[tuple[Demand, Object]] = []
+        has_failed = False
+        for step in plan.steps:
+            try:
                 if step.action is ActionName.CORDON_NODE:
                     nodes_after = await self._count_other_schedulable_nodes(step.target.name)
-                elif step.action in _CAPACITY_ACTIONS and fits is not False:
-                    step_demand, template = await self._read_demand(step)
-                    if step_demand.pods:
-                        demand = step_demand
-                        fits = can_schedule(demand, await self._read_free_capacity(template))
+                elif step.action in _CAPACITY_ACTIONS:
+                    demand, template = await self._read_demand(step)
+                    demands += [(demand, template)] if demand.pods else []
+            except ClusterError as error:
+                _log.warning("Cannot determine a step's demand for capacity", plan=plan.digest, error=str(error))
+                has_failed = True
+        try:
+            free = await self._read_free_capacity([template for _, template in demands]) if demands else []
         except ClusterError as error:
             _log.warning("Cannot determine cluster capacity", plan=plan.digest, error=str(error))
-            return CapacityCheck(demand if demand.pods else Demand(1, {}), None, nodes_after)
-        return CapacityCheck(demand, fits, nodes_after)
+            free, has_failed = [], True
+        return assess_capacity([demand for demand, _ in demands], free, nodes_after, is_incomplete=has_failed)
 
-    async def _read_free_capacity(self, template: Object) -> dict[str, dict[str, Decimal]]:
-        """Return each usable node's free capacity, holding only one page of the cluster's objects in memory."""
-        free_by_node: dict[str, dict[str, Decimal]] = {}
+    async def _read_free_capacity(self, templates: Sequence[Object]) -> list[FreeCapacity]:
+        """Return the free capacity for each template, holding only one page of the cluster's objects in memory."""
+        capacities: list[FreeCapacity] = [{} for _ in templates]
         async for nodes in iter_pages(self._cluster, kinds.NODE, size=_PAGE_SIZE):
-            free_by_node |= compute_free_capacity(nodes, (), template)
+            for free_by_node, template in zip(capacities, templates, strict=True):
+                free_by_node.update(compute_free_capacity(nodes, (), template))
         async for pods in iter_pages(self._cluster, kinds.POD, size=_PAGE_SIZE):
-            subtract_requests(free_by_node, pods)
-        return free_by_node
+            for free_by_node in capacities:
+                subtract_requests(free_by_node, pods)
+        return capacities
 
     async def _read_demand(self, step: Step) -> tuple[Demand, Object]:
         """Return the extra capacity that the step needs, and a representative pod or template."""

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
 from incident_agents.agent import Ballot
-from incident_agents.prediction.capacity import Demand
+from incident_agents.prediction.capacity import Demand, can_schedule
 from incident_agents.prediction.forecast import Outlook, choose, project_usage
 from incident_agents.prediction.usage import list_usage_series
 from incident_agents.wording import format_duration
@@ -24,6 +25,9 @@ from incident_commander.history.words.text import format_count
 MIN_GAIN_SECONDS = 900.0
 """A higher limit must last at least this long to justify a disruption."""
 
+FreeCapacity = dict[str, dict[str, Decimal]]
+"""Unrequested resources by node name."""
+
 
 @dataclass(frozen=True, slots=True)
 class CapacityCheck:
@@ -33,6 +37,21 @@ class CapacityCheck:
     fits: bool | None
     nodes_after: int | None = None
     """For CordonNode, the number of schedulable nodes that remain."""
+
+
+def assess_capacity(
+    demands: Sequence[Demand], free: Sequence[FreeCapacity], nodes_after: int | None, *, is_incomplete: bool
+) -> CapacityCheck:
+    """Return the first demand that exceeds its entry in ``free``, or else the last one.
+
+    Incomplete reads yield a demand with an unknown fit, so that the agent cannot approve.
+    """
+    for demand, free_by_node in zip(demands, free, strict=False):
+        if not can_schedule(demand, free_by_node):
+            return CapacityCheck(demand, False, nodes_after)
+    if not demands:
+        return CapacityCheck(Demand(1 if is_incomplete else 0, {}), None, nodes_after)
+    return CapacityCheck(demands[-1], None if is_incomplete else True, nodes_after)
 
 
 def vote(

@@ -24,7 +24,7 @@ from incident_agents.resolution.propose import (
     merge_runbooks,
     select_hypotheses,
 )
-from incident_agents.resolution.vote import vote
+from incident_agents.resolution.vote import vote_on_proposal
 from incident_commander.actions import rollouts
 from incident_commander.actions.edits import is_journal_behind
 from incident_commander.api.causes.facts import KNOWN
@@ -38,7 +38,6 @@ from incident_commander.errors import Unavailable
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.planning._symptoms import list_matching_alerts
 from incident_commander.planning.fact_names import unknown_facts
-from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.promql import find_invalid_queries
 from incident_commander.planning.provenance import same_object
 from incident_commander.planning.runbooks import parse_runbooks
@@ -166,9 +165,7 @@ class ResolutionAgent:
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote after recomputing the plan from the current objects and policy."""
         rulebook = await self._rules.read(case.incident, (step.target for step in plan.steps), case.now)
-        proposer = case.incident.status.proposing_role
-        proposal = case.proposal() if proposer is self.role else case.find_proposal(proposer)
-        return vote(plan, proposal, rulebook.situations, get_bounds(rulebook.policy), rulebook.certain(plan))
+        return vote_on_proposal(case, plan, rulebook, self.role)
 
     async def _load_runbooks(self) -> list[Runbook]:
         """Return the cluster's Runbooks merged with the packaged ones, and log those that are invalid."""

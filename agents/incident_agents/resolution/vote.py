@@ -4,18 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from incident_agents.agent import Ballot
+from incident_agents._rulebook import Rulebook
+from incident_agents.agent import Ballot, Case
 from incident_commander.actions.action import Bounds, Situation
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason, VoteReason
+from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Proposal
 from incident_commander.consensus.log_readers import mark_unconfirmed
 from incident_commander.errors import Refusal
 from incident_commander.gitops.plans import attach_change
 from incident_commander.guards.guard import GuardVerdict
+from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.recompute import confirm_step
 
 _PASSTHROUGH_REASONS = frozenset({Reason.PLAN_STALE, Reason.TARGET_REPLACED, Reason.NO_OP, Reason.OUTSIDE_CATALOGUE})
+
+
+def vote_on_proposal(case: Case, plan: Plan, rulebook: Rulebook, role: Role) -> Ballot:
+    """Vote as ``role`` on the current proposer's signed proposal."""
+    proposer = case.incident.status.proposing_role
+    proposal = case.proposal() if proposer is role else case.find_proposal(proposer)
+    return vote(plan, proposal, rulebook.situations, get_bounds(rulebook.policy), rulebook.certain(plan))
 
 
 def vote(

@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import asyncio
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from datetime import datetime
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.preflight import RulebookReader
-from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, vote
+from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, explain_unknown_health, vote
 from incident_commander.actions._admission import explain_denied_client
 from incident_commander.actions.send import fetch_object, send
 from incident_commander.actions.write import build_apply_request, get_address, written_address
 from incident_commander.api.detection import is_detected, is_regression
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import AlertStatus, Incident, Phase
+from incident_commander.api.kinds import ROLLOUT
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import agent_field_manager
 from incident_commander.api.plan import Plan, Step, Verb
@@ -32,10 +33,10 @@ from incident_commander.errors import (
     Refusal,
 )
 from incident_commander.evidence import queries
+from incident_commander.evidence.collect.listing import SELECTING_KINDS, format_selector
 from incident_commander.evidence.collect.scope import build_polling_scope
-from incident_commander.evidence.health import assess_workload_health
-from incident_commander.evidence.kube.owners import Objects
 from incident_commander.ports import Cluster, Metrics, Object
+from incident_commander.ports.freshness import require_fresh_reads
 
 _MAX_ATTEMPTS = 3
 """An unhealthy workload's status changes often, invalidating the resourceVersion that a patch tests."""
@@ -72,7 +73,7 @@ class VerificationAgent:
         if result.outcome is not DryRunOutcome.REFUSED or plan.delivery is not Delivery.PULL_REQUEST:
             return result
         for _ in range(_MAX_ATTEMPTS):
-            with suppress(ClusterError):
+            with suppress(ClusterError), require_fresh_reads():
                 current = await fetch_object(self._cluster, get_address(step.target)) or {}
                 denial = await explain_denied_client(self._cluster, step, current, _FIELD_MANAGER)
                 return DryRun(step.name, DryRunOutcome.CLIENT_DENIED, denial) if denial else result
@@ -83,9 +84,10 @@ class VerificationAgent:
         if step.verb is Verb.NONE:
             return DryRun(step.name, DryRunOutcome.PASSED, "nothing is written")
         problem = ""
-        for _ in range(_MAX_ATTEMPTS):
+        for attempt in range(_MAX_ATTEMPTS):
             try:
-                await self._send_dry_run(step)
+                with require_fresh_reads() if attempt else nullcontext():
+                    await self._send_dry_run(step)
             except (Refusal, NotFound) as error:
                 return DryRun(step.name, DryRunOutcome.CHANGED, str(error))
             except Conflict as error:
@@ -127,12 +129,18 @@ class VerificationAgent:
     async def _probe_health(self, target: TargetRef) -> str:
         """Return why the workload's health cannot be determined, or an empty string if it can."""
         objects: dict[str, list[Object]] = {}
+        selector = None
         try:
-            for kind in build_polling_scope(target).kinds:
-                objects[kind.resource] = await self._cluster.list(kind, target.namespace)
+            for kind in build_polling_scope(target).kinds:  # The target's kind comes first.
+                if kind.kind == target.kind and kind in (*SELECTING_KINDS, ROLLOUT):
+                    workload = await fetch_object(self._cluster, get_address(target))
+                    objects[kind.resource] = [workload] if workload else []
+                    selector = format_selector(workload or {})
+                else:
+                    objects[kind.resource] = await self._cluster.list(kind, target.namespace, labels=selector)
         except ClusterError as error:
             return str(error)
-        return _explain_unknown_health(target, objects)
+        return explain_unknown_health(target, objects)
 
     async def _probe_alerts(self, incident: Incident, now: datetime) -> str:
         """Return why the alerts' state cannot be determined, or an empty string if it can."""
@@ -170,10 +178,3 @@ class VerificationAgent:
 async def _skip_probe() -> None:
     # A placeholder in asyncio.gather for a check that the plan does not use.
     return None
-
-
-def _explain_unknown_health(target: TargetRef, objects: Objects) -> str:
-    """Return why health cannot be used for verification, or an empty string. A starting workload is acceptable."""
-    health = assess_workload_health(target, objects)
-    unknown = health.reason in ("KindNotJudged", "NotObserved", "PodsNotObserved")
-    return f"{health.reason}: {health.message}" if unknown else ""

@@ -8,9 +8,12 @@ from dataclasses import dataclass
 
 from incident_agents.agent import Ballot
 from incident_agents.wording import format_duration
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Risk, Verb
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Measurement
+from incident_commander.evidence.health import assess_workload_health
+from incident_commander.evidence.kube.owners import Objects
 from incident_commander.guards.guard import GuardVerdict
 
 
@@ -111,6 +114,13 @@ def describe_measurement(plan: Plan, instruments: CheckAvailability) -> Measurem
     names = ", ".join(name for name, used in used_checks.items() if used)
     window, settle = format_duration(checks.window_seconds), format_duration(checks.settle_seconds)
     return Measurement(measurable=True, message=f"measured for {window} (the first {settle} to settle) by {names}")
+
+
+def explain_unknown_health(target: TargetRef, objects: Objects) -> str:
+    """Return why health cannot be used for verification, or an empty string. A starting workload is acceptable."""
+    health = assess_workload_health(target, objects)
+    unknown = health.reason in ("KindNotJudged", "NotObserved", "PodsNotObserved")
+    return f"{health.reason}: {health.message}" if unknown else ""
 
 
 def _format_dry_runs(dry_runs: Sequence[DryRun]) -> str:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from contextvars import ContextVar
 
 _serials = itertools.count(1)
@@ -32,6 +32,13 @@ def needs_fresh_reads() -> bool:
 def stamp_read() -> int:
     """Return the stamp to cache with a read that is about to start. It is 0 if the read may lag."""
     return next(_serials) if needs_fresh_reads() else 0
+
+
+@contextmanager
+def stamp_new_reads() -> Iterator[int]:
+    """Yield the stamp for a result that other decisions will share. The block reuses no earlier read of this one."""
+    with require_fresh_reads() if needs_fresh_reads() else nullcontext():
+        yield stamp_read()
 
 
 def may_reuse(stamp: int, *, expired: bool = False) -> bool:

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import nullcontext
+from unittest.mock import AsyncMock
 
 import pytest
 
 from incident_commander.adapters.kubernetes.recent import RecentLists, start_read_snapshot
 from incident_commander.api.kinds import INCIDENT, NODE, POD
-from incident_commander.errors import Unavailable
-from incident_commander.ports.freshness import require_fresh_reads
+from incident_commander.errors import NotFound, Unavailable
+from incident_commander.ports.freshness import require_fresh_reads, stamp_new_reads
 from tests.unit.runtime.virtual_loop import run
 
 NODES = (NODE, None, None, None)
@@ -177,5 +179,43 @@ def test_a_vote_uses_no_list_that_may_lag_however_recent() -> None:
         with require_fresh_reads():
             await lagging
             assert await recent.get(PODS, server.nodes) == [{"asked": 2}]
+
+    run(main())
+
+
+@pytest.mark.parametrize(
+    ("kind", "first", "second", "error", "requests"),
+    [
+        (POD, require_fresh_reads, nullcontext, None, 1),
+        (POD, require_fresh_reads, nullcontext, NotFound("deleted"), 1),
+        (POD, require_fresh_reads, nullcontext, Unavailable("down"), 2),
+        (POD, require_fresh_reads, require_fresh_reads, None, 2),
+        (POD, require_fresh_reads, stamp_new_reads, None, 2),
+        (POD, nullcontext, nullcontext, None, 2),
+        (INCIDENT, require_fresh_reads, nullcontext, None, 2),
+    ],
+)
+def test_an_object_is_shared_only_within_one_decision(kind, first, second, error, requests):
+    recent, fetch = RecentLists(1.0), AsyncMock(side_effect=error)
+
+    async def main():
+        start_read_snapshot()
+        with first():
+            for scope in (nullcontext, second):
+                with scope(), pytest.raises(type(error)) if error else nullcontext():
+                    await recent.get_object(kind, "shop", "web", fetch)
+
+    run(main())
+    assert fetch.await_count == requests
+
+
+@pytest.mark.parametrize(("key", "name", "is_served"), [(NODES, "a", True), (NODES, "b", False), (PODS, "a", False)])
+def test_a_list_serves_a_get_unless_it_may_be_compacted(key, name, is_served):
+    async def main():
+        recent, listed = RecentLists(1.0), {"metadata": {"name": "a"}}
+        start_read_snapshot()
+        with require_fresh_reads():
+            await recent.get(key, AsyncMock(return_value=[listed]))
+            assert (await recent.get_object(*key[:2], name, AsyncMock()) is listed) is is_served
 
     run(main())

@@ -8,9 +8,10 @@ from typing import Any
 
 import pytest
 
+from incident_agents._rulebook import MAX_GUARD_WAIT, Rulebook
 from incident_agents.agent import Ballot, Case
 from incident_agents.assembly import build_agent
-from incident_agents.preflight import HISTORY_TTL, MAX_GUARD_WAIT, Rulebook, RulebookReader
+from incident_agents.preflight import HISTORY_TTL, RulebookReader
 from incident_commander.actions.action import Bounds
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api import kinds

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -213,3 +214,12 @@ class TestInstruments:
         bench.verification = VerificationPlan(promql=[CHECK])
         ballot = await bench.vote(_Prometheus())
         assert (ballot.decision, ballot.reason) == (Decision.ABSTAIN, VoteReason.NOT_MEASURABLE)
+
+
+async def test_the_health_probe_lists_only_the_pods_of_the_target(bench):
+    cluster = bench.world.cluster(agent_account("verification"))
+    spy = Mock(wraps=cluster)
+    plan = a_plan(a_step(target=bench.target), verification=bench.verification)
+    ballot = await VerificationAgent(spy, _Prometheus(), rules_of(cluster)).vote(a_case(), plan)
+    assert ballot.reason == VoteReason.DRY_RUN_PASSED
+    assert [call.kwargs["labels"] for call in spy.list.call_args_list] == ["app=web", "app=web"]

@@ -91,8 +91,10 @@ class KubernetesCluster:
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
         """Get an object."""
-        if self._recent is not None and (cached := self._recent.pop_incident(kind, namespace, name)) is not None:
-            return cached
+        fetch = partial(self._get, kind, namespace, name)
+        return await (fetch() if self._recent is None else self._recent.get_object(kind, namespace, name, fetch))
+
+    async def _get(self, kind: Kind, namespace: str | None, name: str) -> Object:
         path = kind.path(namespace, name)
         return decode(f"GET {path}", await self._transport.read(self._identity, path))
 

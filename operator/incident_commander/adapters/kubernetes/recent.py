@@ -1,4 +1,4 @@
-"""A short-lived cache that deduplicates repeated and concurrent list requests."""
+"""A short-lived cache that deduplicates repeated and concurrent reads."""
 
 from __future__ import annotations
 
@@ -12,8 +12,9 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from typing import Any, NamedTuple
 
-from incident_commander.api.kinds import AGENT, INCIDENT, REMEDIATION_POLICY, Kind
+from incident_commander.api.kinds import AGENT, EVENT, INCIDENT, LEASE, POD, REMEDIATION_POLICY, Kind
 from incident_commander.api.names import GROUP
+from incident_commander.errors import NotFound
 from incident_commander.evidence.kube.selectors import matches_fields, matches_labels, parse_fields, parse_labels
 from incident_commander.ports import Object
 from incident_commander.ports.cache import TTLCache, await_shared
@@ -25,6 +26,8 @@ COORDINATOR_CACHED_KINDS = frozenset({AGENT, REMEDIATION_POLICY})
 
 _Objects = list[Object]
 _Key = tuple[Kind, str | None, str | None, str | None]
+_COMPACTED_KINDS = frozenset({EVENT, LEASE, POD})
+"""Listed objects of these kinds may lack managed fields, so they cannot serve a GET."""
 _MAX_TRACKED_WRITES = 1024
 _MAX_LISTS = 512
 _MAX_REQUEST_AGE = timedelta(seconds=10)
@@ -40,7 +43,8 @@ class _Request(NamedTuple):
     """The number of this client's writes to the kind before the request."""
 
 
-_ListTasks = dict[_Key, _Request]
+_ListTasks = dict[_Key | tuple[Kind, str | None, str], _Request]
+"""Requests for lists, and for single objects by name."""
 
 
 @dataclass(slots=True)
@@ -100,6 +104,34 @@ class RecentLists:
         request = snapshot[key] = self._if_usable(kind, snapshot.get(key)) or await self._join_or_start(key, fetch)
         return list(await await_shared(asyncio.shield(request.task)))
 
+    async def get_object(
+        self, kind: Kind, namespace: str | None, name: str, fetch: Callable[[], Coroutine[Any, Any, Object]]
+    ) -> Object:
+        """Return an object, which is read only once inside ``require_fresh_reads``.
+
+        ``NotFound`` is shared too. An Incident is not, because a voter reads it again before signing.
+        """
+        if (incident := self.pop_incident(kind, namespace, name)) is not None:
+            return incident
+        if kind == INCIDENT or not needs_fresh_reads() or (self._kinds is not None and kind not in self._kinds):
+            return await fetch()
+        snapshot, key = self._get_snapshot_lists(), (kind, namespace, name)
+        listing = self._if_usable(kind, snapshot.get((kind, namespace, None, None)))
+        if key not in snapshot and listing is not None and listing.task.done() and kind not in _COMPACTED_KINDS:
+            for obj in listing.task.result():
+                if obj["metadata"]["name"] == name:
+                    return obj
+
+        async def fetch_as_list() -> _Objects:
+            return [await fetch()]
+
+        shared = self._if_usable(kind, snapshot.get(key), allow_missing=True)
+        request = snapshot[key] = shared or self._start(kind, fetch_as_list)
+        return (await await_shared(asyncio.shield(request.task)))[0]
+
+    def _start(self, kind: Kind, fetch: Callable[[], Coroutine[Any, Any, _Objects]]) -> _Request:
+        return _Request(asyncio.ensure_future(fetch()), stamp_read(), self._now(), self._write_counts[kind])
+
     async def _join_or_start(self, key: _Key, ask: Callable[[], Coroutine[Any, Any, _Objects]]) -> _Request:
         """Return a usable request for the list. Decisions that arrive during one request share the next."""
         running = self._requests.get(key)
@@ -108,13 +140,15 @@ class RecentLists:
         shared = self._if_usable(key[0], self._requests.get(key))
         if shared is not None and may_reuse(shared.stamp, expired=self._now() >= shared.started_at + self._ttl):
             return shared
-        request = _Request(asyncio.ensure_future(ask()), stamp_read(), self._now(), self._write_counts[key[0]])
+        request = self._start(key[0], ask)
         self._requests.put(key, request, self._now() + _MAX_REQUEST_AGE)
         request.task.add_done_callback(lambda task: self._schedule_eviction(key, task))
         return request
 
-    def _if_usable(self, kind: Kind, request: _Request | None) -> _Request | None:
-        if request is None or _has_failed(request.task) or request.writes != self._write_counts[kind]:
+    def _if_usable(self, kind: Kind, request: _Request | None, *, allow_missing: bool = False) -> _Request | None:
+        if request is None or request.task.cancelled() or request.writes != self._write_counts[kind]:
+            return None
+        if _has_failed(request.task) and not (allow_missing and isinstance(request.task.exception(), NotFound)):
             return None
         return request if may_reuse(request.stamp) else None
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, cast
 
-from incident_agents.preflight import Rulebook
+from incident_agents._rulebook import Rulebook
 from incident_commander.actions.action import Situation
 from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds

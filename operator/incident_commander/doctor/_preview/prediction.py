@@ -6,7 +6,7 @@ import enum
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from incident_agents.preflight import Rulebook
+from incident_agents._rulebook import Rulebook
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery

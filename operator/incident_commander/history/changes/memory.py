@@ -23,7 +23,7 @@ from incident_commander.history.changes.store import Part, get_key, read_parts
 from incident_commander.history.changes.watched import WRITERS, store_names
 from incident_commander.ports import Cluster, Version
 from incident_commander.ports._revision_records import RevisionRecords
-from incident_commander.ports.freshness import may_reuse, stamp_read
+from incident_commander.ports.freshness import may_reuse, stamp_new_reads
 
 STALE_AFTER = timedelta(minutes=12)
 """Age after which a journal is considered stale. Journals write a heartbeat every five minutes."""
@@ -122,7 +122,8 @@ class Memory:
         """Return the parsed ConfigMaps of one writer's change journal, cached briefly."""
         now, cached = self._now(), self._parts.get(writer)
         if cached is None or not may_reuse(cached[1], expired=now - cached[0] > _CACHE_TTL):
-            cached = self._parts[writer] = (now, stamp_read(), await read_parts(self._cluster, self._namespace, writer))
+            with stamp_new_reads() as stamp:
+                cached = self._parts[writer] = (now, stamp, await read_parts(self._cluster, self._namespace, writer))
         return cached[2]
 
     async def _read_entries(self, wanted: Callable[[Named], bool]) -> list[list[Entry]]:

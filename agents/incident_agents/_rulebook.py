@@ -1,0 +1,133 @@
+"""The executor's guards, evaluated on inputs that an agent has already read. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime, timedelta
+
+from incident_commander.actions.action import Situation
+from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
+from incident_commander.api.incident import Incident
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.api.policy import Mode, RemediationPolicy
+from incident_commander.api.reasons import Reason
+from incident_commander.errors import Refusal
+from incident_commander.evidence.kube import fields
+from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
+from incident_commander.guards.enabled import explain_disabled_action
+from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
+from incident_commander.planning.blast_radius import compute_impact
+from incident_commander.planning.policy import get_mode, select_policy
+from incident_commander.ports import Object
+
+MAX_GUARD_WAIT = timedelta(minutes=5)
+"""How long the executor can wait for a guard before votes expire. Shorter delays do not cause a rejection."""
+
+
+@dataclass(frozen=True, slots=True)
+class Rulebook:
+    """All guard inputs. ``situations`` is keyed by ``str(TargetRef)`` and omits targets that do not exist.
+
+    ``broken`` is the denial to report if the attempt history cannot be parsed.
+    """
+
+    now: datetime
+    incident: Incident
+    situations: Mapping[str, Situation]
+    policies: Sequence[RemediationPolicy] = ()
+    namespaces: Mapping[str, Object] = field(default_factory=dict)
+    history: Sequence[PastAttempt] = ()
+    breaker: Breaker = field(default_factory=Breaker)
+    operator_namespace: str = "incident-commander"
+    disabled_actions: Collection[ActionName] = ()
+    broken: GuardVerdict | None = None
+    custom_fields: CustomFields = NO_CUSTOM_FIELDS
+
+    @property
+    def policy(self) -> RemediationPolicy | None:
+        """The policy for the Incident's target. None means Observe mode."""
+        ref = self.incident.spec.target_ref
+        return self._policy_for(ref) if ref is not None else None
+
+    @property
+    def mode(self) -> Mode:
+        """The mode of the target's policy."""
+        return get_mode(self.policy)
+
+    def objections(self, plan: Plan) -> list[GuardVerdict]:
+        """Return the plan's current guard denials, in guard order.
+
+        In Observe mode and for proposal-only plans, the only possible denial is a disabled action or field.
+        """
+        for step in plan.steps:
+            if problem := explain_disabled_action(step, self.disabled_actions):
+                return [deny(Reason.ACTION_DISABLED, f"step {step.name}: {problem}", guard="enabled")]
+            if step.sets_field and (problem := self.custom_fields.explain_unlisted(step.target, step.parameters)):
+                return [deny("FieldNotListed", f"step {step.name}: {problem}", guard="enabled")]
+        if self.mode is Mode.OBSERVE or plan.proposal_only:
+            return []
+        if self.broken is not None:
+            return [self.broken]
+        denials: dict[tuple[str, str], GuardVerdict] = {}
+        for step in plan.steps:
+            if step.verb is Verb.NONE:
+                continue
+            if str(step.target) not in self.situations:
+                return [deny(Reason.TARGET_DELETED, f"step {step.name}: {step.target} does not exist", guard="scope")]
+            for verdict in self.list_denials(plan, step):
+                objection = replace(verdict, message=f"step {step.name}: {verdict.message}")
+                denials.setdefault((verdict.guard, verdict.reason), objection)
+        return list(denials.values())
+
+    def list_denials(self, plan: Plan, step: Step) -> list[GuardVerdict]:
+        """Return the guards' denials of a step whose target exists, whatever the mode."""
+        situation = self.situations[str(step.target)]
+        guard_input = GuardInput(
+            now=self.now,
+            incident=self.incident,
+            plan=plan,
+            step=step,
+            target=situation.target,
+            policy=self._policy_for(step.target, situation.target),
+            namespace=self.namespaces.get(step.target.namespace or ""),
+            related=situation.related,
+            impact=compute_impact(plan, step, situation),
+            policies=self.policies,
+            history=self.history,
+            breaker=self.breaker,
+            operator_namespace=self.operator_namespace,
+            disabled_actions=self.disabled_actions,
+            custom_fields=self.custom_fields,
+        )
+        return [verdict for verdict in evaluate(guard_input, BEFORE_APPROVAL) if not verdict.allowed]
+
+    def refuse(self, plan: Plan) -> None:
+        """Raise ``Refusal`` with the guard's reason if a denial will not clear with time."""
+        permanent = next((o for o in self.objections(plan) if o.retry_at is None), None)
+        if permanent is not None:
+            raise Refusal(permanent.reason, permanent.message, summary=permanent.summary)
+
+    def certain(self, plan: Plan) -> GuardVerdict | None:
+        """Return a guard denial that is permanent or lasts longer than the executor can wait, or None."""
+        return next(
+            (o for o in self.objections(plan) if o.retry_at is None or o.retry_at > self.now + MAX_GUARD_WAIT), None
+        )
+
+    def find_temporary_denial(self, plan: Plan) -> GuardVerdict | None:
+        """Return the temporary denial that lasts longest, or None."""
+        temporary = [(o.retry_at, o) for o in self.objections(plan) if o.retry_at is not None]
+        return max(temporary, key=lambda pair: pair[0])[1] if temporary else None
+
+    def _policy_for(self, ref: TargetRef, target: Object | None = None) -> RemediationPolicy | None:
+        if target is None:
+            situation = self.situations.get(str(ref))
+            target = situation.target if situation is not None else None
+        return select_policy(
+            self.policies,
+            namespace=ref.namespace or "",
+            labels=fields.strings(target, "metadata", "labels"),
+            severity=self.incident.spec.severity,
+            target_kind=ref.kind,
+        )
