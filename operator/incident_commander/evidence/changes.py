@@ -13,6 +13,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.consensus.canonical import compute_digest
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.writes import list_writes
 from incident_commander.evidence.differences import MAX_TEXT, Difference, diff_values
 from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.evidence import Evidence, reference
@@ -152,11 +153,9 @@ def _list_edits(obj: Object) -> Iterator[Change]:
         return
     created = fields.created(obj)
     writes = [
-        (at, citing.redact_and_truncate(fields.text(entry, "manager"), _MAX_TEXT) or "an unknown client")
-        for entry in fields.items(obj, "metadata", "managedFields")
-        if (at := fields.moment(entry, "time")) is not None
-        and not fields.text(entry, "subresource")
-        and (created is None or at - created >= timedelta(seconds=2))
+        (write.at, citing.redact_and_truncate(write.author, _MAX_TEXT) or "an unknown client")
+        for write in list_writes(obj)
+        if write.verb == "edited"
     ]
     last = max((at for at, _ in writes), default=created)
     if created is not None:

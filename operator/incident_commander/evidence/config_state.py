@@ -2,70 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta
-from itertools import pairwise
 
 from incident_commander.api import kinds
-from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.evidence._workloads.writes import list_edit_times
 from incident_commander.evidence.dependants import Dependant
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.managed_fields import entries_by_author
 from incident_commander.evidence.kube.mounts import is_updated_in_place, keys_read, pod_spec
 from incident_commander.ports import Object, Version
 
-_DATA = ("data", "binaryData")
 _MAX_CRASH_LOOP_RUN = timedelta(minutes=1)
 
 
 def edited_at(config_map: Object, reader: Object, versions: Sequence[Version] = ()) -> datetime | None:
     """Return when a user last changed a key that the pod or workload reads."""
     return next(iter(list_edit_times(config_map, reader, versions)), None)
-
-
-def list_edit_times(config_map: Object, reader: Object, versions: Sequence[Version]) -> list[datetime]:
-    """Return the distinct times at which users last changed each key that the reader uses, newest first.
-
-    ``managedFields`` hold one time per manager, which a new label advances and a removed key does not.
-    The change journal's ``versions`` correct both.
-    """
-    times: dict[str, datetime] = {}
-    for entry in entries_by_author(config_map):
-        if fields.text(entry, "manager") != FIELD_MANAGER_EXECUTOR and (at := fields.moment(entry, "time")):
-            owned = (key for part in _DATA for key in fields.mapping(entry, "fieldsV1", f"f:{part}") if key != ".")
-            times |= {key[2:]: max(at, times.get(key[2:], at)) for key in owned}
-    if versions and all(at <= versions[0].at for at in times.values()):  # otherwise the journal is behind
-        times = _apply_journal(times, versions)
-    keys = keys_read(pod_spec(reader), (kinds.CONFIG_MAP, fields.name(config_map)))
-    return sorted({at for key, at in times.items() if keys is None or key in keys}, reverse=True)
-
-
-def _apply_journal(managed: Mapping[str, datetime], versions: Sequence[Version]) -> dict[str, datetime]:
-    """Return when users last changed each ConfigMap key, correcting ``managedFields`` times from the journal."""
-    times = {key: min(at, versions[-1].at) for key, at in managed.items()}
-    for old, new in pairwise(reversed(versions)):
-        if old.content is None or new.content is None or new.redacted:
-            # The journal does not show every value, so any key may have changed.
-            times |= {key: min(at, new.at) for key, at in managed.items()}
-        if old.content is None or new.content is None:
-            continue
-        before, after = _read_data(old.content), _read_data(new.content)
-        changed = {key for key in before | after if before.get(key) != after.get(key)}
-        times = {key: at for key, at in times.items() if key not in changed}
-        if new.by != FIELD_MANAGER_EXECUTOR:
-            times |= dict.fromkeys(changed, new.at)
-    return times
-
-
-def has_same_data(new: Version, old: Version) -> bool:
-    """Return True if two versions of a ConfigMap are known to differ only in metadata."""
-    if new.content is None or old.content is None or new.redacted:
-        return False
-    return _read_data(new.content) == _read_data(old.content)
-
-
-def _read_data(config_map: Object) -> dict[str, str]:
-    return {key: value for part in _DATA for key, value in fields.strings(config_map, part).items()}
 
 
 def relies_on_edit(

@@ -8,6 +8,7 @@ import pytest
 
 from incident_agents.diagnosis._attribution.findings import build_change_finding
 from incident_agents.diagnosis.engine import build_case, build_hypothesis
+from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
@@ -177,3 +178,42 @@ def test_finding_reports_the_part_of_a_change_that_cannot_be_reverted():
     shop.edit(kinds.NETWORK_POLICY, {"spec": {"podSelector": {}}}, None)
     shop.roll_out("web", 1, "2")
     assert derive_facts(shop)["inexactRevert"] == "NetworkPolicy/web remains deleted"
+
+
+def write_config(writes, **flags):
+    """Return the workload after writes of (seconds, manager, value). Each write also changes a label."""
+    shop = Namespace(mounted=True)
+    writes = [(LONG_AGO, "kubectl-create", "8"), *writes]
+    for seconds, by, value in writes:
+        content = {"metadata": {"labels": {"build": str(seconds)}}, "data": {"WORKERS": value}}
+        shop.versions.insert(0, Version(kinds.CONFIG_MAP, "shop", "web", "web", at(seconds), by, content, "d", **flags))
+    managed = {by: {"manager": by, "time": format_time(at(seconds))} for seconds, by, _ in writes}
+    shop.add(kinds.CONFIG_MAP, "web", LONG_AGO, {"managedFields": [*managed.values()]}, data=content["data"])
+    return build_case(shop.evidence, None, at(900)).by_ref[WEB]
+
+
+@pytest.mark.parametrize(
+    ("writes", "expected"),
+    [
+        ([(60, "kubectl-label", "8")], []),
+        ([(0, "kubectl-edit", "1"), (60, "kubectl-label", "1")], [(at(0), "kubectl-edit")]),
+        ([(0, "helm", "1"), (60, "helm", "1")], [(at(0), "helm")]),
+        ([(0, "kubectl-label", "8"), (1, "kubectl-edit", "1")], [(at(1), "kubectl-edit")]),
+    ],
+)
+def test_analysers_and_timeline_agree_that_a_label_is_not_a_config_edit(writes, expected):
+    workload = write_config(writes)
+    edit = find_config_edit(workload)
+    assert ([(edit.at, edit.author)] if edit else []) == expected
+    assert [(change.at, change.main_edit.author) for change in list_changes(workload.evidence)] == expected
+
+
+@pytest.mark.parametrize("flags", [{"redacted": True}, {"confirmed": False}])
+def test_write_remains_a_suspect_unless_both_journals_show_all_data_unchanged(flags):
+    assert find_config_edit(write_config([(60, "helm", "8")], **flags)).at == at(60)
+
+
+def test_write_that_the_journal_has_yet_to_store_is_a_suspect():
+    workload = write_config([(0, "helm", "8"), (1, "helm", "1")])
+    del workload.evidence.versions[0]
+    assert find_config_edit(workload).at == at(1)

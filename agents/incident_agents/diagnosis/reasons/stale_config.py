@@ -12,7 +12,8 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence.config_state import has_started_since, list_edit_times
+from incident_commander.evidence._workloads.writes import list_edit_times
+from incident_commander.evidence.config_state import has_started_since
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs import Level

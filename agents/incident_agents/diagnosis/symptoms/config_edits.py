@@ -11,10 +11,10 @@ from incident_agents.diagnosis.workload import RECENT_ROLLOUT, Workload
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.evidence.config_state import has_same_data
+from incident_commander.evidence._workloads.writes import list_writes
 from incident_commander.evidence.helm_upgrade import find_upgraded_release
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.authors import CREATION_WINDOW, Edit, get_tool_name, last_alteration, last_edit
+from incident_commander.evidence.kube.authors import CREATION_WINDOW, Edit, get_tool_name, last_alteration
 from incident_commander.evidence.kube.mounts import read_by
 from incident_commander.evidence.kube.revisions import ends_with_restart, has_same_template, merge_restart_revisions
 from incident_commander.evidence.trim import applied_data
@@ -115,10 +115,10 @@ def _iter_app_containers(pod: Object) -> Iterator[pods.Container]:
 
 
 def _iter_edits(workload: Workload) -> Iterator[ConfigEdit]:
-    """Yield the edits to the workload's ConfigMaps from ``managedFields``, except this operator's own.
+    """Yield each field manager's last edit of the workload's ConfigMaps, except this operator's own.
 
     A write just after creation is an edit only if the data differs from the last ``kubectl apply`` and another field
-    manager made it.
+    manager made it. Only a confirmed journal can show that a write left the data unchanged.
     """
     template = ("spec",) if workload.kind == "Pod" else ("spec", "template", "spec")
     for (kind, name), at_start in read_by(fields.mapping(workload.object, *template)).items():
@@ -128,12 +128,17 @@ def _iter_edits(workload: Workload) -> Iterator[ConfigEdit]:
             continue
         current, applied = fields.strings(config_map, "data"), applied_data(config_map)
         keys = tuple(sorted(key for key, value in applied.items() if current.get(key) != value))
-        for index, entry in enumerate(fields.items(config_map, "metadata", "managedFields")):
-            at, manager = fields.moment(entry, "time"), fields.text(entry, "manager")
-            if at is None or manager == FIELD_MANAGER_EXECUTOR:
-                continue
-            if at - created_at > CREATION_WINDOW or (keys and manager != _APPLY_MANAGER):
-                yield ConfigEdit(config_map, manager, at, index, keys, at_start)
+        versions = list_versions(workload.evidence.versions, kind, workload.namespace, name)
+        writes = list_writes(config_map, versions if all(version.confirmed for version in versions) else ())
+        latest = {
+            write.entry_index: write
+            for write in reversed(writes)
+            if write.entry_index is not None and write.alters_behaviour is not False and write.at >= created_at
+        }
+        for index, write in sorted(latest.items()):
+            is_edit = write.at - created_at > CREATION_WINDOW or (keys and write.author != _APPLY_MANAGER)
+            if is_edit and write.author != FIELD_MANAGER_EXECUTOR:
+                yield ConfigEdit(config_map, write.author, write.at, index, keys, at_start)
 
 
 def find_stale_config(workload: Workload) -> str:
@@ -161,12 +166,8 @@ def _get_change_time(workload: Workload, kind: Kind, name: str) -> datetime | No
     """Return the time of the last change, from the object or, if it is not readable, from the change journal."""
     source = workload.evidence.find(kind, workload.namespace, name)
     versions = list_versions(workload.evidence.versions, kind, workload.namespace, name)
-    edit = last_edit(source)
-    if kind == kinds.CONFIG_MAP and len(versions) > 1 and (edit is None or edit.at <= versions[0].at):
-        return next((new.at for new, old in pairwise(versions) if not has_same_data(new, old)), versions[-1].at)
-    times = [edit.at] if edit is not None else []
-    times += [version.at for version in versions if version.digest]
-    return max(times, default=None)
+    writes = (write for write in list_writes(source, versions) if write.alters_behaviour is not False)
+    return next((write.at for write in writes if write.verb != "deleted" or kind == kinds.CONFIG_MAP), None)
 
 
 def _has_start_attempt_since(pod: Object, at: datetime) -> bool:

@@ -15,6 +15,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.writes import Write, list_writes
 from incident_commander.evidence.changes import describe_differences, summarise_differences
 from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
@@ -216,20 +217,12 @@ class EditReader:
             is_current = False
 
     def _read_object(self, kind: Kind, live: Object | None, entries: Sequence[ObjectChange]) -> Iterator[ObjectEdit]:
-        """Yield an object's recorded edits, preceded by its last write if the journal lacks that."""
-        writes: list[tuple[datetime, str, str, ObjectChange | None]] = []
-        last, created = last_alteration(live), fields.created(live)
-        if last is not None and (not entries or entries[0].version.at < last.at - CREATION_WINDOW):
-            writes.append((last.at, last.author, "edited", None))
-        elif created is not None and not entries:
-            writes.append((created, "", "created", None))
-        for recorded in filter(_alters_behaviour, entries):
-            verb = "edited" if recorded.change_type == "Changed" else recorded.change_type.lower()
-            writes.append((recorded.version.at, recorded.version.by, verb, recorded))
-        for index, (at, author, verb, entry) in enumerate(writes):
+        """Yield the edits of an object that is not a workload, newest first."""
+        for index, write in enumerate(_select_writes(live, entries)):
+            at, author, verb, entry = write.at, write.author, write.verb, write.recorded
             if at < self._since or (verb == "created" and _EDITED_KINDS[kind] not in _ACTIVE_ON_CREATION):
                 continue
-            obj = live or _build_stub(entries[0])
+            obj, last = live or _build_stub(entries[0]), last_alteration(live)
             # An object that was installed together with a workload did not change it.
             affected = [
                 workload
@@ -308,12 +301,22 @@ def list_backend_names(route: Object) -> set[str]:
     } - {""}
 
 
-def _alters_behaviour(entry: ObjectChange) -> bool:
-    """Return False for an edit of metadata alone. An Ingress's annotations configure its controller."""
-    ignored = ("metadata.labels", "metadata.finalizers") if entry.version.kind == kinds.INGRESS else ("metadata",)
-    if entry.differences:
-        return any(not difference.path.startswith(ignored) for difference in entry.differences)
-    return entry.version.redacted or not (entry.version.content and entry.before and entry.before.content)
+def _select_writes(live: Object | None, entries: Sequence[ObjectChange]) -> Iterator[Write]:
+    """Yield the recorded writes, preceded by the last one if the journal lacks that.
+
+    A write whose only visible differences are in metadata is omitted, even if some values are redacted.
+    """
+    versions = [*(entry.version for entry in entries), *(entry.before for entry in entries[-1:] if entry.before)]
+    writes = list_writes(live, versions)
+    if writes and writes[0].verb == "edited" and (not entries or versions[0].at < writes[0].at - CREATION_WINDOW):
+        yield writes[0]
+    elif not entries and (created := fields.created(live)):
+        yield Write(created, "", "created")
+    for write in writes:
+        if write.recorded and (
+            write.alters_behaviour or (write.alters_behaviour is None and not write.recorded.differences)
+        ):
+            yield write
 
 
 def _build_stub(entry: ObjectChange) -> Object:

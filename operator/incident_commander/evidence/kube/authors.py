@@ -42,14 +42,18 @@ def last_edit(obj: Object | None, kind: Kind | None = None) -> Edit | None:
 
     Timestamps have one-second resolution. ``kind`` only matters for nodes.
     """
-    edits = [
-        Edit(at, fields.text(entry, "manager"), f"metadata.managedFields[{n}].time")
+    return max(index_managed_edits(obj, kind).values(), default=None)
+
+
+def index_managed_edits(obj: Object | None, kind: Kind | None = None) -> dict[int, Edit]:
+    """Return each manager's last configuration write, by its index in ``managedFields``."""
+    return {
+        n: Edit(at, fields.text(entry, "manager"), f"metadata.managedFields[{n}].time")
         for n, entry in enumerate(fields.items(obj, "metadata", "managedFields"))
         if (at := fields.moment(entry, "time")) is not None
         and fields.text(entry, "subresource") != "status"
         and _owns_configuration(kind, fields.mapping(entry, "fieldsV1"))
-    ]
-    return max(edits, default=None)
+    }
 
 
 def last_alteration(obj: Object | None) -> Edit | None:

@@ -8,7 +8,8 @@ from datetime import datetime, timedelta
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api.plan import Step
-from incident_commander.evidence.config_state import has_started_since, list_edit_times, readiness_changed_at
+from incident_commander.evidence._workloads.writes import list_edit_times
+from incident_commander.evidence.config_state import has_started_since, readiness_changed_at
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import Source, pod_spec, read_by
