@@ -10,6 +10,8 @@ from typing import NamedTuple
 
 import re2
 
+from incident_commander.evidence._promql_tokens import tokenize
+
 
 class PromQLError(ValueError):
     """The expression is invalid or uses a feature that is not supported."""
@@ -119,16 +121,6 @@ AGGREGATES = frozenset({"sum", "min", "max", "avg", "count", "group", "quantile"
 _WITH_PARAMETER = frozenset({"quantile", "topk", "bottomk"})
 _PRECEDENCE = {"or": 1, "and": 2, "unless": 2, "==": 3, "!=": 3, "<": 3, "<=": 3, ">": 3, ">=": 3}
 _PRECEDENCE |= {"+": 4, "-": 4, "*": 5, "/": 5, "%": 5, "^": 6}
-_TOKEN = re.compile(
-    r"""\s*(?:\#[^\n]*\n\s*)*(?P<token>
-        "(?:[^"\\]|\\.)*" | '(?:[^'\\]|\\.)*' | `[^`]*`
-      | (?:\d+(?:\.\d+)?(?:ms|[smhdwy]))+(?![\w.])
-      | \d+\.?\d*(?:[eE][+-]?\d+)? | \.\d+
-      | =~ | !~ | == | != | <= | >= | [-+*/%^<>=(){}\[\],:]
-      | [a-zA-Z_:][\w:]*
-    )""",
-    re.VERBOSE,
-)
 _DURATION = re.compile(r"(\d+(?:\.\d+)?)(ms|[smhdwy])")
 _UNITS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0, "w": 604800.0, "y": 31536000.0}
 _ESCAPES = {"n": "\n", "r": "\r", "t": "\t", "\\": "\\", '"': '"', "'": "'"}
@@ -144,13 +136,11 @@ def parse(text: str) -> Node:
 
 
 def _tokenize(text: str) -> list[str]:
-    tokens, position = [], 0
-    while position < len(text.rstrip()):
-        match = _TOKEN.match(text, position)
-        if match is None:
-            raise PromQLError(f"unexpected {text[position : position + 20]!r} at {position} in {text!r}")
-        tokens.append(match["token"])
-        position = match.end()
+    tokens = []
+    for token in tokenize(text):
+        if token.kind == "invalid" or token.text == "@":
+            raise PromQLError(f"unexpected {text[token.start : token.start + 20]!r} at {token.start} in {text!r}")
+        tokens.append(token.text)
     return tokens
 
 

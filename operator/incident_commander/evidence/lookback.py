@@ -7,9 +7,10 @@ from collections.abc import Sequence
 from datetime import timedelta
 
 from incident_commander.api.incident import Alert
+from incident_commander.evidence._promql_tokens import tokenize
 from incident_commander.evidence.alert_expression import get_expression
 
-_STRING_OR_RANGE = re.compile(r""""(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|\[\s*(\w{1,16})\s*(:?)""")
+_RANGE = re.compile(r"\[(\w{1,16})(:?)")
 _DURATION = re.compile(r"(\d+)(ms|[smhdwy]?)")
 _UNIT_SECONDS = {"ms": 0.001, "": 1, "s": 1, "m": 60, "h": 3600, "d": 86400, "w": 604800, "y": 31536000}
 _EVALUATION_DELAY = timedelta(seconds=90)
@@ -20,7 +21,8 @@ _MAX_ALERT_LOOKBACK = timedelta(minutes=15)
 def measure_lookback(promql: str) -> timedelta:
     """Return the longest range selector plus the longest subquery range, up to a year."""
     longest: dict[str, float] = {}
-    for duration, subquery in _STRING_OR_RANGE.findall(promql):
+    code = "".join(token.text for token in tokenize(promql) if token.kind != "string")
+    for duration, subquery in _RANGE.findall(code):
         seconds = sum(int(number) * _UNIT_SECONDS[unit] for number, unit in _DURATION.findall(duration))
         longest[subquery] = max(seconds, longest.get(subquery, 0))
     return timedelta(seconds=min(sum(longest.values()), _UNIT_SECONDS["y"]))

@@ -13,18 +13,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from incident_commander.errors import QueryRefused
+from incident_commander.evidence._promql_tokens import Token, tokenize
 from incident_commander.evidence.queries import equals, escape
 
 METRIC_NAME = "__name__"
 
-_TOKEN = re.compile(
-    r"""(?P<blank>[ \t\r\n]+|\#[^\r\n]*)
-    |(?P<string>"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|`[^`]*`)
-    |(?P<number>0[xX][0-9a-fA-F_]+|(?:[0-9][0-9_]*(?:\.[0-9_]*)?|\.[0-9][0-9_]*)(?:[eE][+-]?[0-9][0-9_]*)?[a-zA-Z0-9_.]*)
-    |(?P<name>[a-zA-Z_:][a-zA-Z0-9_:]*)
-    |(?P<sign>[=!]~|[=!<>]=|[-+*/%^<>=@(){}\[\],])""",
-    re.VERBOSE,
-)
 _PLAIN_LABEL = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
 _ESCAPE = re.compile(rb"\\(?:x([0-9a-fA-F]{2})|([0-7]{3})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|(.))", re.DOTALL)
 _ESCAPED = dict(zip(b"abfnrtv\\\"'", b"\a\b\f\n\r\t\v\\\"'", strict=True))
@@ -105,28 +98,12 @@ class _SelectorSite:
     after: str = ""
 
 
-@dataclass(frozen=True, slots=True)
-class _Token:
-    kind: str
-    text: str
-    start: int
-
-    @property
-    def end(self) -> int:
-        return self.start + len(self.text)
-
-    @property
-    def word(self) -> str:
-        """The lowercased operator or keyword; empty for strings and numbers."""
-        return self.text.lower() if self.kind in ("sign", "name") else ""
-
-
 class _Parser:
     """A single-pass parser. Each parse method receives the token that was just consumed."""
 
     def __init__(self, promql: str) -> None:
         self._promql = promql
-        self._tokens = [*self._tokenize(), _Token("end", "", len(promql))]
+        self._tokens = [*self._tokenize(), Token("end", "", len(promql))]
         self._next = 0
         self._sites: list[_SelectorSite] = []
         self.reads_info = False
@@ -141,7 +118,7 @@ class _Parser:
             raise self._syntax_error(token)
         return self._sites
 
-    def _parse_operand(self, token: _Token) -> bool:
+    def _parse_operand(self, token: Token) -> bool:
         """Parse a token in operand position. Return True if an operand is still expected."""
         if token.kind == "name":
             return self._parse_name(token)
@@ -153,7 +130,7 @@ class _Parser:
             raise self._syntax_error(token)
         return False
 
-    def _parse_name(self, token: _Token) -> bool:
+    def _parse_name(self, token: Token) -> bool:
         """Parse an identifier as a function, keyword, number or metric. Return True if an operand is still expected."""
         following = self._peek()
         if following.word == "(":  # a function, aggregation or matching modifier
@@ -176,7 +153,7 @@ class _Parser:
             self._sites.append(_SelectorSite(Selector((metric,)), token.end, "{", "}"))
         return False
 
-    def _parse_operator(self, token: _Token) -> bool:
+    def _parse_operator(self, token: Token) -> bool:
         """Parse a token in operator position. Return True if an operand must follow."""
         if token.word == "[":
             self._skip("]")
@@ -188,7 +165,7 @@ class _Parser:
             return True
         return False
 
-    def _parse_matchers(self, opening: _Token, metric: tuple[Matcher, ...]) -> None:
+    def _parse_matchers(self, opening: Token, metric: tuple[Matcher, ...]) -> None:
         """Parse label matchers. In MetricsQL, ``or`` starts another set for the same metric."""
         matchers, end = list(metric), opening.end
         before = ""
@@ -204,7 +181,7 @@ class _Parser:
                 raise self._syntax_error(self._peek())
         self._sites.append(_SelectorSite(Selector(tuple(matchers)), end, before))
 
-    def _parse_matcher(self, token: _Token) -> Matcher:
+    def _parse_matcher(self, token: Token) -> Matcher:
         if token.kind not in ("name", "string"):
             raise self._syntax_error(token)
         label = token.text if token.kind == "name" else self._unquote(token)
@@ -215,7 +192,7 @@ class _Parser:
             raise self._syntax_error(operator)
         return Matcher(label, operator.text, self._unquote(value))
 
-    def _unquote(self, token: _Token) -> str:
+    def _unquote(self, token: Token) -> str:
         inside = token.text[1:-1]
         if token.text[0] == "`":
             return inside
@@ -224,13 +201,13 @@ class _Parser:
         except (KeyError, ValueError, OverflowError):
             raise self._syntax_error(token) from None
 
-    def _take(self) -> _Token:
+    def _take(self) -> Token:
         """Consume and return the next token."""
         token = self._tokens[self._next]
         self._next = min(self._next + 1, len(self._tokens) - 1)
         return token
 
-    def _peek(self, offset: int = 0) -> _Token:
+    def _peek(self, offset: int = 0) -> Token:
         return self._tokens[min(self._next + offset, len(self._tokens) - 1)]
 
     def _skip(self, closing: str) -> None:
@@ -246,17 +223,13 @@ class _Parser:
             if token.kind not in ("name", "string", "number") and token.word not in (",", "-", "+"):
                 raise self._syntax_error(token)
 
-    def _tokenize(self) -> Iterator[_Token]:
-        at = 0
-        while at < len(self._promql):
-            match = _TOKEN.match(self._promql, at)
-            if match is None:
-                raise self._syntax_error(_Token("", "", at))
-            if match.lastgroup != "blank":
-                yield _Token(str(match.lastgroup), match.group(), at)
-            at = match.end()
+    def _tokenize(self) -> Iterator[Token]:
+        for token in tokenize(self._promql):
+            if token.kind == "invalid":
+                raise self._syntax_error(token)
+            yield token
 
-    def _syntax_error(self, token: _Token) -> QueryRefused:
+    def _syntax_error(self, token: Token) -> QueryRefused:
         rest = self._promql[token.start : token.start + _ERROR_CONTEXT_LENGTH]
         where = f"at {rest!r} (character {token.start + 1})" if rest else "at end of input"
         return QueryRefused(f"cannot parse PromQL {where}: {self._promql[:_MAX_QUOTED_LENGTH]}")

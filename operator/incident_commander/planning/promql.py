@@ -5,40 +5,36 @@ This is not a full parser. If Prometheus rejects a query that passes here, its c
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 
 from incident_commander.api.plan import PromQLCheck
 from incident_commander.api.runbook import Runbook
+from incident_commander.evidence._promql_tokens import tokenize
 
 _CLOSES = {")": "(", "]": "[", "}": "{"}
-_QUOTES = "\"'`"
-_PART = re.compile(r"""(?P<string>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`)|(?P<comment>#[^\n]*)|.""", re.DOTALL)
-_OPERATORS = ("+", "-", "*", "/", "%", "^", "=", "<", ">", "~", "!", ",", " and", " or", " unless", " by", " offset")
+_QUOTES = frozenset("\"'`")
+_OPERATORS = frozenset({*"+-*/%^=<>~!,", "and", "or", "unless", "by", "offset"})
 
 
 def find_syntax_error(query: str) -> str:
     """Return the query's syntax error with its 1-based column, or an empty string."""
     open_: list[tuple[str, int]] = []
-    text = ""
-    for part in _PART.finditer(query):
-        character, column = part[0], part.start() + 1
-        if part["string"] or part["comment"]:
-            text += "s" if part["string"] else ""
-            continue
+    tokens = []
+    for token in tokenize(query):
+        character, column = token.text, token.start + 1
         if character in _QUOTES:
             return f"unterminated string at column {column}"
         if character in _CLOSES.values():
             open_.append((character, column))
         elif character in _CLOSES and (not open_ or open_.pop()[0] != _CLOSES[character]):
             return f"{character!r} at column {column} has no matching opening bracket"
-        text += character
+        tokens.append(token)
     if open_:
         return f"{open_[-1][0]!r} at column {open_[-1][1]} is never closed"
-    if not text.strip():
+    if not tokens:
         return "there is no expression"
-    last = next((operator for operator in _OPERATORS if text.rstrip().endswith(operator)), "")
-    return f"the query ends with the operator {last.strip()!r}" if last else ""
+    last = tokens[-1].text if tokens[-1].kind == "name" and len(tokens) > 1 else tokens[-1].text[-1]
+    return f"the query ends with the operator {last!r}" if last in _OPERATORS else ""
 
 
 def unparsable_checks(checks: Sequence[PromQLCheck], path: str) -> list[str]:

@@ -21,6 +21,11 @@ def test_lookback(promql: str, seconds: int) -> None:
     assert measure_lookback(promql).total_seconds() == seconds
 
 
+@pytest.mark.parametrize("comment", ["# was [1h]", "# the pod's errors"])
+def test_lookback_ignores_comments(comment: str) -> None:
+    assert measure_lookback(f"{comment}\nrate(a[5m]) / b{{c='d'}}").total_seconds() == 300
+
+
 @pytest.mark.parametrize("health", [CheckResult.PASS, CheckResult.INCONCLUSIVE])
 @pytest.mark.parametrize(("elapsed", "result"), [(400, None), (450, CheckResult.INCONCLUSIVE)])
 def test_a_short_window_waits_for_the_alerts_range(
