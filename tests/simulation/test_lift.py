@@ -4,11 +4,13 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import CheckResult
+from incident_commander.api.outcomes import Tone
 from incident_commander.api.plan import ACTION_TRAITS, ActionName
 from incident_commander.executor.breaker import BreakerRule, find_trips
 from incident_commander.guards.attempt_record import from_text, past_attempts, to_text
 from incident_commander.guards.guard import Breaker
 from incident_commander.ports import PatchType
+from incident_commander.views.decision_tree import build_decision_tree
 from incident_rehearsal.demo import simulation
 from incident_rehearsal.demo.outages import OUTAGES
 from incident_rehearsal.demo.visitor import VISITOR, VisitorCluster
@@ -53,6 +55,8 @@ async def test_a_lifted_block_is_removed_and_remains_a_success(monkeypatch):
     after = await demo.get(path)
     assert (after["summary"]["outcome"], after["summary"]["needsAttention"]) == ("Remediated", False)
     assert after["recovery"] == before["recovery"]
+    (node,) = (node for node in build_decision_tree(reread(demo, incident)) if node.stage == "execution")
+    assert (node.label, node.tone) == (f"{attempt.runbook}: Lifted", Tone.GOOD)
     assert {check["passed"] for check in (await demo.get(f"{path}/votes"))["checks"]} == {True}
     assert (await demo.get("statistics"))["totals"]["failedFixes"] == 0
     (row,) = (await demo.get("scorecard?namespace=search"))["namespaces"][0]["actions"]

@@ -15,6 +15,7 @@ from incident_commander.api.plan import Step, Verb
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.history._attempts import EXECUTED_OUTCOMES, is_undone_by_user
 from incident_commander.history._current import describe_correction
 from incident_commander.history.audience import may_recall
 from incident_commander.history.reports.verdicts import get_outage_end, get_verification_result
@@ -27,7 +28,6 @@ from incident_commander.search.terms import strip_generated_ids
 _MAX_TEXT_LENGTH = 120
 """Kept short because a month of records shares one 1 MiB ConfigMap."""
 _MAX_QUERY_LENGTH = 1024
-_DONE = frozenset({StepOutcome.APPLIED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
 _OBJECTS = frozenset({CitationKind.OBJECT, CitationKind.EVENT})
 _REDACTOR = Redactor()
 
@@ -109,9 +109,8 @@ def _build_trial(step: Step | StepRecord, helped: bool | None, runbook: str) -> 
 
 def _iter_attempt_trials(incident: Incident, attempt: Attempt) -> Iterator[Trial]:
     """Yield a record of each executed step of a remediation attempt, with whether it helped."""
-    done = [step for step in attempt.steps if step.outcome in _DONE and step.verb is not Verb.NONE]
-    helped, undo_requested = _has_helped(incident, attempt), incident.undo_asked(attempt)
-    undone_by_user = undo_requested and attempt.outcome is StepOutcome.UNDONE and not attempt.is_lifted
+    done = [step for step in attempt.steps if step.outcome in EXECUTED_OUTCOMES and step.verb is not Verb.NONE]
+    helped, undone_by_user = _has_helped(incident, attempt), is_undone_by_user(incident, attempt)
     for step in done:
         # A fix that worked but was undone by a user is neither a success nor a failure.
         trial = _build_trial(step, None if undone_by_user and helped else helped, attempt.runbook)

@@ -12,7 +12,7 @@ from types import MappingProxyType
 
 from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api.impact import Impact
-from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome, TimelineEntry
+from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.meta import format_deadline
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.notification_policy import NotificationEvent as Event
@@ -25,6 +25,7 @@ from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.evidence.kube.fields import parse_moment
 from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.guards.undone_by_person import REASON as UNDONE_BY_PERSON
+from incident_commander.history._attempts import AttemptState, get_attempt_state, has_undoable_change
 from incident_commander.history._current import describe_correction
 from incident_commander.history.attention import needs_attention
 from incident_commander.history.audience import redact_for_audience
@@ -66,10 +67,11 @@ _PREFERRED_EVIDENCE = (CitationKind.LOG, CitationKind.EVENT, CitationKind.METRIC
 """The kinds of evidence that are easiest to read, best first. Object fields are the fallback."""
 _REDACTION_MARKER = re.compile(r"\[REDACTED:[^\]]*\]")
 _ATTEMPT_PREFIXES = {
-    StepOutcome.APPLIED: "(applied) ",
-    StepOutcome.UNDONE: "(applied, then undone) ",
-    StepOutcome.REFUSED: "(not applied) ",
-    StepOutcome.FAILED: "(failed) ",
+    AttemptState.APPLIED: "(applied) ",
+    AttemptState.UNDONE: "(applied, then undone) ",
+    AttemptState.LIFTED: "(applied, then lifted) ",
+    AttemptState.REFUSED: "(not applied) ",
+    AttemptState.FAILED: "(failed) ",
 }
 
 
@@ -324,8 +326,7 @@ def _describe_plan(incident: Incident, plan: Plan) -> str:
     """Describe the plan's steps and execution status. Return an empty string if it only escalates."""
     steps = "; ".join(describe_step(step) for step in plan.steps if step.action is not ActionName.ESCALATE)
     attempts = incident.status.execution.list_attempts(plan)
-    prefix = _ATTEMPT_PREFIXES.get(attempts[-1].effective_outcome, "") if attempts else ""
-    prefix = "(applied, then lifted) " if attempts and attempts[-1].is_lifted else prefix
+    prefix = _ATTEMPT_PREFIXES.get(get_attempt_state(attempts[-1]), "") if attempts else ""
     return f"{prefix}{steps}" if steps else ""
 
 
@@ -395,11 +396,9 @@ def _truncate_middle(text: str) -> str:
 
 def _list_decisions(incident: Incident, act_by: datetime | None) -> Iterator[str]:
     """Yield the decisions to offer as buttons or commands."""
-    attempts, undo = incident.status.execution.attempts, incident.spec.undo
     if act_by is not None:
         yield from ("Approve", "Reject")
-    applied_steps = attempts[-1].steps if attempts and attempts[-1].outcome is StepOutcome.APPLIED else []
-    if undo is None and any(step.undo_possible for step in applied_steps) and not attempts[-1].is_in_git:
+    if incident.spec.undo is None and has_undoable_change(incident):
         yield "Undo"
     if incident.spec.claim is not None and (needs_attention(incident) or not incident.status.phase.terminal):
         yield from ("Release",) if incident.current_claim else ("Release", "Claim")

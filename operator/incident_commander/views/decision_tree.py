@@ -8,6 +8,7 @@ from typing import Literal, NamedTuple
 from incident_commander.api.incident import CheckResult, Incident, Phase, RoundDecision, StepOutcome
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.statement import Decision
+from incident_commander.history._attempts import AttemptState, get_attempt_state
 from incident_commander.history.reports.verdicts import get_verdict
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes
@@ -17,8 +18,9 @@ from incident_commander.views.blockers import list_rejected_plans
 
 Stage = Literal["alert", "hypothesis", "plan", "vote", "approval", "guard", "execution", "verification", "result"]
 _TONES: dict[str | None, Tone] = {
-    **dict.fromkeys((RoundDecision.CERTIFIED, Decision.APPROVE, StepOutcome.APPLIED, CheckResult.PASS), Tone.GOOD),
-    **dict.fromkeys((RoundDecision.OPEN, StepOutcome.INTENDED, StepOutcome.NO_OP, None), Tone.PLAIN),
+    **dict.fromkeys((RoundDecision.CERTIFIED, Decision.APPROVE, CheckResult.PASS), Tone.GOOD),
+    **dict.fromkeys((AttemptState.APPLIED, AttemptState.LIFTED), Tone.GOOD),
+    **dict.fromkeys((RoundDecision.OPEN, AttemptState.INTENDED, AttemptState.NO_OP, None), Tone.PLAIN),
 }
 
 
@@ -100,8 +102,9 @@ def _iter_execution(incident: Incident) -> Iterator[_Option]:
     elif current is not None and current.outcome is not StepOutcome.REFUSED:
         yield _Option("guard", "All guards passed", "; ".join(guard.message for guard in guards), Tone.GOOD)
     for attempt in attempts:
-        label = f"{attempt.runbook}: {split_camel_case(attempt.outcome)}"
-        yield _Option("execution", label, attempt.message, _get_tone(attempt.outcome), chosen=attempt is current)
+        state = get_attempt_state(attempt)
+        label = f"{attempt.runbook}: {split_camel_case(state)}"
+        yield _Option("execution", label, attempt.message, _get_tone(state), chosen=attempt is current)
     if (verification := status.verification) is not None:
         label = f"Verification: {verification.result or 'no result'}"
         is_current = current is not None and verification.attempt_id == current.id

@@ -17,13 +17,13 @@ from incident_commander.api.incident import (
     Incident,
     IncidentStatus,
     Member,
-    StepOutcome,
     Verification,
 )
 from incident_commander.api.statement import Decision
 from incident_commander.cli.render.plan import render_plan_diff
 from incident_commander.cli.render.text import format_datetime, styled, to_printable
 from incident_commander.cli.render.timeline import render_timeline_view
+from incident_commander.history._attempts import AttemptState, get_attempt_state
 from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes
@@ -39,7 +39,12 @@ _VOTE = {
     Decision.REJECT: ("✗ reject", "red"),
     Decision.ABSTAIN: ("- abstain", "yellow"),
 }
-_STEP = {StepOutcome.APPLIED: "green", StepOutcome.FAILED: "red", StepOutcome.UNDO_FAILED: "bold red"}
+_ATTEMPT_STYLES = {
+    AttemptState.APPLIED: "green",
+    AttemptState.LIFTED: "green",
+    AttemptState.FAILED: "red",
+    AttemptState.UNDO_FAILED: "bold red",
+}
 
 _Cell = str | Text
 
@@ -154,10 +159,12 @@ def _render_votes(consensus: Consensus, members: Sequence[Member] = ()) -> Itera
 
 def _render_execution(execution: Execution) -> Iterator[RenderableType]:
     for attempt in execution.attempts:
-        outcome = Text(attempt.outcome, _STEP.get(attempt.outcome, "yellow"))
+        state = get_attempt_state(attempt)
+        outcome = Text(state, _ATTEMPT_STYLES.get(state, "yellow"))
         yield _build_table([(f"Attempt {attempt.id}", outcome, _join_parts(attempt.reason, attempt.message))])
         steps = [
-            (f"  {step.outcome}", _join_parts(f"{step.action} {step.target}", step.message)) for step in attempt.steps
+            (f"  {step.effective_outcome}", _join_parts(f"{step.action} {step.target}", step.message))
+            for step in attempt.steps
         ]
         yield _build_table(steps)
         for run in attempt.runs:

@@ -30,6 +30,7 @@ from incident_commander.cli.render.details import iter_details
 from incident_commander.cli.render.text import format_age, format_datetime, styled, to_printable, wrap_text
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.history._attempts import AttemptState, get_attempt_state
 from incident_commander.history._current import describe_correction, is_advice_refuted
 from incident_commander.history.reports.verdicts import get_closure
 from incident_commander.history.words.advice import format_advice
@@ -273,10 +274,9 @@ def _build_plan_rows(plan: Plan, execution: Execution) -> Iterator[Row]:
     """Yield the plan's rows, labelled as proposed, applied or undone."""
     rows = [*plan_rows(plan)]
     attempts = execution.list_attempts(plan)
-    outcome = attempts[-1].effective_outcome if attempts else None
-    if done := {StepOutcome.APPLIED: "Applied", StepOutcome.UNDONE: "Undone"}.get(outcome) if outcome else None:
-        done = "Lifted" if attempts[-1].is_lifted else done
-        rows = [(done if label == "Fix" else label, text) for label, text in rows if label != "Risk"]
+    state = get_attempt_state(attempts[-1]) if attempts else None
+    if state in (AttemptState.APPLIED, AttemptState.UNDONE, AttemptState.LIFTED):
+        rows = [(str(state) if label == "Fix" else label, text) for label, text in rows if label != "Risk"]
     yield from rows
     for run in attempts[-1].runs if attempts else ():
         yield f"{run.stage} Job", f"{run.name} {run.detail}"

@@ -18,9 +18,10 @@ from incident_commander.consensus.membership import MIN_MEMBERS, list_members
 from incident_commander.errors import ClusterError
 from incident_commander.guards.gather import read_policy
 from incident_commander.guards.permission import format_allow_command
+from incident_commander.history._attempts import has_undoable_change
 from incident_commander.history._current import describe_correction
 from incident_commander.history.attention import list_follow_ups
-from incident_commander.history.reports.verdicts import get_applied_attempt, get_closure, get_user_undo, is_mitigated
+from incident_commander.history.reports.verdicts import get_closure, get_user_undo, is_mitigated
 from incident_commander.history.words._next_step import suggest_next_step
 from incident_commander.history.words.commands import format_commands
 from incident_commander.views.blockers import describe_blocker
@@ -48,7 +49,7 @@ def get_advice(incident: Incident, program: str, now: datetime) -> str:
         return f"{_describe_stale_decision(incident)}`{program} approve {name}` (or reject){until}"
     if status.phase is Phase.AWAITING_MERGE:
         return status.message
-    undo = f"; `{program} undo {name}` reverts the change" if _can_be_undone(incident) else ""
+    undo = f"; `{program} undo {name}` reverts the change" if has_undoable_change(incident) else ""
     if status.phase is Phase.VERIFYING:
         return (
             f"recovery is not confirmed yet: verifying{_format_deadline(incident, now)}{undo}{' now' if undo else ''}"
@@ -67,7 +68,7 @@ def _advise_on_outcome(incident: Incident, program: str, name: str, undo: str) -
     if get_closure(incident) is not None:
         return f"no action needed{undo}"
     close = f", then `{program} close {name}`"
-    if _can_be_undone(incident) and incident.is_liftable(status.execution.attempts[-1]):
+    if has_undoable_change(incident) and incident.is_liftable(status.execution.attempts[-1]):
         close, undo = "", f"; `{program} undo {name} --lift` ends the temporary fix"
     if status.phase is Phase.ESCALATED:
         blocker = describe_blocker(incident, program)
@@ -185,9 +186,3 @@ def _describe_stale_decision(incident: Incident) -> str:
 
 def _format_target_arguments(ref: TargetRef) -> str:
     return f"{ref.kind.lower()}/{ref.name}" + (f" -n {ref.namespace}" if ref.namespace else "")
-
-
-def _can_be_undone(incident: Incident) -> bool:
-    """Return True if a change is still applied and has a reversible step."""
-    last = get_applied_attempt(incident)
-    return last is not None and not last.is_in_git and any(step.undo_possible for step in last.steps)

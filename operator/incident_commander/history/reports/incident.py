@@ -27,6 +27,7 @@ from incident_commander.api.statement import Decision
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.kube.authors import get_tool_name
 from incident_commander.evidence.series import without_plot
+from incident_commander.history._attempts import get_attempt_state
 from incident_commander.history._current import describe_correction, is_advice_refuted
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.memory import build_pattern, rank_visible_incidents
@@ -469,7 +470,7 @@ def _build_remediation(incident: Incident) -> Iterator[Block]:
     status = incident.status
     for number, attempt in enumerate(status.execution.attempts, 1):
         by = f" by runbook {attempt.runbook}" if attempt.runbook else ""
-        result = "Lifted" if attempt.is_lifted else split_camel_case(attempt.outcome)
+        result = split_camel_case(get_attempt_state(attempt))
         heading = f"Attempt {number}{by}, {format_datetime(attempt.started_at)}: {result}"
         yield Prose(f"{heading}. {attempt.message}".rstrip(". ") + ".")
         yield from _build_diffs(attempt.steps)

@@ -11,6 +11,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.evidence.kube import fields
+from incident_commander.history._attempts import is_undone_by_user
 from incident_commander.history._current import describe_correction
 from incident_commander.history.reports.document import Line
 from incident_commander.history.reports.surroundings import ReportContext
@@ -51,8 +52,8 @@ def _suggest_for_attempt(incident: Incident, attempt: Attempt) -> Iterator[Line]
     """Yield the post-mortem action items that follow from one remediation attempt."""
     cause = incident.status.plan.cause.value if incident.status.plan is not None else incident.status.cause
     cause = "the real cause" if describe_correction(incident) else cause
-    result, undo_requested = get_verification_result(incident, attempt), incident.undo_asked(attempt)
-    if undo_requested and attempt.outcome is StepOutcome.UNDONE and result is not CheckResult.FAIL:
+    result = get_verification_result(incident, attempt)
+    if is_undone_by_user(incident, attempt) and result is not CheckResult.FAIL:
         state = "verified" if result is CheckResult.PASS else "applied"
         yield Line(f"Fix {cause} another way: a user undid the {state} fix")
     elif attempt.outcome in (StepOutcome.UNDONE, StepOutcome.UNDO_FAILED) and result is not CheckResult.PASS:

@@ -18,9 +18,9 @@ from incident_commander.api.incident import (
 from incident_commander.api.names import LABEL_RESTORED
 from incident_commander.api.notes import Closure
 from incident_commander.api.outcomes import OUTCOMES, Tone
-from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.evidence.kube.fields import parse_moment
+from incident_commander.history._attempts import is_undone_by_user, select_written_steps
 from incident_commander.history.words.story import began_at
 
 _USER_UNDO_VERDICTS: dict[CheckResult | None, tuple[str, Tone]] = {
@@ -30,7 +30,6 @@ _USER_UNDO_VERDICTS: dict[CheckResult | None, tuple[str, Tone]] = {
     None: ("The fix was undone by {} before verification finished", Tone.BAD),
 }
 """Headlines for an undo requested by a user, by the preceding verification result."""
-_NOT_WRITTEN = frozenset({StepOutcome.REFUSED, StepOutcome.NO_OP})
 _VERIFIED_OUTCOMES = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED})
 
 
@@ -106,8 +105,7 @@ def get_onset(incident: Incident) -> datetime | None:
 
 def has_changes(incident: Incident) -> bool:
     """Return True if any step wrote, or may have written, to the cluster."""
-    steps = (step for attempt in incident.status.execution.attempts for step in attempt.steps)
-    return any(step.verb is not Verb.NONE and step.outcome not in _NOT_WRITTEN for step in steps)
+    return any(map(select_written_steps, incident.status.execution.attempts))
 
 
 def is_manual(incident: Incident) -> bool:
@@ -135,8 +133,7 @@ def has_shared_fix(incident: Incident) -> bool:
 def get_user_undo(incident: Incident) -> UndoRequest | None:
     """Return the user's undo request if it caused the last attempt to be undone."""
     attempts = incident.status.execution.attempts
-    undone = bool(attempts) and attempts[-1].outcome is StepOutcome.UNDONE and not attempts[-1].is_lifted
-    return incident.spec.undo if undone and incident.undo_asked(attempts[-1]) else None
+    return incident.spec.undo if attempts and is_undone_by_user(incident, attempts[-1]) else None
 
 
 def get_lift(incident: Incident) -> UndoRequest | None:

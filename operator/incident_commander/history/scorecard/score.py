@@ -10,6 +10,7 @@ from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.api.incident import Attempt, CheckResult, Incident, Outcome, StepOutcome, StepRecord
 from incident_commander.api.meta import Model, ShortText
 from incident_commander.api.plan import ActionName, Plan, Step, Verb, name_replacement_step
+from incident_commander.history._attempts import EXECUTED_OUTCOMES
 from incident_commander.history._current import get_current_feedback as get_current_feedback
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_verification_result
@@ -17,7 +18,6 @@ from incident_commander.history.scorecard.follow_up import get_recommendation
 
 _MAX_NOTE_LENGTH = 200
 """Kept short because a month of records shares one 1 MiB ConfigMap."""
-_WRITTEN = frozenset({StepOutcome.APPLIED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
 
 
 class FixResult(enum.StrEnum):
@@ -101,7 +101,7 @@ def _iter_fixes(incident: Incident) -> Iterator[ScoredFix]:
 
 
 def _has_run(attempt: Attempt) -> bool:
-    return attempt.outcome in _WRITTEN or (attempt.job is not None and attempt.outcome is StepOutcome.FAILED)
+    return attempt.outcome in EXECUTED_OUTCOMES or (attempt.job is not None and attempt.outcome is StepOutcome.FAILED)
 
 
 def _judge_attempt(incident: Incident, attempt: Attempt, *, is_last: bool) -> tuple[FixResult, str]:

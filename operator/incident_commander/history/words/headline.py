@@ -7,9 +7,10 @@ from collections.abc import Sequence
 from incident_commander.api.causes import Cause
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, StepOutcome, StepRecord
-from incident_commander.api.plan import ACTION_TRAITS, ActionName, Step, Verb
+from incident_commander.api.plan import ACTION_TRAITS, ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.history._attempts import select_written_steps
 from incident_commander.history._current import describe_correction, list_blocking_reasons
 from incident_commander.history.attention import list_follow_ups, needs_attention
 from incident_commander.history.reports.verdicts import (
@@ -29,7 +30,6 @@ from incident_commander.history.words.plans import describe_changes
 from incident_commander.history.words.text import format_count, split_camel_case
 
 _MAX_STEPS = 2
-_NOT_WRITTEN = (StepOutcome.REFUSED, StepOutcome.NO_OP)
 _PROGRESS = {
     Phase.PENDING: "diagnosis has not started",
     Phase.DIAGNOSING: "diagnosis is in progress",
@@ -117,7 +117,7 @@ def _list_written_steps(incident: Incident) -> list[StepRecord]:
     for attempt in reversed(incident.status.execution.attempts):
         if attempt.delivery is Delivery.PULL_REQUEST and attempt.outcome is StepOutcome.INTENDED:
             continue
-        if steps := [s for s in attempt.steps if s.verb is not Verb.NONE and s.outcome not in _NOT_WRITTEN]:
+        if steps := select_written_steps(attempt):
             return steps
     return []
 

@@ -1,0 +1,49 @@
+"""The result of a remediation attempt, as the CLI, reports, notifications and views present it. Pure."""
+
+from __future__ import annotations
+
+import enum
+
+from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord
+from incident_commander.api.plan import Verb
+
+EXECUTED_OUTCOMES = frozenset({StepOutcome.APPLIED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
+"""The outcomes of a change that was made in full, whether or not it remains."""
+
+
+class AttemptState(enum.StrEnum):
+    """The executor's outcomes, and Lifted for a temporary fix that worked and was then ended."""
+
+    INTENDED = StepOutcome.INTENDED.value
+    APPLIED = StepOutcome.APPLIED.value
+    NO_OP = StepOutcome.NO_OP.value
+    REFUSED = StepOutcome.REFUSED.value
+    FAILED = StepOutcome.FAILED.value
+    UNDOING = StepOutcome.UNDOING.value
+    UNDONE = StepOutcome.UNDONE.value
+    UNDO_FAILED = StepOutcome.UNDO_FAILED.value
+    LIFTED = "Lifted"
+
+
+def get_attempt_state(attempt: Attempt) -> AttemptState:
+    """Return the state to show. An attempt whose undo could restore nothing remains Applied."""
+    return AttemptState.LIFTED if attempt.is_lifted else AttemptState(attempt.effective_outcome)
+
+
+def is_undone_by_user(incident: Incident, attempt: Attempt) -> bool:
+    """Return True if the attempt was undone at a user's request. A lift is not an undo."""
+    return attempt.outcome is StepOutcome.UNDONE and not attempt.is_lifted and incident.undo_asked(attempt)
+
+
+def has_undoable_change(incident: Incident) -> bool:
+    """Return True if the last attempt is still applied, has a reversible step and is not yet in git."""
+    return any(
+        last.outcome is StepOutcome.APPLIED and not last.is_in_git and any(step.undo_possible for step in last.steps)
+        for last in incident.status.execution.attempts[-1:]
+    )
+
+
+def select_written_steps(attempt: Attempt) -> list[StepRecord]:
+    """Return the steps that wrote, or may have written, to the cluster."""
+    skipped = (StepOutcome.REFUSED, StepOutcome.NO_OP)
+    return [step for step in attempt.steps if step.verb is not Verb.NONE and step.outcome not in skipped]
