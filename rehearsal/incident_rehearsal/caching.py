@@ -9,6 +9,7 @@ from typing import Any, cast
 
 from incident_commander.adapters.kubernetes.recent import LIST_CACHE_SECONDS, RecentLists, start_read_snapshot
 from incident_commander.api.kinds import Kind
+from incident_commander.evidence.kube._cache import VersionCache
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.runtime.predicates import ChangeFilter, Interest
 from incident_rehearsal.objects import copy_json
@@ -26,6 +27,7 @@ class _CachingCluster:
     def __init__(self, cluster: Cluster, recent: RecentLists) -> None:
         self._cluster = cluster
         self._recent = recent
+        self._versions = VersionCache()
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._cluster, name)
@@ -36,7 +38,9 @@ class _CachingCluster:
     async def list(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, fields: str | None = None
     ) -> list[Object]:
-        request = partial(self._cluster.list, kind, namespace, labels=labels, fields=fields)
+        async def request() -> list[Object]:
+            return self._versions.share(await self._cluster.list(kind, namespace, labels=labels, fields=fields))
+
         return await self._recent.get((kind, namespace, labels, fields), request)
 
     async def pages(

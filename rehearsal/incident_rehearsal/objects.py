@@ -11,7 +11,7 @@ from incident_commander.ports import Object
 
 def copy_json(value: Any) -> Any:
     """Return a deep copy of a JSON value, several times faster than ``copy.deepcopy``."""
-    if value.__class__ is dict:
+    if isinstance(value, dict):
         copied = value.copy()
         for key, item in value.items():
             if item.__class__ is dict or item.__class__ is list:

@@ -124,6 +124,7 @@ _KNOWN = (*ALL, ROLLOUT)
 
 
 @lru_cache(1024)
+@lru_cache(1024)
 def find_kind(api_version: str, kind: str) -> Kind | None:
     """Return the known kind with this API group and name, or None. The version is ignored."""
     group = api_version.split("/", 1)[0] if "/" in api_version else ""

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime
 
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
-from incident_commander.evidence import graph
+from incident_commander.evidence._workloads.calls import find_configured_calls
 from incident_commander.evidence._workloads.edits import list_backend_names
-from incident_commander.evidence.evidence import Evidence, reference
+from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import pod_spec, read_by
 from incident_commander.evidence.kube.owners import Objects, list_claims, list_owner_chain, scale_target
@@ -26,7 +25,6 @@ WORKLOAD_KINDS = (
     kinds.REPLICA_SET,
     kinds.POD,
 )
-_ANY_TIME = datetime.min.replace(tzinfo=UTC)
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,22 +81,28 @@ def find_clients(services: Collection[Object], objects: Objects, dependency: Dep
     """Return the workloads whose environment or arguments contain the address of one of the Services."""
     if not services:
         return []
-    objects = {**objects, kinds.SERVICE.resource: list(services)}
     topology = Topology(objects)
-    callers = {call.source for call in graph.iter_calls(Evidence(None, _ANY_TIME, objects), topology)}
+    callers = {call.caller for call in find_configured_calls(topology, services)}
     clients = (obj for obj in _active_workloads(objects) if reference(topology.top(obj)) in callers)
-    return group_by_owner(clients, dependency, objects) if callers else []
+    return _group(clients, dependency, topology) if callers else []
 
 
 def group_by_owner(members: Iterable[Object], dependency: Dependency, objects: Objects) -> list[Dependant]:
     """Return one entry for each top-level owner of the members, sorted by reference."""
-    topology = Topology(objects)
+    return _group(members, dependency, Topology(objects))
+
+
+def _group(members: Iterable[Object], dependency: Dependency, topology: Topology) -> list[Dependant]:
     owners = {reference(owner): owner for owner in map(topology.top, members)}
     return [Dependant(owner, dependency, topology.pods_of(owner)) for _, owner in sorted(owners.items())]
 
 
 def _active_workloads(objects: Objects) -> Iterable[Object]:
-    listed = (kind.body(**obj) for kind in WORKLOAD_KINDS for obj in objects.get(kind.resource, ()))
+    listed = (
+        obj if "kind" in obj and "apiVersion" in obj else kind.body(**obj)
+        for kind in WORKLOAD_KINDS
+        for obj in objects.get(kind.resource, ())
+    )
     return (obj for obj in listed if not _is_retired(obj))
 
 

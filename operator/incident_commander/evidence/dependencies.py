@@ -5,15 +5,13 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterator
 from dataclasses import dataclass
-from datetime import UTC, datetime
 
 from incident_commander.api import kinds
-from incident_commander.evidence import graph
-from incident_commander.evidence.evidence import Evidence, reference
+from incident_commander.evidence._workloads.calls import find_configured_calls
+from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, list_claims
 from incident_commander.evidence.kube.topology import Topology
-from incident_commander.ports import Object
 
 
 class Relation(enum.StrEnum):
@@ -36,10 +34,6 @@ class Link:
     cause: str
     relation: Relation
     description: str
-
-
-_ANY_TIME = datetime.min.replace(tzinfo=UTC)
-"""Placeholder capture time: calls derived from objects do not depend on it."""
 
 
 def list_links(objects: Objects) -> tuple[Link, ...]:
@@ -68,7 +62,7 @@ def _link_pods(objects: Objects, topology: Topology) -> Iterator[Link]:
 
 def _link_services(objects: Objects, topology: Topology) -> Iterator[Link]:
     for service in objects.get(kinds.SERVICE.resource, ()):
-        for backend in _find_backends(service, topology):
+        for backend in map(reference, topology.list_backends(service)):
             reason = f"the Service {fields.name(service)} selects its pods"
             yield Link(reference(service), backend, Relation.SELECTS, reason)
 
@@ -82,16 +76,8 @@ def _link_autoscalers(objects: Objects, topology: Topology) -> Iterator[Link]:
 
 def iter_calls(objects: Objects, topology: Topology) -> Iterator[Link]:
     """Yield a link from each workload to the backends of the Services that it is configured to call."""
-    services = {reference(service): service for service in objects.get(kinds.SERVICE.resource, ())}
-    for call in graph.iter_calls(Evidence(None, _ANY_TIME, objects), topology):
-        service = services[call.target]
-        for backend in _find_backends(service, topology):
-            if backend != call.source:
+    for caller, service, _ in find_configured_calls(topology, objects.get(kinds.SERVICE.resource, ())):
+        for backend in map(reference, topology.list_backends(service)):
+            if backend != caller:
                 reason = f"it is configured with the address of the Service {fields.name(service)}"
-                yield Link(call.source, backend, Relation.CALLS, reason)
-
-
-def _find_backends(service: Object, topology: Topology) -> tuple[str, ...]:
-    """Return references to the workloads that the Service selects, even if they have no pods."""
-    selected = topology.pods_of(service) or topology.idle_of(service)
-    return tuple(dict.fromkeys(reference(topology.top(obj)) for obj in selected))
+                yield Link(caller, backend, Relation.CALLS, reason)

@@ -12,6 +12,7 @@ from incident_commander.api.kinds import NAMESPACE, Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.evidence.kube._cache import cached_per_version
 from incident_commander.ports import Object, Query, Series, Span, Version
 from incident_commander.ports._revision_records import RevisionRecords
 
@@ -146,6 +147,7 @@ class Evidence:
         return None
 
 
+@cached_per_version
 def reference(obj: Object) -> str:
     """Return the object's ``Kind/namespace/name``, or ``Kind/name`` if it is cluster-scoped."""
     meta = obj.get("metadata", {})

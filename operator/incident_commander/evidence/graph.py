@@ -6,37 +6,22 @@ Pods are collapsed into their top-level controller to keep diagrams small.
 from __future__ import annotations
 
 import enum
-import re
-from bisect import bisect_right
 from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import accumulate
 
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence.addressing import is_host_key
-from incident_commander.evidence.evidence import Evidence, Log, reference
+from incident_commander.evidence._workloads.calls import find_calls
+from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import (
     Use,
     iter_env_references,
     iter_volume_references,
-    skip_identical_replicas,
 )
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
 from incident_commander.ports import Object
-
-_ADDRESS = re.compile(r"(?<![\w.-])([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)((?:\.[a-z0-9-]{1,63}){0,4}):(\d{2,5})(?!\d)")
-_URL = re.compile(
-    r"(?<![\w+.-])[a-z][a-z0-9+.-]{1,15}://(?:[^@\s/]{1,256}@)?"
-    r"([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)((?:\.[a-z0-9-]{1,63}){0,4})(?![\w.:@-])"
-)
-"""A URL without an explicit port."""
-ALLOWED_CLIENT_SETTINGS = re.compile(r"(?:cors|origins?|referr?ers?|allowed_?hosts?)(?![a-z])", re.IGNORECASE)
-"""Setting names whose values list permitted clients rather than dependencies."""
-_MAX_LINES = 400
-_MAX_LINE = 1000
 
 
 class Relation(enum.StrEnum):
@@ -107,9 +92,9 @@ def _build_edges(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
     for pod in evidence.list_objects(kinds.POD):
         yield from _build_pod_edges(pod, reference(topology.top(pod)))
     for service in evidence.list_objects(kinds.SERVICE):
-        for backend in topology.pods_of(service) or topology.idle_of(service):
+        for backend in topology.list_backends(service):
             citation = citing.cite_object(service, "spec.selector")
-            yield Edge(reference(service), Relation.SELECTS, reference(topology.top(backend)), citation)
+            yield Edge(reference(service), Relation.SELECTS, reference(backend), citation)
     yield from _build_route_edges(evidence)
     for claim in evidence.list_objects(kinds.PERSISTENT_VOLUME_CLAIM):
         if volume := fields.text(claim, "spec", "volumeName"):
@@ -189,139 +174,5 @@ def _build_route_edges(evidence: Evidence) -> Iterator[Edge]:
 
 def iter_calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
     """Yield workload-to-Service call edges from configured and logged addresses and from metric labels."""
-    services = {(fields.namespace(s), fields.name(s)): reference(s) for s in evidence.list_objects(kinds.SERVICE)}
-    distinct_pods = list(skip_identical_replicas(evidence.list_objects(kinds.POD), lambda pod: id(topology.top(pod))))
-    for pod in distinct_pods:
-        top, namespace = reference(topology.top(pod)), fields.namespace(pod)
-        for n, container in enumerate(fields.items(pod, "spec", "containers")):
-            for m, variable in enumerate(fields.items(container, "env")):
-                name = fields.text(variable, "name")
-                for service in _resolve_setting(name, fields.text(variable, "value"), namespace, services):
-                    path = f"spec.containers[{n}].env[{m}].value"
-                    yield Edge(top, Relation.CALLS, service, citing.cite_object(pod, path))
-            for part in ("command", "args"):
-                for m, word in enumerate(fields.get_strings(container, part)):
-                    for service in _resolve_setting("", word, namespace, services):
-                        path = f"spec.containers[{n}].{part}[{m}]"
-                        yield Edge(top, Relation.CALLS, service, citing.cite_object(pod, path))
-    uncited: dict[str, dict[tuple[str, str], str]] = {}
-    for log in evidence.logs:
-        source_pod = topology.find(kinds.POD, log.namespace, log.pod)
-        if source_pod is None:
-            continue
-        top = reference(topology.top(source_pod))
-        remaining = uncited.setdefault(top, dict(services))  # cite one line per Service
-        for line, key in _find_logged_services(log, remaining):
-            yield Edge(top, Relation.CALLS, remaining.pop(key), citing.cite_log(log, line))
-    yield from _find_metric_calls(evidence, services)
-    yield from _find_config_map_calls(evidence, distinct_pods, topology, services)
-
-
-def _find_logged_services(log: Log, services: dict[tuple[str, str], str]) -> list[tuple[str, tuple[str, str]]]:
-    """Return the first log line that contains each Service's address, with the Service's key.
-
-    Searches the joined text, which is much faster than searching each line since most names do not occur.
-    """
-    lines = log.lines[-_MAX_LINES:]
-    low = [line[:_MAX_LINE].lower() for line in lines]
-    text = "\n".join(low)
-    offsets: dict[tuple[str, str], int] = {}
-    for name in {name for _, name in services}:
-        wanted = {key for key in services if key[1] == name} if name in text else set()
-        at = text.find(name) if wanted else -1
-        while at >= 0 and wanted:
-            match = _ADDRESS.match(text, at)
-            if match is not None and match[1] == name:
-                key = _service_key(name, match[2].lstrip("."), log.namespace)
-                if key in wanted:
-                    wanted.remove(key)
-                    offsets[key] = at
-            at = text.find(name, at + 1)
-    line_starts = [0, *accumulate(len(line) + 1 for line in low)]
-    return [
-        (lines[bisect_right(line_starts, at) - 1], key) for key, at in sorted(offsets.items(), key=lambda pair: pair[1])
-    ]
-
-
-def _find_config_map_calls(
-    evidence: Evidence, distinct_pods: list[Object], topology: Topology, services: dict[tuple[str, str], str]
-) -> Iterator[Edge]:
-    """Yield calls to the addresses in ConfigMaps that have one reader. A shared ConfigMap is ambiguous."""
-    readers: dict[str, set[str]] = {}
-    for pod in distinct_pods if evidence.list_objects(kinds.CONFIG_MAP) else ():
-        top = reference(topology.top(pod))
-        for edge in _build_pod_edges(pod, top):
-            if edge.target.startswith("ConfigMap/"):
-                readers.setdefault(edge.target, set()).add(top)
-    for config_map in evidence.list_objects(kinds.CONFIG_MAP):
-        if len(tops := readers.get(reference(config_map), set())) != 1:
-            continue
-        for key, text in fields.strings(config_map, "data").items():
-            for called in (
-                _resolve_setting(key, text, fields.namespace(config_map), services) if "\n" not in text else ()
-            ):
-                yield Edge(next(iter(tops)), Relation.CALLS, called, citing.cite_entry(config_map, key, text))
-            for line in text.splitlines():
-                match = _TRIMMED_ADDRESS.match(line)
-                namespace = (match["domain"] or fields.namespace(config_map)).lstrip(".").split(".")[0] if match else ""
-                if match and (service := services.get((namespace, match["name"]))):
-                    yield Edge(next(iter(tops)), Relation.CALLS, service, citing.cite_entry(config_map, key, line))
-
-
-_TRIMMED_ADDRESS = re.compile(
-    r"(?:to |uses |set [^=\s]{1,200}=)(?:\$\{\w{1,100}:)?(?:(?:[a-z0-9]{2,10}:)?[a-z][a-z0-9+.-]*://)?"
-    r"(?P<name>[a-z0-9-]{1,63})(?P<domain>(?:\.[a-z0-9-]{1,63})*)(?=[:/,}\s]|$)"
-)
-"""An address as ``evidence.trim`` keeps it."""
-_CALL_LABELS = (("source_workload", "destination_service_name"), ("client", "server"))
-"""Labels of service meshes and of service graphs from traces."""
-
-
-def _find_metric_calls(evidence: Evidence, services: dict[tuple[str, str], str]) -> Iterator[Edge]:
-    """Yield a Deployment-to-Service call edge for each series whose labels name a caller and a callee."""
-    by_name = {name: ref for (_, name), ref in services.items()}
-    for name, series in evidence.series.items():
-        for member in series:
-            for caller, callee in _CALL_LABELS:
-                source, target = member.labels.get(caller, ""), by_name.get(member.labels.get(callee, ""))
-                if source and target:
-                    namespace = target.split("/")[1]
-                    yield Edge(
-                        f"Deployment/{namespace}/{source}", Relation.CALLS, target, citing.cite_series(name, member, "")
-                    )
-
-
-def _resolve_setting(name: str, value: str, namespace: str, services: dict[tuple[str, str], str]) -> Iterator[str]:
-    """Yield the Services that a setting refers to by address, URL or bare hostname (such as DATABASE_HOST)."""
-    if ALLOWED_CLIENT_SETTINGS.search(name):
-        return
-    yield from _resolve_addresses(value[:_MAX_LINE], namespace, services)
-    for match in _URL.finditer(value[:_MAX_LINE].lower()) if "://" in value else ():
-        yield from _resolve_host(match[1], match[2].lstrip("."), namespace, services)
-    for item in value[:_MAX_LINE].lower().split(",") if ":" not in value else ():
-        host, _, domain = item.strip().partition(".")
-        if is_host_key(name) or "svc" in domain.split("."):
-            yield from _resolve_host(host, domain, namespace, services)
-
-
-def _resolve_addresses(text: str, namespace: str, services: dict[tuple[str, str], str]) -> Iterator[str]:
-    """Yield the Services that the network addresses in a text refer to."""
-    low = text.lower()
-    if ":" not in low or not any(name in low for _, name in services):  # fast path
-        return
-    for match in _ADDRESS.finditer(low):
-        yield from _resolve_host(match[1], match[2].lstrip("."), namespace, services)
-
-
-def _resolve_host(host: str, domain: str, namespace: str, services: dict[tuple[str, str], str]) -> Iterator[str]:
-    """Yield the Service that a hostname resolves to, including StatefulSet pod names such as kv-0.kv."""
-    service, _, rest = domain.partition(".")
-    member = services.get(_service_key(service, rest, namespace)) if host.rpartition("-")[2].isdigit() else None
-    if (ref := services.get(_service_key(host, domain, namespace)) or member) is not None:
-        yield ref
-
-
-def _service_key(host: str, domain: str, namespace: str) -> tuple[str, str]:
-    """Return (namespace, name) for web, web.shop or web.shop.svc; empty strings for an external domain."""
-    subdomain, _, rest = domain.partition(".")
-    return (subdomain or namespace, host) if not rest or rest.split(".")[0] == "svc" else ("", "")
+    for call in find_calls(evidence, topology):
+        yield Edge(call.caller, Relation.CALLS, reference(call.service), call.cite())

@@ -20,6 +20,7 @@ from incident_commander.evidence.addressing import (
     extract_servers,
 )
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube._cache import CachedObject, cached_per_version
 from incident_commander.evidence.routes import extract_routes
 from incident_commander.ports import Object
 
@@ -52,6 +53,16 @@ def trim(kind: Kind, obj: Object, services: Collection[str]) -> Object:
     A ConfigMap value that is an address or port is retained, since it shows a dependency. Any other value becomes a
     digest, followed by its routes, ``set KEY=ADDRESS`` for each address and ``uses HOST`` for each Service.
     """
+    if not isinstance(obj, CachedObject):
+        return _trim(kind, obj, services)
+    inputs = kind, frozenset(services) if kind == CONFIG_MAP else None
+    cached: tuple[object, Object] | None = obj.facts.get(_trim)
+    if cached is None or cached[0] != inputs:
+        cached = obj.facts[_trim] = inputs, CachedObject(_trim(kind, obj, services))
+    return cached[1]
+
+
+def _trim(kind: Kind, obj: Object, services: Collection[str]) -> Object:
     meta = dict(fields.mapping(obj, "metadata"))
     if "managedFields" in meta:
         meta["managedFields"] = trim_managed_fields(kind, obj)
@@ -151,6 +162,7 @@ def event_time(event: Object) -> str:
     return fields.text(event, "metadata", "creationTimestamp")
 
 
+@cached_per_version
 def estimate_size(obj: Object) -> int:
     """Return the object's approximate JSON size in bytes."""
     try:

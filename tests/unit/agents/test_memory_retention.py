@@ -13,9 +13,9 @@ import pytest
 
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.preflight import RulebookReader
-from incident_commander.adapters.kubernetes.interning import ListInterner
 from incident_commander.adapters.kubernetes.recent import RecentLists, start_read_snapshot
 from incident_commander.api import kinds
+from incident_commander.compat._interning import ListInterner
 from incident_commander.errors import NotFound
 from incident_commander.evidence.collect import narrowing
 from incident_commander.evidence.evidence import Evidence

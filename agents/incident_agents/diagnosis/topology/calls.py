@@ -9,9 +9,7 @@ from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.topology.traced_calls import list_traced_calls
-from incident_commander.api import kinds
-from incident_commander.evidence import graph
-from incident_commander.evidence.evidence import reference
+from incident_commander.evidence._workloads.calls import find_calls
 from incident_commander.evidence.reachability import find_reachable
 
 _SERVICE = re.compile(r"^\[?Service\]?: *(?P<name>[a-z0-9][-a-z0-9.]{0,252})", re.IGNORECASE)
@@ -32,11 +30,10 @@ def build_call_graph(case: Case) -> dict[str, frozenset[str]]:
 
 
 def _list_graph_calls(case: Case) -> Iterator[tuple[str, str]]:
-    """Yield (caller, callee) for each call edge in the evidence graph."""
-    by_ref = {reference(s): s for s in case.evidence.list_objects(kinds.SERVICE)}
-    for edge in graph.iter_calls(case.evidence, case.topology):
-        if (backend := find_service_backend(case, by_ref.get(edge.target))) is not None:
-            yield edge.source, backend.ref
+    """Yield (caller, callee) for each call in the workload model."""
+    for call in find_calls(case.evidence, case.topology):
+        if (backend := find_service_backend(case, call.service)) is not None:
+            yield call.caller, backend.ref
 
 
 def _parse_noted_calls(case: Case) -> list[tuple[str, str]]:

@@ -13,9 +13,9 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.calls import ALLOWED_CLIENT_SETTINGS
 from incident_commander.evidence.addresses import Address, parse_config_addresses
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.graph import ALLOWED_CLIENT_SETTINGS
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import iter_env_references, iter_volume_references
 from incident_commander.evidence.placeholders import to_env_name as variable_of

@@ -11,12 +11,12 @@ from typing import Any
 
 from incident_commander import errors
 from incident_commander.adapters.kubernetes.following import WatchEvent, follow
-from incident_commander.adapters.kubernetes.interning import ListInterner
 from incident_commander.adapters.kubernetes.recent import RecentLists
 from incident_commander.adapters.kubernetes.transport import Identity, RequestObserver, Transport, decode
 from incident_commander.api.kinds import EVENT, LEASE, POD, Kind, custom_kind
 from incident_commander.api.meta import format_time
 from incident_commander.evidence.kube import fields as read
+from incident_commander.evidence.kube._cache import VersionCache
 from incident_commander.evidence.kube.owners import find_controller
 from incident_commander.ports import Object, PatchType, Propagation
 
@@ -43,7 +43,7 @@ class KubernetesCluster:
         self._transport = transport
         self._identity = identity
         self._recent = recent
-        self._interner = ListInterner()
+        self._versions = VersionCache()
         self._discovery_cache: dict[str, tuple[float, frozenset[str]]] = {}
         self._custom: tuple[float, Sequence[Kind]] | None = None
 
@@ -125,7 +125,7 @@ class KubernetesCluster:
             try:
                 pages = self._pages(kind, path, query)
                 if self._recent is not None:
-                    return await self._interner.collect(kind, pages)
+                    return [item async for page in pages for item in self._versions.share(page)]
                 return [item async for page in pages for item in page]
             except errors.Conflict as error:
                 if error.status != 410:

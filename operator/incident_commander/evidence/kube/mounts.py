@@ -9,6 +9,7 @@ from typing import Any
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube._cache import cached_per_version
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.pods import all_containers
 from incident_commander.ports import Object
@@ -86,19 +87,20 @@ def skip_identical_replicas(pods: Iterable[Object], get_owner: Callable[[Object]
     """Yield the pods, except those with the same owner, settings and ConfigMaps as the pod before them."""
     previous = None
     for pod in pods:
-        current = get_owner(pod), _list_settings(fields.mapping(pod, "spec"))
+        current = get_owner(pod), _list_settings(pod)
         if not current[0] or current != previous:
             yield pod
         previous = current
 
 
-def _list_settings(spec: Mapping[str, Any]) -> list[object]:
+@cached_per_version
+def _list_settings(pod: Object) -> list[object]:
     """Return the parts of a pod spec that can hold an address or load a ConfigMap.
 
     The token volume has a different name in each pod, so names are compared only for ``subPath`` mounts.
     """
     settings: list[object] = []
-    sub_paths = []
+    spec, sub_paths = fields.mapping(pod, "spec"), []
     for container in all_containers(spec):
         settings += map(container.get, ("env", "envFrom", "command", "args"))
         sub_paths += [mount.get("name") for mount in fields.items(container, "volumeMounts") if _is_sub_path(mount)]

@@ -12,6 +12,7 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import GROUP
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube._cache import cached_per_version
 from incident_commander.ports import Object
 
 Objects = Mapping[str, Sequence[Object]]
@@ -43,6 +44,7 @@ def list_teams(obj: Object) -> list[str]:
     return [metadata[key] for key in TEAM_KEYS if metadata.get(key)]
 
 
+@cached_per_version
 def find_controller(obj: Object) -> Owner | None:
     """Return the object's controller reference, or None."""
     for ref in fields.items(obj, "metadata", "ownerReferences"):

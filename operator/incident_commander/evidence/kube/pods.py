@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube._cache import cached_per_version
 from incident_commander.ports import Object
 
 _DO_NOT_DISRUPT = {
@@ -79,6 +80,15 @@ class ContainerProblem:
 
 def containers(pod: Object) -> Iterator[Container]:
     """Yield a pod's containers, init containers first. The status is empty if not yet reported."""
+    return iter(_list_containers(pod))
+
+
+@cached_per_version
+def _list_containers(pod: Object) -> tuple[Container, ...]:
+    return tuple(_pair_containers(pod))
+
+
+def _pair_containers(pod: Object) -> Iterator[Container]:
     pod_spec, pod_status = fields.mapping(pod, "spec"), fields.mapping(pod, "status")
     for specs, statuses, init in (
         ("initContainers", "initContainerStatuses", True),
@@ -133,6 +143,11 @@ def is_ready(pod: Object) -> bool:
 
     Falls back to container readiness if a recording omitted the Ready condition.
     """
+    return _is_ready(pod)
+
+
+@cached_per_version
+def _is_ready(pod: Object) -> bool:
     if is_terminating(pod):
         return False
     if status := fields.text(fields.condition(pod, "Ready"), "status"):
@@ -165,14 +180,19 @@ def is_finished(pod: Object) -> bool:
 
 def find_container_problems(pod: Object) -> list[ContainerProblem]:
     """Return a problem for each container that is waiting on an error, has failed, or is running but unready."""
+    return list(_list_problems(pod))
+
+
+@cached_per_version
+def _list_problems(pod: Object) -> tuple[ContainerProblem, ...]:
     if phase(pod) == "Succeeded":
-        return []
-    return [
+        return ()
+    return tuple(
         ContainerProblem(fields.name(pod), c.name, c.init, reason, message, c.restarts, code)
         for c in containers(pod)
         if (problem := _detect_problem(c)) is not None
         for reason, message, code in [problem]
-    ]
+    )
 
 
 def is_overprovisioning_placeholder(pod: Object) -> bool:

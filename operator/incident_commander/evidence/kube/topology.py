@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from functools import cached_property
 
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube._cache import cached_per_version
 from incident_commander.evidence.kube.owners import (
     MAX_OWNER_DEPTH,
     Objects,
@@ -22,6 +23,7 @@ from incident_commander.ports import Object
 
 LONG_RUNNING_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
 """Long-running workload kinds, which are relevant even without pods."""
+_OWNED_KINDS = (kinds.POD, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.JOB)
 _WITHOUT_ROLLOUT = ("Pod", "ReplicaSet", "ControllerRevision")
 
 
@@ -30,26 +32,30 @@ class Topology:
 
     def __init__(self, objects: Objects) -> None:
         self._objects = objects
-        self._owners: dict[tuple[str, str], tuple[object, Object | None]] = {}
-        self._chains: dict[int, tuple[Object, ...]] = {}
-        """Owner chains by the ``id`` of their first object, which each chain keeps alive."""
+        self._indexes: dict[tuple[str, Hashable], dict[Hashable, list[Object]]] = {}
+        self._ancestors: dict[Hashable, tuple[Object, ...]] = {}
+        """The controllers above each group of siblings."""
+        self._visited: dict[int, tuple[Object, tuple[Object, ...]]] = {}
+        """Objects with their controllers, by ``id``. Holding the object prevents the reuse of its ``id``."""
+
+    @cached_property
+    def workloads(self) -> Sequence[Object]:
+        """The Deployments, StatefulSets and DaemonSets."""
+        return [obj for kind in LONG_RUNNING_KINDS for obj in self.list_objects(kind)]
+
+    def list_objects(self, kind: Kind) -> Sequence[Object]:
+        """Return all objects of a kind."""
+        return self._objects.get(kind.resource, ())
 
     def find(self, kind: Kind, namespace: str | None, name: str) -> Object | None:
         """Return the object with this kind, namespace and name, or None."""
-        return self._by_name.get((kind.resource, (namespace or "") if kind.namespaced else "", name))
+        by_name = self._index(kind, "name", lambda obj: [(fields.namespace(obj), fields.name(obj))])
+        named = by_name.get(((namespace or "") if kind.namespaced else "", name))
+        return named[-1] if named else None
 
     def owner(self, obj: Object) -> Object | None:
         """Return the object's controller, or None. An unread ReplicaSet resolves to its Deployment."""
-        # Replicas have equal owner references, so one lookup serves them all.
-        meta = fields.mapping(obj, "metadata")
-        if not (refs := meta.get("ownerReferences")):
-            return None
-        key = (fields.namespace(obj), fields.text(refs, 0, "name"))
-        inputs = (refs, obj.get("kind"), meta.get("labels"))
-        cached = self._owners.get(key)
-        if cached is None or cached[0] != inputs:
-            cached = self._owners[key] = (inputs, self._find_owner(obj))
-        return cached[1]
+        return next(iter(self._list_ancestors(obj)), None)
 
     def _find_owner(self, obj: Object) -> Object | None:
         ref = find_controller(obj)
@@ -87,20 +93,34 @@ class Topology:
 
     def chain(self, obj: Object) -> list[Object]:
         """Return the object followed by its chain of known controllers."""
-        if id(obj) not in self._chains:
+        return [obj, *self._list_ancestors(obj)]
+
+    def _list_ancestors(self, obj: Object) -> tuple[Object, ...]:
+        if (visited := self._visited.get(id(obj))) is not None:
+            return visited[1]
+        if (siblings := _identify_siblings(obj)) not in self._ancestors:
             lineage = [obj]
-            while len(lineage) <= MAX_OWNER_DEPTH and (parent := self.owner(lineage[-1])) is not None:
+            while len(lineage) <= MAX_OWNER_DEPTH and (parent := self._find_owner(lineage[-1])) is not None:
                 lineage.append(parent)
-            self._chains[id(obj)] = tuple(lineage)
-        return list(self._chains[id(obj)])
+            self._ancestors[siblings] = tuple(lineage[1:])
+        self._visited[id(obj)] = obj, self._ancestors[siblings]
+        return self._ancestors[siblings]
 
     def top(self, obj: Object) -> Object:
         """Return the object's top-level controller, or the object itself if it has none."""
-        return self.chain(obj)[-1]
+        return ancestors[-1] if (ancestors := self._list_ancestors(obj)) else obj
 
     def list_owned(self, top: Object, kind: Kind) -> list[Object]:
         """Return the objects of a kind whose top-level controller is ``top``."""
-        return self._by_top_owner.get((kind.resource, reference(top)), [])
+        if kind not in _OWNED_KINDS:
+            return []
+        return self._index(kind, "top", lambda obj: [reference(self.top(obj))]).get(reference(top), [])
+
+    def list_active_replica_sets(self, workload: Object) -> list[Object]:
+        """Return the workload's ReplicaSets that have pods."""
+        return [
+            obj for obj in self.list_owned(workload, kinds.REPLICA_SET) if fields.integer(obj, "status", "replicas")
+        ]
 
     def pods_of(self, obj: Object) -> list[Object]:
         """Return the pods associated with an object; see ``owners.list_pods``."""
@@ -110,26 +130,48 @@ class Topology:
         if kind == "Service":
             return self.selected(namespace, fields.strings(obj, "spec", "selector"))
         if kind == "Node":
-            return self._by_node.get(fields.name(obj), [])
+            by_node = self._index(kinds.POD, "node", lambda pod: [fields.text(pod, "spec", "nodeName")])
+            return by_node.get(fields.name(obj), [])
         if kind == "PersistentVolumeClaim":
-            return self._by_claim.get((namespace, fields.name(obj)), [])
+            by_claim = self._index(kinds.POD, "claim", lambda p: {(fields.namespace(p), c) for c in list_claims(p)})
+            return by_claim.get((namespace, fields.name(obj)), [])
         if kind == "HorizontalPodAutoscaler":
             target = self.scale_target(obj)
             return self.pods_of(target) if target is not None else []
-        owner_ref = reference(obj)
-        pods = self.list_owned(self.top(obj), kinds.POD)
-        return [p for p in pods if any(reference(o) == owner_ref for o in self.chain(p)[1:])]
+        owner_ref, pods = reference(obj), self.list_owned(self.top(obj), kinds.POD)
+        return [pod for pod in pods if owner_ref in map(reference, reversed(self._list_ancestors(pod)))]
 
     def selected(self, namespace: str, selector: Mapping[str, str]) -> list[Object]:
         """Return the namespace's pods that match the selector. An empty selector matches nothing."""
-        candidates = self._by_label.get((namespace, *next(iter(selector.items()))), []) if selector else []
-        return [p for p in candidates if selects(selector, fields.strings(p, "metadata", "labels"))]
+        return self._select(kinds.POD, namespace, selector, ("metadata", "labels"))
+
+    def select_workloads(self, service: Object) -> list[Object]:
+        """Return the long-running workloads whose template matches the Service's selector."""
+        selector, namespace = fields.strings(service, "spec", "selector"), fields.namespace(service)
+        path = ("spec", "template", "metadata", "labels")
+        return [obj for kind in LONG_RUNNING_KINDS for obj in self._select(kind, namespace, selector, path)]
+
+    def _select(self, kind: Kind, namespace: str, selector: Mapping[str, str], path: tuple[str, ...]) -> list[Object]:
+        """Match the labels at ``path``, starting from the rarest: all workloads of a chart can share the others."""
+
+        def find_labelled(key: str) -> list[Object]:
+            by_value = self._index(
+                kind, (path, key), lambda obj: [(fields.namespace(obj), fields.text(obj, *path, key))]
+            )
+            return by_value.get((namespace, selector[key]), [])
+
+        candidates = min(map(find_labelled, selector), key=len) if selector else []
+        return [obj for obj in candidates if selects(selector, fields.mapping(obj, *path))]
 
     def idle_of(self, service: Object) -> list[Object]:
         """Return the workloads that have no pods but whose template matches the Service's selector."""
-        selector, namespace = fields.strings(service, "spec", "selector"), fields.namespace(service)
-        labels = ("spec", "template", "metadata", "labels")
-        return [o for o in self._idle.get(namespace, ()) if selects(selector, fields.strings(o, *labels))]
+        return [obj for obj in self.select_workloads(service) if not self.list_owned(self.top(obj), kinds.POD)]
+
+    def list_backends(self, service: Object) -> list[Object]:
+        """Return the top-level owners of a Service's pods or, if it has none, of the templates that it selects."""
+        return list(
+            {reference(top): top for top in map(self.top, self.pods_of(service) or self.idle_of(service))}.values()
+        )
 
     def scale_target(self, hpa: Object) -> Object | None:
         """Return an HPA's scale target, or None."""
@@ -139,58 +181,26 @@ class Topology:
 
     def autoscalers(self, workload: Object) -> list[Object]:
         """Return the HPAs that scale the workload."""
-        known = self._objects.get(kinds.HORIZONTAL_POD_AUTOSCALER.resource, ())
-        return [hpa for hpa in known if self.scale_target(hpa) is workload]
+        by_target = self._index(kinds.HORIZONTAL_POD_AUTOSCALER, "target", lambda hpa: [id(self.scale_target(hpa))])
+        return list(by_target.get(id(workload), ()))
 
-    @cached_property
-    def _by_name(self) -> dict[tuple[str, str, str], Object]:
-        return {
-            (resource, fields.namespace(obj), fields.name(obj)): obj
-            for resource, items in self._objects.items()
-            for obj in items
-        }
-
-    @cached_property
-    def _by_top_owner(self) -> dict[tuple[str, str], list[Object]]:
-        index: dict[tuple[str, str], list[Object]] = {}
-        for kind in (kinds.POD, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.JOB):
-            for obj in self._objects.get(kind.resource, ()):
-                index.setdefault((kind.resource, reference(self.top(obj))), []).append(obj)
+    def _index(
+        self, kind: Kind, name: Hashable, list_keys: Callable[[Object], Iterable[Hashable]]
+    ) -> dict[Hashable, list[Object]]:
+        """Return the named index of a kind, building it on first use."""
+        if (index := self._indexes.get((kind.resource, name))) is None:
+            index = {}
+            for obj in self.list_objects(kind):
+                for key in list_keys(obj):
+                    index.setdefault(key, []).append(obj)
+            self._indexes[kind.resource, name] = index
         return index
 
-    @cached_property
-    def _idle(self) -> dict[str, list[Object]]:
-        """The workloads without pods, by namespace."""
-        index: dict[str, list[Object]] = {}
-        for kind in LONG_RUNNING_KINDS:
-            for obj in self._objects.get(kind.resource, ()):
-                if not self.list_owned(self.top(obj), kinds.POD):
-                    index.setdefault(fields.namespace(obj), []).append(obj)
-        return index
 
-    @cached_property
-    def _by_label(self) -> dict[tuple[str, str, str], list[Object]]:
-        index: dict[tuple[str, str, str], list[Object]] = {}
-        for pod in self._pods:
-            for key, value in fields.strings(pod, "metadata", "labels").items():
-                index.setdefault((fields.namespace(pod), key, value), []).append(pod)
-        return index
-
-    @cached_property
-    def _by_node(self) -> dict[str, list[Object]]:
-        index: dict[str, list[Object]] = {}
-        for pod in self._pods:
-            index.setdefault(fields.text(pod, "spec", "nodeName"), []).append(pod)
-        return index
-
-    @cached_property
-    def _by_claim(self) -> dict[tuple[str, str], list[Object]]:
-        index: dict[tuple[str, str], list[Object]] = {}
-        for pod in self._pods:
-            for claim in dict.fromkeys(list_claims(pod)):
-                index.setdefault((fields.namespace(pod), claim), []).append(pod)
-        return index
-
-    @property
-    def _pods(self) -> list[Object]:
-        return list(self._objects.get(kinds.POD.resource, ()))
+@cached_per_version
+def _identify_siblings(obj: Object) -> tuple[str, ...]:
+    """Return everything that determines an object's controllers, so that one lookup serves all replicas."""
+    if (ref := find_controller(obj)) is None:
+        return ()
+    hashed = fields.text(obj, "metadata", "labels", "pod-template-hash")
+    return fields.text(obj, "kind"), fields.namespace(obj), hashed, ref.api_version, ref.kind, ref.name, ref.uid

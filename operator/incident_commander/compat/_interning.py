@@ -1,8 +1,4 @@
-"""Sharing of unchanged objects between the lists that one client holds at the same time.
-
-Each vote needs its own consistent lists, and an agent runs eight votes at a time. With a copy for each, its memory
-would grow eight times as fast as the namespace's Events.
-"""
+"""Deprecated: clients share listed objects through ``VersionCache``."""
 
 from __future__ import annotations
 
