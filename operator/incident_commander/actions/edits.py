@@ -9,6 +9,7 @@ from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.authorship import FieldManager, last_writer, list_editors
 from incident_commander.actions.fields import ABSENT, read, same
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.writes import MAX_JOURNAL_DELAY
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import last_alteration
@@ -20,8 +21,6 @@ MAX_EDIT_AGE = timedelta(hours=24)
 """Older edits are assumed to be intentional."""
 MIN_STABLE_DURATION = timedelta(minutes=10)
 """A value in place for less time may itself have been an experiment or the fault."""
-MAX_JOURNAL_DELAY = timedelta(seconds=40)
-"""On a busy cluster the journals store changes every 30 seconds, and readers cache them for five."""
 
 
 Settings = Callable[[Object], Mapping[str, object]]

@@ -14,6 +14,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence._workloads.changes import ChangeKind, list_changes
 from incident_commander.evidence.evidence import Evidence
+from incident_commander.evidence.trim import trim
 from incident_commander.ports import Version
 
 START, LONG_AGO = datetime(2026, 1, 5, tzinfo=UTC), -200_000
@@ -189,6 +190,7 @@ def write_config(writes, **flags):
         shop.versions.insert(0, Version(kinds.CONFIG_MAP, "shop", "web", "web", at(seconds), by, content, "d", **flags))
     managed = {by: {"manager": by, "time": format_time(at(seconds))} for seconds, by, _ in writes}
     shop.add(kinds.CONFIG_MAP, "web", LONG_AGO, {"managedFields": [*managed.values()]}, data=content["data"])
+    shop.objects["configmaps"] = [trim(kinds.CONFIG_MAP, obj, ()) for obj in shop.objects["configmaps"]]
     return build_case(shop.evidence, None, at(900)).by_ref[WEB]
 
 
@@ -213,7 +215,8 @@ def test_write_remains_a_suspect_unless_both_journals_show_all_data_unchanged(fl
     assert find_config_edit(write_config([(60, "helm", "8")], **flags)).at == at(60)
 
 
-def test_write_that_the_journal_has_yet_to_store_is_a_suspect():
-    workload = write_config([(0, "helm", "8"), (1, "helm", "1")])
+@pytest.mark.parametrize("labelled_at", [0, 890])
+def test_write_that_the_journal_has_yet_to_store_is_a_suspect(labelled_at):
+    workload = write_config([(labelled_at, "helm", "8"), (890, "helm", "1")])
     del workload.evidence.versions[0]
-    assert find_config_edit(workload).at == at(1)
+    assert find_config_edit(workload).at == at(890)

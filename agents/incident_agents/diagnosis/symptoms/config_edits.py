@@ -11,7 +11,7 @@ from incident_agents.diagnosis.workload import RECENT_ROLLOUT, Workload
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.evidence._workloads.writes import list_writes
+from incident_commander.evidence._workloads.writes import MAX_JOURNAL_DELAY, list_writes
 from incident_commander.evidence.helm_upgrade import find_upgraded_release
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.authors import CREATION_WINDOW, Edit, get_tool_name, last_alteration
@@ -118,7 +118,8 @@ def _iter_edits(workload: Workload) -> Iterator[ConfigEdit]:
     """Yield each field manager's last edit of the workload's ConfigMaps, except this operator's own.
 
     A write just after creation is an edit only if the data differs from the last ``kubectl apply`` and another field
-    manager made it. Only a confirmed journal can show that a write left the data unchanged.
+    manager made it. The journal clears a write only once it is confirmed and has had time to store any other
+    write of the same second.
     """
     template = ("spec",) if workload.kind == "Pod" else ("spec", "template", "spec")
     for (kind, name), at_start in read_by(fields.mapping(workload.object, *template)).items():
@@ -129,7 +130,8 @@ def _iter_edits(workload: Workload) -> Iterator[ConfigEdit]:
         current, applied = fields.strings(config_map, "data"), applied_data(config_map)
         keys = tuple(sorted(key for key, value in applied.items() if current.get(key) != value))
         versions = list_versions(workload.evidence.versions, kind, workload.namespace, name)
-        writes = list_writes(config_map, versions if all(version.confirmed for version in versions) else ())
+        is_complete = all(v.confirmed and workload.evidence.captured_at - v.at >= MAX_JOURNAL_DELAY for v in versions)
+        writes = list_writes(config_map, versions if is_complete else ())
         latest = {
             write.entry_index: write
             for write in reversed(writes)

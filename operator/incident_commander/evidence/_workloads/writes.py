@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from itertools import pairwise
 
 from incident_commander.api import kinds
@@ -16,6 +16,8 @@ from incident_commander.evidence.kube.managed_fields import entries_by_author
 from incident_commander.evidence.kube.mounts import keys_read, pod_spec
 from incident_commander.ports import Object, Version
 
+MAX_JOURNAL_DELAY = timedelta(seconds=40)
+"""On a busy cluster the journals store changes every 30 seconds, and readers cache them for five."""
 _DATA = ("data", "binaryData")
 
 
