@@ -112,7 +112,7 @@ def test_an_alert_about_a_restart_that_took_place_is_not_called_groundless():
     found = asked(alert("PodRestarted", namespace=NS, pod="web-6d4b75cb6d-klmnz"), more=(restarted,))
     told = " ".join(one.summary for one in found.diagnosis.hypotheses)
     assert (
-        "PodRestarted is firing for Deployment/web, which is ready again: its last restart was 18 minutes ago" in told
+        "PodRestarted is firing for Deployment/web, which is ready again: its last restart was 18 min 20 s ago" in told
     )
 
 
@@ -120,7 +120,7 @@ def test_what_may_come_back_is_explained_and_still_looked_after() -> None:
     restarted = pod(RS, "klmnz", running(restarts=7, age=7200, lastState=ended(1, "Error", since=7200)))
     fires = alert("KubePodCrashLooping", namespace=NS, pod="web-6d4b75cb6d-klmnz")
     found = asked(fires, more=(restarted,))
-    assert "its last restart was 2 hours ago" in found.diagnosis.hypotheses[0].summary
+    assert "its last restart was 2 h ago" in found.diagnosis.hypotheses[0].summary
     assert (found.verdict, found.diagnosis.explained) == (Verdict.HEALTHY, None)
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.case import Case, cached_per_case
@@ -30,6 +30,7 @@ from incident_commander.api.statement import Severity
 from incident_commander.evidence.health import finished_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.trim import event_time
+from incident_commander.history.words.text import format_duration
 from incident_commander.intake.foreign import is_signal
 from incident_commander.intake.severity import get_severity
 from incident_commander.intake.target import get_alert_candidates
@@ -242,7 +243,7 @@ def last_restart(case: Case, workload_pods: Iterable[Object]) -> str:
         filter(None, (fields.moment(status, "lastState", "terminated", "finishedAt") for status in statuses)),
         default=None,
     )
-    return f"its last restart was {_format_duration(case.now - last)} ago" if last is not None else ""
+    return f"its last restart was {format_duration(case.now - last)} ago" if last is not None else ""
 
 
 _MEMORY_ALERT = re.compile(r"(?i)(?:container|pod).{0,12}memory")
@@ -313,7 +314,7 @@ def _explain_scrape_failure(case: Case, alert: Alert, refs: tuple[TargetRef, ...
         at = fields.parse_moment(max(event_times, default="")) if component in alert.name.lower() else None
         if at is not None and case.fresh(at) and at > alert.starts_at:
             yield Explanation(
-                f"{prefix}; it is working: its last {reason} event was {_format_duration(case.now - at)} ago"
+                f"{prefix}; it is working: its last {reason} event was {format_duration(case.now - at)} ago"
             )
     if not refs and not get_alert_candidates(alert).namespace:
         yield Explanation(f"{prefix}; there is no evidence that it is down", is_final=False)
@@ -343,20 +344,11 @@ def ended_at(pod: Object) -> datetime | None:
 
 def _format_since(case: Case, condition: Object) -> str:
     at = fields.moment(condition, "lastTransitionTime")
-    return f", for {_format_duration(case.now - at)} now" if at is not None and at < case.now else ""
+    return f", for {format_duration(case.now - at)} now" if at is not None and at < case.now else ""
 
 
 def _format_ago(case: Case, at: datetime | None) -> str:
-    return f" {_format_duration(case.now - at)} ago" if at is not None and at < case.now else ""
-
-
-def _format_duration(time: timedelta) -> str:
-    """Format a duration in the largest unit that gives at least 2, such as ``3 days`` or ``40 minutes``."""
-    seconds = int(time.total_seconds())
-    for unit, length in (("days", 86400), ("hours", 3600), ("minutes", 60)):
-        if seconds >= 2 * length:
-            return f"{seconds // length} {unit}"
-    return f"{max(seconds, 0)} seconds"
+    return f" {format_duration(case.now - at)} ago" if at is not None and at < case.now else ""
 
 
 def _format_list(names: list[str]) -> str:
