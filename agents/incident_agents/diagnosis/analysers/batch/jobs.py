@@ -9,7 +9,6 @@ from typing import Any
 
 from incident_agents.diagnosis.analysers.batch.aftermath import find_failure_after_job
 from incident_agents.diagnosis.analysers.batch.interruptions import find_interruption
-from incident_agents.diagnosis.analysers.batch.time_zones import check_time_zone
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.custom_resources.relations import find_managers_and_services
@@ -54,7 +53,6 @@ def analyse(case: Case) -> Iterator[Finding]:
             or _check_overlapping_runs(case, cron_job)
             or _check_failed_runs(case, cron_job)
             or _check_hung_run(case, cron_job)
-            or (check_time_zone(cron_job) if case.evidence.pasted and not case.unhealthy_pods else None)
         )
         if finding is not None:
             yield finding

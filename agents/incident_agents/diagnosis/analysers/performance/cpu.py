@@ -7,7 +7,6 @@ from decimal import Decimal
 from math import ceil
 
 from incident_agents.diagnosis.absence import is_fully_listed
-from incident_agents.diagnosis.analysers.performance.go_threads import find_excess_threads
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
@@ -123,10 +122,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         evidence.append(citing.cite_metric(usage_metric.query, f"{usage:.3f} cores ({name})"))
     evidence.append(citing.cite_object(pod, f"{container.spec_path}.resources.limits.cpu"))
     evidence += set_by.citations if set_by is not None else ()
-    remedy, threads = set_by.remedy if set_by is not None else "", find_excess_threads(case, pod, container, limit)
-    if threads is not None:
-        evidence.append(threads.citation)
-        remedy = remedy or ("" if limit_note else threads.remedy)
+    remedy = set_by.remedy if set_by is not None else ""
     finding = build_workload_finding(
         Cause.CPU_THROTTLED,
         workload,
@@ -134,7 +130,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         name,
         confidence=confidence,
         summary=f"container {name} is throttled in {ratio:.0%} of its periods at its CPU limit of {format_cpu(limit)}"
-        f"{limit_note}{threads.description if threads is not None else ''}",
+        f"{limit_note}",
         evidence=evidence,
         facts={
             "cpuLimit": format_cpu(limit),

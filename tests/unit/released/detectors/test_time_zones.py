@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.batch.time_zones import check_time_zone
+from incident_commander.compat._detectors.time_zones import check_time_zone
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import meta
 

@@ -3,26 +3,29 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from decimal import Decimal
 from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents.diagnosis.engine import build_case
 from incident_commander.api import kinds
-from incident_commander.api.statement import Hypothesis
+from incident_commander.compat._detectors.go_threads import Threads, find_excess_threads
+from incident_commander.evidence.kube import pods
 from tests.unit.diagnosis.builders import NOW, incident, log, node
 from tests.unit.diagnosis.test_cpu import throttled
 
 KLOG = "I0303 11:58:02.130000       1 main.go:63] serving"
 
 
-def on_node(cores: int, line: str, variable: dict[str, Any] | None) -> Hypothesis:
+def on_node(cores: int, line: str, variable: dict[str, Any] | None) -> Threads | None:
     held, machine = throttled(0.8, 0.49), node()
     machine["status"]["capacity"] = {"cpu": str(cores)}
     slow = held.list_objects(kinds.POD)[0]
     slow["spec"]["containers"][0]["env"] = [{"name": "GOMAXPROCS", **variable}] if variable else []
     held = replace(held, objects={**held.objects, kinds.NODE.resource: [machine]}, logs=(log(slow, line),))
-    return diagnose(held, incident("CPUThrottlingHigh"), NOW).hypotheses[0]
+    case = build_case(held, incident("CPUThrottlingHigh"), NOW)
+    return find_excess_threads(case, slow, next(iter(pods.containers(slow))), Decimal("0.5"))
 
 
 @pytest.mark.parametrize(
@@ -35,10 +38,9 @@ def on_node(cores: int, line: str, variable: dict[str, Any] | None) -> Hypothesi
     ],
 )
 def test_a_throttled_go_program_on_a_large_node_is_told_to_set_gomaxprocs(line: str, variable: Any) -> None:
-    top = on_node(64, line, variable)
-    assert "64" in top.summary
-    assert "GOMAXPROCS=1 " in top.facts["remedy"]
-    assert top.facts["suggestedCPULimit"] == "1"
+    threads = on_node(64, line, variable)
+    assert "64" in threads.description
+    assert "GOMAXPROCS=1 " in threads.remedy
 
 
 @pytest.mark.parametrize(
@@ -55,4 +57,4 @@ def test_a_throttled_go_program_on_a_large_node_is_told_to_set_gomaxprocs(line: 
 def test_nothing_is_said_of_threads_that_fit_the_limit_or_of_other_programs(
     cores: int, line: str, variable: Any
 ) -> None:
-    assert "GOMAXPROCS" not in on_node(cores, line, variable).summary
+    assert on_node(cores, line, variable) is None
