@@ -174,6 +174,24 @@ async def test_report_records_one_event_and_queries_only_until_then(queries, tag
     assert len(queries) == count > 0
 
 
+async def test_a_pending_verdict_lists_the_namespace_only_after_a_change(queries):
+    shop = Shop(rate=0.05, release_analysis="Report")
+
+    def count_lists():
+        calls = (entry.call for entry in shop.world.audit.entries)
+        return sum(call.verb == "list" and call.user.endswith(DETECTOR) for call in calls)
+
+    await shop.release("2", 60)
+    lists, sent = count_lists(), len(queries)
+    await shop.wait(60)
+    assert count_lists() == lists
+    assert len(queries) > sent
+    shop.patch(spec={"minReadySeconds": 5})
+    await shop.wait(16)
+    assert count_lists() > lists
+    assert not shop.verdicts
+
+
 async def test_a_flagger_canary_is_left_alone(queries):
     shop = Shop(names=("web", "web-primary"))
     owner = {"apiVersion": "flagger.app/v1beta1", "kind": "Canary", "name": "web", "uid": "1", "controller": True}

@@ -6,6 +6,7 @@ import math
 from collections import defaultdict
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 from datetime import datetime, timedelta
 from itertools import pairwise
 
@@ -45,6 +46,11 @@ async def read_evidence(
         objects[kinds.CONFIG_MAP.resource] = await cluster.list(kinds.CONFIG_MAP, namespace)
     versions = await history.since(namespace, now - MAX_ANALYSIS - BASELINE) if history else ()
     return Evidence(None, now, objects, namespace=namespace, versions=versions)
+
+
+def keep_request_sources(evidence: Evidence) -> Evidence:
+    """Reduce ``read_evidence``'s result to what is needed to judge a known release, regardless of its dependencies."""
+    return replace(evidence, objects={_SOURCE_OBJECTS: evidence.objects[_SOURCE_OBJECTS]})
 
 
 async def analyse_release(metrics: Metrics, evidence: Evidence, release: Release) -> Analysis:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 
 import structlog
 
-from incident_commander._releases.gather import analyse_release, read_evidence
+from incident_commander._releases.gather import analyse_release, keep_request_sources, read_evidence
 from incident_commander._releases.judge import MIN_STEP_SECONDS
 from incident_commander._releases.release import MAX_ANALYSIS, Release, list_releases
 from incident_commander._releases.verdict import Analysis, Reason, Verdict
@@ -44,12 +44,23 @@ _MAX_ALERT_AGE = timedelta(days=1)
 _log = structlog.get_logger("incident_commander.detector")
 
 
+@dataclass(frozen=True, slots=True)
+class _Pending:
+    """The releases that had no verdict at the last live read."""
+
+    releases: Sequence[Release]
+    sources: Evidence
+    stored: object
+    """The workload's state in the store before that read."""
+
+
 @dataclass(slots=True)
 class _Progress:
     recorded: set[str] = field(default_factory=set)
     """The keys of the releases that have a verdict."""
     settled_for: object = None
     """The workload's changes when no verdict was pending. Nothing is read until they differ."""
+    pending: _Pending | None = None
 
 
 def get_seconds_to_next_look(now: datetime) -> float:
@@ -96,9 +107,18 @@ class ReleaseWatch:
                 errors.append(error)
         evidence = None
         for workload, changes, progress in list(self._iter_due(namespace, objects, workloads)):
+            stored = (changes, workload.object, workload.owned, workload.namespace_services)
+            try:
+                if await self._is_still_pending(progress.pending, stored, now):
+                    continue
+            except MetricsUnavailable as error:
+                errors.append(error)
+                continue
             evidence = evidence or await read_evidence(self.detector.cluster, workload.object, now)
             try:
-                progress.settled_for = changes if await self._judge(workload, evidence, progress) else None
+                pending = await self._judge(workload, evidence, progress)
+                progress.pending = _Pending(pending, keep_request_sources(evidence), stored) if pending else None
+                progress.settled_for = None if pending else changes
             except (ClusterError, MetricsUnavailable, NotDelivered) as error:
                 errors.append(error)
         if errors:
@@ -129,16 +149,23 @@ class ReleaseWatch:
         policies = self.detector.store.read("").get(kinds.REMEDIATION_POLICY.resource, ())
         return select_release_analysis(workload.object, list(map(parse_stored_policy, policies)))
 
-    async def _judge(self, workload: Workload, evidence: Evidence, progress: _Progress) -> bool:
-        """Record the workload's new verdicts. Return False while one is pending."""
+    async def _is_still_pending(self, pending: _Pending | None, stored: object, now: datetime) -> bool:
+        """Check an unchanged workload without reading objects. A verdict needs a live read, as a watch can be stale."""
+        if pending is None or pending.stored != stored:
+            return False
+        sources = replace(pending.sources, captured_at=now)
+        return {(await self._analyse(sources, release)).verdict for release in pending.releases} == {Verdict.PENDING}
+
+    async def _judge(self, workload: Workload, evidence: Evidence, progress: _Progress) -> list[Release]:
+        """Record the workload's new verdicts, and return the releases that have none yet."""
         live = evidence.find(_get_kind(workload), evidence.namespace, fields.name(workload.object))
-        live, is_settled = live or await self._read_live(workload), True
+        live, pending = live or await self._read_live(workload), []
         for release in list_releases(evidence, live, _WINDOW) if live else ():
             if release.key in progress.recorded or _is_own_or_undated(release):
                 continue
             analysis = await self._analyse(evidence, release)
             if analysis.verdict is Verdict.PENDING:
-                is_settled = False
+                pending.append(release)
                 continue
             is_current = release.superseded_at is None and (release.change is None or release.change.is_current)
             if analysis.verdict is Verdict.REGRESSED and is_current:
@@ -146,7 +173,7 @@ class ReleaseWatch:
                 await self._update_alert(self._track(regression), [workload])
             await self._record(release, analysis)
             progress.recorded.add(release.key)
-        return is_settled
+        return pending
 
     async def _analyse(self, evidence: Evidence, release: Release) -> Analysis:
         try:
