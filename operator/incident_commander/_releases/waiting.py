@@ -8,6 +8,7 @@ from datetime import timedelta
 from incident_commander._releases.gather import analyse_release
 from incident_commander._releases.release import MAX_ANALYSIS, Release, list_releases, list_workload_changes
 from incident_commander._releases.verdict import Analysis, Reason, Verdict
+from incident_commander.evidence._workloads.rollouts import is_generation_observed
 from incident_commander.evidence.evidence import Evidence, build_target_ref
 from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.kube import fields
@@ -53,8 +54,7 @@ def _check_started(evidence: Evidence, workload: Object) -> Analysis | None:
 
 
 def _has_current_revision(evidence: Evidence, workload: Object) -> bool:
-    observed = fields.integer(workload, "status", "observedGeneration") or 0
-    if observed < (fields.integer(workload, "metadata", "generation") or 0):
+    if not is_generation_observed(workload):
         return False
     if workload["kind"] != "Deployment":
         return True

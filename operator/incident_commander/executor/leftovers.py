@@ -22,6 +22,7 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import ClusterError, Conflict, NotFound, Refusal
+from incident_commander.evidence._workloads.rollouts import is_generation_observed
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.pod_history import find_working_container
@@ -32,7 +33,7 @@ from incident_commander.executor.clearance import Clearance
 from incident_commander.executor.cluster import cache_reads
 from incident_commander.guards.gather import read_target_context
 from incident_commander.planning.replacement.order import list_active_pods
-from incident_commander.planning.stuck_pods import MAX_REPLACED_PODS, is_failing, is_generation_observed
+from incident_commander.planning.stuck_pods import MAX_REPLACED_PODS, is_failing
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.freshness import require_fresh_reads
 

@@ -15,6 +15,7 @@ from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.rollouts import is_generation_observed
 from incident_commander.evidence.config_state import edited_at, has_started_since
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods
@@ -72,12 +73,6 @@ def require_still_stuck(plan: Plan, step: Step, situation: Situation) -> None:
             return
     if not _list_config_steps(plan, pod):
         raise Refusal(Reason.NO_OP, f"a new pod would not differ from {step.target}")
-
-
-def is_generation_observed(workload: Object) -> bool:
-    """Return True if the workload's controller has processed its current spec."""
-    observed = fields.integer(workload, "status", "observedGeneration") or 0
-    return observed >= (fields.integer(workload, "metadata", "generation") or 0)
 
 
 def is_failing(pod: Object) -> bool:

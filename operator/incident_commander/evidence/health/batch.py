@@ -7,7 +7,8 @@ from datetime import datetime
 
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence.health.state import WorkloadHealth, count, describe
+from incident_commander.evidence._workloads.rollouts import count
+from incident_commander.evidence.health.state import WorkloadHealth, describe
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, list_pods, owns
 from incident_commander.ports import Object

@@ -10,8 +10,15 @@ from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
+from incident_commander.evidence._workloads.rollouts import (
+    count,
+    count_daemons,
+    count_replicas,
+    is_generation_observed,
+    is_status_abridged,
+)
 from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY
-from incident_commander.evidence.health.state import WorkloadHealth, count, describe, is_status_abridged
+from incident_commander.evidence.health.state import WorkloadHealth, describe
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, list_pods
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
@@ -22,8 +29,8 @@ def _check_pods(
     health: WorkloadHealth, obj: Object, objects: Objects, since: datetime | None, complete_message: str
 ) -> WorkloadHealth:
     """Combine the health derived from a workload's status with the state of its pods."""
-    generation, observed = fields.integer(obj, "metadata", "generation"), count(obj, "observedGeneration")
-    if generation is not None and observed < generation and not is_status_abridged(obj):
+    if not is_generation_observed(obj) and not is_status_abridged(obj):
+        generation, observed = fields.integer(obj, "metadata", "generation"), count(obj, "observedGeneration")
         message = f"the controller has seen generation {observed} of {generation}"
         return replace(health, healthy=None, rollout_complete=False, reason="GenerationNotObserved", message=message)
     if kinds.POD.resource not in objects:
@@ -60,11 +67,7 @@ def _health_from_counts(target: TargetRef, message: str, *, desired: int, ready:
 
 def check_deployment(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a Deployment is fully rolled out and available, with healthy pods."""
-    desired = _desired_replicas(obj)
-    ready = count(obj, "readyReplicas", "availableReplicas")
-    available = count(obj, "availableReplicas", "readyReplicas")
-    total = count(obj, "replicas", "updatedReplicas", "readyReplicas", "availableReplicas")
-    updated = count(obj, "updatedReplicas", "replicas", "readyReplicas", "availableReplicas")
+    desired, total, updated, ready, available = count_replicas(obj)
     complete = updated >= desired and total <= updated and available >= updated
     message = f"{available} of {desired} replicas available, {updated} updated, {total - updated} old"
     health = _health_from_counts(target, message, desired=desired, ready=ready, complete=complete)
@@ -85,9 +88,7 @@ def _has_exceeded_deadline(deployment: Object, since: datetime | None) -> bool:
 
 def check_replica_set(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that all replicas of a ReplicaSet are available and healthy."""
-    desired, total = _desired_replicas(obj), count(obj, "replicas", "readyReplicas", "availableReplicas")
-    ready = count(obj, "readyReplicas", "availableReplicas")
-    available = count(obj, "availableReplicas", "readyReplicas")
+    desired, total, _, ready, available = count_replicas(obj)
     complete = total == desired and available >= desired
     message = f"{available} of {desired} replicas available"
     health = _health_from_counts(target, message, desired=desired, ready=ready, complete=complete)
@@ -96,11 +97,9 @@ def check_replica_set(target: TargetRef, obj: Object, objects: Objects, since: d
 
 def check_stateful_set(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a StatefulSet is updated down to its partition, with all replicas ready and healthy."""
-    desired = _desired_replicas(obj)
-    ready = count(obj, "readyReplicas", "availableReplicas")
+    desired, _, updated, ready, _ = count_replicas(obj)
     # Without updateRevision, assume that every ready replica is up to date.
-    revision = fields.text(obj, "status", "updateRevision")
-    updated = count(obj, "updatedReplicas", "replicas", "readyReplicas", "availableReplicas") if revision else ready
+    updated = updated if fields.text(obj, "status", "updateRevision") else ready
     available = fields.integer(obj, "status", "availableReplicas")
     available = ready if available is None else available
     rolling = fields.text(obj, "spec", "updateStrategy", "type") != "OnDelete"
@@ -116,16 +115,9 @@ def check_stateful_set(target: TargetRef, obj: Object, objects: Objects, since: 
 
 def check_daemon_set(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a DaemonSet has a healthy, available pod on every eligible node."""
-    desired = count(obj, "desiredNumberScheduled")
-    ready, available = count(obj, "numberReady", "numberAvailable"), count(obj, "numberAvailable", "numberReady")
-    updated = count(obj, "updatedNumberScheduled", "numberReady", "numberAvailable")
+    desired, _, updated, ready, available = count_daemons(obj)
     rolling = fields.text(obj, "spec", "updateStrategy", "type") != "OnDelete"
     complete = available >= desired and (updated >= desired or not rolling)
     message = f"{available} of {desired} pods available, {updated} updated"
     health = _health_from_counts(target, message, desired=desired, ready=ready, complete=complete)
     return _check_pods(health, obj, objects, since, f"{available} of {desired} pods available, rollout complete")
-
-
-def _desired_replicas(obj: Object) -> int:
-    replicas = fields.integer(obj, "spec", "replicas")
-    return 1 if replicas is None else replicas

@@ -6,9 +6,7 @@ import re
 from dataclasses import dataclass
 
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.pods import ContainerProblem
-from incident_commander.ports import Object
 
 _MAX_PROBLEMS = 3
 _CONTAINER = re.compile(r"=\S+ pod=\S+\(\S+\)$")
@@ -52,19 +50,3 @@ def describe(problems: tuple[ContainerProblem, ...]) -> str:
     return "; ".join(shown[:_MAX_PROBLEMS]) + (
         f"; and {len(shown) - _MAX_PROBLEMS} more" if len(shown) > _MAX_PROBLEMS else ""
     )
-
-
-def count(obj: Object, field: str, *instead: str) -> int:
-    """Return a status counter, or 0 since the API server omits zeros. An abridged status falls back to ``instead``."""
-    names = (field, *instead) if is_status_abridged(obj) else (field,)
-    return next((n for name in names if (n := fields.integer(obj, "status", name)) is not None), 0)
-
-
-def is_status_abridged(obj: Object) -> bool:
-    """Return True if a recording omitted parts of a workload's status.
-
-    Controllers always write ``observedGeneration`` along with any non-zero counter.
-    """
-    status = fields.mapping(obj, "status")
-    counted = any(isinstance(value, int) and value > 0 for value in status.values())
-    return counted and fields.integer(status, "observedGeneration") is None

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_HEALTHY_REVISION
 from incident_commander.errors import Forbidden, Invalid, NotFound, Refusal
+from incident_commander.evidence._workloads.rollouts import is_fully_rolled_out
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.executor.gitops.context import GitContext
@@ -44,7 +45,7 @@ class HealthyRevisions:
             if not key[1] or key in self._settled or read_holds(reconciler):
                 continue
             workloads = await self._list_workloads(reconciler)
-            if all(map(_is_rolled_out, workloads)):
+            if all(map(is_fully_rolled_out, workloads)):
                 healthy_since[key] = self._healthy_since.get(key, now)
                 if now - healthy_since[key] >= MIN_HEALTHY_TIME:
                     await self._store(reconciler, workloads)
@@ -93,12 +94,3 @@ def _identify_release(reconciler: Object) -> str:
         is_ready = fields.condition(reconciler, "Ready").get("status") == "True"
         release = fields.value(status, "history", 0, "version") or status.get("lastAppliedRevision")
     return str(release) if is_ready and release else ""
-
-
-def _is_rolled_out(workload: Object) -> bool:
-    names = (
-        ("desiredNumberScheduled", "updatedNumberScheduled", "numberAvailable")
-        if workload["kind"] == kinds.DAEMON_SET.kind
-        else ("replicas", "updatedReplicas", "availableReplicas")
-    )
-    return len({fields.integer(workload, "status", name) or 0 for name in names}) == 1

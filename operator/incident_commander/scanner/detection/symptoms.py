@@ -15,12 +15,12 @@ from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds
 from incident_commander.api.detection import DetectedFailure
 from incident_commander.api.onset import MIN_HEALTHY_RUN, sum_backoff_seconds
+from incident_commander.evidence._workloads.rollouts import is_generation_observed
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.healthy_runs import estimate_healthy_run
 from incident_commander.evidence.kube.owners import find_controller
 from incident_commander.evidence.kube.pod_history import may_have_served
-from incident_commander.planning.stuck_pods import is_generation_observed
 from incident_commander.ports import Object
 from incident_commander.scanner.detection.workloads import Workload
 
