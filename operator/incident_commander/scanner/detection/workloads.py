@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -10,8 +9,9 @@ from functools import cached_property
 
 from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds
+from incident_commander.evidence._workloads.ownership import Ownership
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.owners import Objects, find_controller, selects
+from incident_commander.evidence.kube.owners import Objects, selects
 from incident_commander.evidence.kube.pod_history import has_crashed_recently
 from incident_commander.evidence.kube.revisions import Revision, is_in_newest_revision, list_revisions, pods_of_revision
 from incident_commander.ports import Object
@@ -92,18 +92,12 @@ class Workload:
 
 def list_workloads(objects: Objects, now: datetime) -> list[Workload]:
     """Group a namespace's objects by workload, in linear time. Workloads that are being deleted are left out."""
-    children: defaultdict[tuple[kinds.Kind, str, str], list[Object]] = defaultdict(list)
-    revision_kinds = (kinds.REPLICA_SET, kinds.CONTROLLER_REVISION)
-    for kind in (kinds.POD, *revision_kinds):
-        for obj in objects.get(kind.resource, ()):
-            if (owner := find_controller(obj)) is not None and not pods.is_finished(obj):
-                children[kind, owner.kind, owner.name].append(obj)
+    ownership, revision_kinds = Ownership(objects), (kinds.REPLICA_SET, kinds.CONTROLLER_REVISION)
     workloads, namespace_pods = [], objects.get(kinds.POD.resource, ())
     services = objects.get(kinds.SERVICE.resource, ())
     for obj in (obj for kind in WORKLOAD_KINDS for obj in objects.get(kind.resource, ())):
-        owned = {kind.resource: children[kind, obj["kind"], fields.name(obj)] for kind in revision_kinds}
-        owners = (obj, *owned[kinds.REPLICA_SET.resource])
-        members = [pod for parent in owners for pod in children[kinds.POD, parent["kind"], fields.name(parent)]]
+        owned = {kind.resource: ownership.list_children(obj, kind) for kind in revision_kinds}
+        members = [pod for pod in ownership.pods_of(obj) if not pods.is_finished(pod)]
         if not pods.is_terminating(obj):
             workloads.append(Workload(obj, owned | {kinds.POD.resource: members}, now, namespace_pods, services))
     return workloads
