@@ -439,6 +439,12 @@ class TestPods:
             assert container["resources"]["requests"].keys() == {"cpu", "memory"}
             assert "memory" in container["resources"]["limits"]
 
+    def test_probes_tolerate_a_cpu_starved_node(self, rendered: list[Manifest]) -> None:
+        for deployment in of_kind(rendered, "Deployment"):
+            (container,) = deployment["spec"]["template"]["spec"]["containers"]
+            for probe, seconds in (("startupProbe", 600), ("livenessProbe", 120)):
+                assert container[probe]["periodSeconds"] * container[probe]["failureThreshold"] >= seconds
+
     def test_no_container_can_write_to_its_root_or_gain_rights(self, rendered: list[Manifest]) -> None:
         for pod in pods(rendered).values():
             for container in [*pod.get("initContainers", []), *pod["containers"]]:

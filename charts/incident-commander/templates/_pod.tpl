@@ -88,10 +88,11 @@ spec:
             timeoutSeconds: 5
             {{- if eq $probe "startupProbe" }}
             periodSeconds: 2
-            failureThreshold: 60
+            {{- /* Ten minutes: on a CPU-starved node, a restart only repeats the start-up work. */}}
+            failureThreshold: 300
             {{- else if eq $probe "livenessProbe" }}
             periodSeconds: 15
-            failureThreshold: 4
+            failureThreshold: 8
             {{- else }}
             periodSeconds: 5
             {{- end }}
