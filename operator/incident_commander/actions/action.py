@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Mapping
+from dataclasses import dataclass
 from datetime import datetime
 
 from incident_commander.api.plan import ActionName, Step
-from incident_commander.evidence._workloads.revisions import RevisionHistory
-from incident_commander.evidence.dependants import Dependant
-from incident_commander.ports import Object, Version
-from incident_commander.ports._revision_records import RevisionRecords
+from incident_commander.evidence._workloads.situation import Situation as Situation
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,44 +25,6 @@ class Bounds:
     """Whether pods whose emptyDir volumes would be lost may be evicted (as ``--delete-emptydir-data`` of kubectl)."""
     network_policies_enforced: bool = False
     """Whether the cluster's network plugin enforces NetworkPolicies. The API server stores them in any case."""
-
-
-@dataclass(frozen=True, slots=True)
-class Situation:
-    """The live objects available to an action.
-
-    ``related`` holds the target's ReplicaSets or ControllerRevisions, Pods, HPAs and owner, keyed by ``Kind.resource``.
-    ``resize_offered`` is True if the API server serves ``pods/resize`` (KEP-1287).
-    """
-
-    target: Object
-    related: Mapping[str, Sequence[Object]] = field(default_factory=dict)
-    resize_offered: bool = False
-    versions: Sequence[Version] | None = None
-    """The target's versions from ``ChangeHistory.versions``, or None if they were not read."""
-    callers: Sequence[Dependant] = ()
-    """Workloads that call the target through one of its Services."""
-    config_maps: Sequence[Object] = ()
-    """Metadata of the ConfigMaps that the target's pods read."""
-    secret_edits: Mapping[str, datetime] = field(default_factory=dict)
-    """When each Secret that the target's pods read last changed, if the change journal records it."""
-    config_versions: Mapping[str, Sequence[Version]] = field(default_factory=dict)
-    """The change journal's versions of each of ``config_maps``, by name."""
-    switched_config: Mapping[str, Mapping[str, str]] = field(default_factory=dict, repr=False)
-    """Data of the ConfigMaps that only some of the target's revisions read, by name."""
-    config_keys: Mapping[str, Collection[str]] = field(default_factory=dict)
-    """The keys of each readable ConfigMap of any revision, by name."""
-    cordoned_nodes: Sequence[str] = ()
-    """The names of the cordoned nodes. Read only for a workload that rolls out without surge pods."""
-    missing_objects: Collection[str] = ()
-    """The ConfigMaps, Secrets and claims of any revision that are known to be deleted, as ``Kind/name``."""
-    revision_records: RevisionRecords = field(default_factory=dict)
-    """The change journals' records of the target's revisions."""
-
-    @property
-    def revision_history(self) -> RevisionHistory:
-        """The target's revisions, with what is known about each."""
-        return RevisionHistory(self.target, self.related, self.revision_records)
 
 
 @dataclass(frozen=True, slots=True)

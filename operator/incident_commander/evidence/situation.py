@@ -10,13 +10,13 @@ from collections.abc import Collection, Coroutine, Sequence
 from contextlib import suppress
 from typing import Any
 
-from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_OFFER, GROUP
 from incident_commander.errors import Forbidden, NotFound, NotRecorded
+from incident_commander.evidence._workloads.situation import Situation
 from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.collect.narrowing import format_exclusion, list_mentioned_hosts, select_skippable
 from incident_commander.evidence.collect.scope import VOTER_SCOPE

@@ -6,20 +6,28 @@ import enum
 import inspect
 from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Protocol, cast, runtime_checkable
+from typing import Any, Protocol, cast, runtime_checkable
 
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import Invalid
-
-if TYPE_CHECKING:
-    from incident_commander.ports.recording import LogRef
 
 Object = dict[str, Any]
 """A Kubernetes object as JSON. Treat as immutable: copy before changing."""
 
 PAGE = 50
 """The list page size. At about 50 kB per Incident, a page is parsed in milliseconds."""
+
+
+@dataclass(frozen=True, slots=True)
+class LogRef:
+    """The identity of a container log. ``previous`` selects the instance before the last restart."""
+
+    namespace: str
+    pod: str
+    container: str
+    previous: bool = False
 
 
 class PatchType(enum.StrEnum):

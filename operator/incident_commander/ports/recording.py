@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, BinaryIO, Protocol
 
 from incident_commander.ports.change_history import Version
+from incident_commander.ports.cluster import LogRef as LogRef
 from incident_commander.ports.metrics import Series
 
 if TYPE_CHECKING:
@@ -15,16 +15,6 @@ if TYPE_CHECKING:
 
 UNNAMED = "unnamed"
 """The placeholder for an unknown pod or container name."""
-
-
-@dataclass(frozen=True, slots=True)
-class LogRef:
-    """The identity of a container log. ``previous`` selects the instance before the last restart."""
-
-    namespace: str
-    pod: str
-    container: str
-    previous: bool = False
 
 
 class Recording(Protocol):

@@ -22,7 +22,7 @@ from opentelemetry.sdk.trace.id_generator import RandomIdGenerator
 from opentelemetry.sdk.trace.sampling import Decision
 from structlog.contextvars import bound_contextvars
 
-from incident_commander.adapters.telemetry.tracing import Attributes, IncidentRef
+from incident_commander.adapters.telemetry._span_types import Attributes, IncidentRef
 
 _ROOT_SPAN = "incident"
 _MAX_FLUSH_SECONDS = 2.0

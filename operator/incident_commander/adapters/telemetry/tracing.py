@@ -5,32 +5,18 @@ Attributes hold names and numbers only: never URLs, queries, bodies or error mes
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
+
+from incident_commander.adapters.telemetry._span_types import Attributes as Attributes
+from incident_commander.adapters.telemetry._span_types import IncidentRef as IncidentRef
 
 if TYPE_CHECKING:
     from incident_commander.adapters.telemetry.otlp import IncidentTracer
 
-Attributes = Mapping[str, str | int]
 _NO_SPAN = nullcontext()
 _tracer: IncidentTracer | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class IncidentRef:
-    """The Incident that a trace belongs to."""
-
-    namespace: str
-    name: str
-    uid: str
-
-    @classmethod
-    def from_object(cls, incident: Mapping[str, Any]) -> IncidentRef:
-        """Read the reference from an Incident's metadata."""
-        metadata = incident.get("metadata") or {}
-        return cls(str(metadata.get("namespace")), str(metadata.get("name")), str(metadata.get("uid")))
 
 
 @contextmanager
