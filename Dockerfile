@@ -24,13 +24,14 @@ COPY release/ release/
 COPY console/ console/
 RUN PATH=/tools/bin:${PATH} NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt python -m release.pages
 COPY . .
-# Precompile bytecode, except for large packages of which few modules are ever imported. The SBOM (CycloneDX) lists the
-# installed Python packages and the npm packages in the pages.
+# Precompile bytecode, except for large packages of which few modules are ever imported, and cache the parsed log
+# signatures. The SBOM (CycloneDX) lists the installed Python packages and the npm packages in the pages.
 RUN INCIDENT_COMMANDER_REQUIRE_PAGES=1 /tools/bin/python -m pip wheel --quiet --no-deps --no-build-isolation --wheel-dir /wheels . \
     && /tools/bin/python -m pip --python /app/bin/python install --quiet --no-compile --no-deps --no-index /wheels/*.whl \
     && find /app -type d -name tests -prune -exec rm -r {} + \
     && /tools/bin/python -m release.prune /app/lib/python3*/site-packages \
     && /app/bin/python -m compileall -q -x '/(kubernetes/client/models|pygments/lexers|numpy/(f2py|distutils)|dateparser/data|reportlab/graphics)/[_a-z][a-z0-9]' /app/lib \
+    && /app/bin/python -c 'import incident_agents.diagnosis.symptoms.known_errors' \
     && /tools/bin/cyclonedx-py environment --pyproject pyproject.toml --output-reproducible --output-file /app/sbom.cdx.json /app/bin/python \
     && /tools/bin/python -m release.npm_sbom /app/sbom.cdx.json console/package-lock.json \
     && { [ "${RENDER_TOOLS}" = false ] || /tools/bin/python -m release.render_tools sbom /app/sbom.cdx.json; }
@@ -46,6 +47,8 @@ LABEL org.opencontainers.image.title="incident-commander" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}" \
       org.opencontainers.image.base.name="${PYTHON_IMAGE}"
+# The official base images omit the standard library's bytecode, and a read-only container would compile it at every start.
+RUN ["python", "-c", "import compileall, os, re; compileall.compile_dir(os.path.dirname(os.__file__), quiet=1, rx=re.compile('/(site-packages|test|idlelib|lib2to3|tkinter|turtle|pydoc_data|distutils)'))"]
 COPY --from=build /app /app
 ENV PATH=/app/bin:${PATH} PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
 USER 65532:65532

@@ -32,10 +32,15 @@ def export_commit(commit: str, folder: Path) -> Path:
 
 
 def compile_tree(tree: Path) -> dict[str, str]:
-    """Precompile the sources, as the image does, and return the environment variables that select them."""
+    """Cache bytecode and signatures, as the image does, and return the environment variables that select them."""
     for source in _SOURCES:
         compileall.compile_dir(tree / source, quiet=1)
-    return {"PYTHONPATH": os.pathsep.join(str(tree / source) for source in _SOURCES), "PYTHONDONTWRITEBYTECODE": ""}
+    environment = {
+        "PYTHONPATH": os.pathsep.join(str(tree / source) for source in _SOURCES),
+        "PYTHONDONTWRITEBYTECODE": "",
+    }
+    subprocess.run([sys.executable, "-c", "import incident_agents.assembly"], env=environment, check=True)
+    return environment
 
 
 def measure_commands(house: House) -> Iterator[dict[str, float]]:

@@ -68,7 +68,12 @@ class Model(BaseModel):
     """
 
     model_config = ConfigDict(
-        alias_generator=to_camel, populate_by_name=True, frozen=True, extra="ignore", use_enum_values=False
+        alias_generator=to_camel,
+        populate_by_name=True,
+        frozen=True,
+        extra="ignore",
+        use_enum_values=False,
+        defer_build=True,
     )
     rules: ClassVar[tuple[Rule, ...]] = ()
     """CEL rules that the API server enforces."""

@@ -5,7 +5,9 @@ Imports are deferred so that Ctrl-C during startup exits without a traceback.
 
 from __future__ import annotations
 
+import atexit
 import errno
+import gc
 import io
 import os
 import sys
@@ -27,9 +29,23 @@ def plugin() -> None:
 def _run(name: str, *, full: bool) -> None:
     """Run the full CLI or the kubectl plugin, exiting without a traceback on Ctrl-C."""
     try:
+        _tune_interpreter()
         _run_app(name, full)
     except KeyboardInterrupt:
         sys.exit(_SIGINT_EXIT_CODE)
+
+
+def _tune_interpreter() -> None:
+    """Avoid the start-up and exit costs that only an entry point can control."""
+    from incident_commander._lazy import defer_package, postpone_collection
+
+    postpone_collection()
+    atexit.register(gc.freeze)  # Skip the final collections.
+    # Importing NumPy starts a spinning thread per core of the node, and no array here is large enough to use them.
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+    # Only the credential loaders are needed. These packages also import three clients, requests and oauthlib.
+    defer_package("kubernetes")
+    defer_package("kubernetes.aio")
 
 
 def _run_app(name: str, full: bool) -> None:

@@ -6,6 +6,7 @@ import re
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.lexicon import get_phrases
 
@@ -75,14 +76,14 @@ _HOSTS = (
     ),
 )
 """Host patterns for lowercased lines, each with prefilter substrings of which every match contains one."""
-_NO_HOST = re.compile(r" on \d{1,3}(?:\.\d{1,3}){3}:53|\bhost:address=")
+_NO_HOST = compile_lazily(r" on \d{1,3}(?:\.\d{1,3}){3}:53|\bhost:address=")
 """False hosts: the address of the DNS resolver, and a label in MariaDB Connector/J errors."""
-_TRAILING_DOT = re.compile(r"(\w\.[a-zA-Z]{2,63})\.(?=:\d|$)")
+_TRAILING_DOT = compile_lazily(r"(\w\.[a-zA-Z]{2,63})\.(?=:\d|$)")
 """The trailing dot of an absolute name, which bypasses the search domains (RFC 1034, 3.1)."""
-_SOURCE_ADDRESS = re.compile(r"\S+:\d+->")
-_LOCAL = re.compile(r"localhost|127\.\d+\.\d+\.\d+|0\.0\.0\.0|::1")
-_SOURCE_FILE = re.compile(r".*\.(c|cc|cpp|cs|ex|go|h|java|js|jsx|kt|lua|mjs|php|pl|py|rb|rs|scala|swift|ts|tsx)")
-_IP = re.compile(r"\d{1,3}(\.\d{1,3}){3}")
+_SOURCE_ADDRESS = compile_lazily(r"\S+:\d+->")
+_LOCAL = compile_lazily(r"localhost|127\.\d+\.\d+\.\d+|0\.0\.0\.0|::1")
+_SOURCE_FILE = compile_lazily(r".*\.(c|cc|cpp|cs|ex|go|h|java|js|jsx|kt|lua|mjs|php|pl|py|rb|rs|scala|swift|ts|tsx)")
+_IP = compile_lazily(r"\d{1,3}(\.\d{1,3}){3}")
 _GENERIC_WORDS = frozenset({"remote", "connection", "host", "address", "socket", "endpoint", "the", "any", "all"})
 """Generic words that appear instead of a hostname, as in "can't connect to remote host"."""
 
@@ -165,14 +166,14 @@ def parse_config_addresses(written: str) -> list[Address]:
     return [Address(match["host"].lower(), int(port) if port else None)]
 
 
-_DSN = re.compile(rf"@tcp\((?P<host>{_NAME})(?::(?P<port>\d{{1,5}}))?\)")
+_DSN = compile_lazily(rf"@tcp\((?P<host>{_NAME})(?::(?P<port>\d{{1,5}}))?\)")
 """Go's MySQL driver: user:password@tcp(host:port)/database."""
-_PAIRS = re.compile(
+_PAIRS = compile_lazily(
     rf"(?:^|[;\s])(?:host|server|data source)\s*=\s*(?:tcp:)?(?P<host>{_NAME})(?:[,:](?P<port>\d{{1,5}}))?(?=[;\s]|$)",
     re.IGNORECASE,
 )
 """libpq (host=db port=5432) and ADO.NET (Server=db,1433;Database=...)."""
-_PORT_PAIR = re.compile(r"(?:^|[;\s])port\s*=\s*(?P<port>\d{1,5})(?=[;\s]|$)", re.IGNORECASE)
+_PORT_PAIR = compile_lazily(r"(?:^|[;\s])port\s*=\s*(?P<port>\d{1,5})(?=[;\s]|$)", re.IGNORECASE)
 
 
 def _parse_port(connection_string: str) -> str:

@@ -5,28 +5,29 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.documents import iter_values, parse_document
 from incident_commander.evidence.placeholders import expand_placeholders, list_placeholder_variables
 
 _HOST = r"[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?"
-_PLAIN = re.compile(rf"(?:[a-z][a-z0-9+.-]{{0,15}}://)?(?P<host>{_HOST})(?::[0-9]{{1,5}})?/?")
-_URL = re.compile(
+_PLAIN = compile_lazily(rf"(?:[a-z][a-z0-9+.-]{{0,15}}://)?(?P<host>{_HOST})(?::[0-9]{{1,5}})?/?")
+_URL = compile_lazily(
     rf"(?P<before>(?:[a-z0-9]{{2,10}}:)?[a-z][a-z0-9+.-]{{1,15}}://)(?:[^@\s/]{{1,256}}@)?"
     rf"(?P<at>{_HOST}(?::[0-9]{{1,5}})?(?:,{_HOST}:[0-9]{{1,5}}){{0,9}})"
 )
-_PORT = re.compile(r"[0-9]{2,5}")
-_PORT_KEY = re.compile(r"(?:^|[._-])port$", re.IGNORECASE)
-_HOST_KEY = re.compile(
+_PORT = compile_lazily(r"[0-9]{2,5}")
+_PORT_KEY = compile_lazily(r"(?:^|[._-])port$", re.IGNORECASE)
+_HOST_KEY = compile_lazily(
     r"(?:host(?:name|s)?|(?:^|[._-])(?:addr(?:ess)?|ur[il]|endpoint|dsn|brokers?|servers?))$", re.IGNORECASE
 )
 _MAX_VALUE_LENGTH = 600
-_IN_FILE = re.compile(
+_IN_FILE = compile_lazily(
     rf"(?:://(?:[^@\s/\"']{{1,256}}@)?(?P<url>{_HOST})"
     rf"|(?<![\w.@/-])(?P<port>{_HOST}):[0-9]{{2,5}}(?![\w.])"
     rf"|(?i:host(?:name)?|addr(?:ess)?|endpoint|servers?|brokers?)[\"']?[ \t]{{0,8}}(?:=>|[:=])[ \t]{{0,8}}[\"']?"
     rf"(?P<key>{_HOST})(?![\w:/]))"
 )
-_FORWARD = re.compile(r"^[ \t]*forward[ \t]+(?P<zone>\S{1,253})[ \t]+(?P<to>[\w.:/ \t-]{1,600})", re.MULTILINE)
+_FORWARD = compile_lazily(r"^[ \t]*forward[ \t]+(?P<zone>\S{1,253})[ \t]+(?P<to>[\w.:/ \t-]{1,600})", re.MULTILINE)
 _MAX_FILE_LENGTH, _MAX_ADDRESSES = 65536, 50
 """Characters scanned and addresses retained per file."""
 
@@ -67,7 +68,7 @@ def extract_servers(text: str, services: Collection[str]) -> list[str]:
     return list(dict.fromkeys(host for host in hosts if host.split(".", 1)[0] in services))[:_MAX_ADDRESSES]
 
 
-_KEY = re.compile(r"[\w.\[\]-]{1,200}")
+_KEY = compile_lazily(r"[\w.\[\]-]{1,200}")
 
 
 def extract_address_settings(text: str, services: Collection[str]) -> list[str]:
@@ -90,4 +91,4 @@ def extract_address_settings(text: str, services: Collection[str]) -> list[str]:
     return lines if any(not line.partition("=")[2].isdigit() for line in lines) else []
 
 
-_ADDRESS_HINT = re.compile(r"://|[a-z]:[0-9]{2,5}|host|addr|server|broker|endpoint", re.IGNORECASE)
+_ADDRESS_HINT = compile_lazily(r"://|[a-z]:[0-9]{2,5}|host|addr|server|broker|endpoint", re.IGNORECASE)

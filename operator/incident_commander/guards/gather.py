@@ -11,8 +11,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-import structlog
-
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
@@ -42,8 +40,6 @@ ATTEMPTS_CONFIG_MAP = "incident-commander-attempts"
 """The attempt history, including deleted Incidents, in the operator's namespace (``guards/attempt_record.py``)."""
 
 _MAX_LIST_TRIES = 3
-
-_log = structlog.get_logger("incident_commander.surroundings")
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,7 +148,9 @@ async def list_attempts(cluster: Cluster, labels: str | None = None) -> list[Pas
                     attempts, problem = past_attempts(obj)
                     history += attempts
                     if problem:
-                        _log.warning(
+                        import structlog  # slow to import, and rarely needed in the CLI
+
+                        structlog.get_logger("incident_commander.surroundings").warning(
                             "Incident cannot be parsed",
                             incident=f"{fields.namespace(obj)}/{fields.name(obj)}",
                             problem=problem,

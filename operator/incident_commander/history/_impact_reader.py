@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from datetime import datetime
 
-import structlog
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
@@ -19,8 +18,6 @@ from incident_commander.history.reports.verdicts import is_outage_ongoing
 from incident_commander.history.service_signals import service_signals
 from incident_commander.history.words.story import began_at
 from incident_commander.ports import Cluster, Metrics
-
-_log = structlog.get_logger(__name__)
 
 
 async def read_impact_so_far(cluster: Cluster, metrics: Metrics, incident: Incident, now: datetime) -> Impact | None:
@@ -59,7 +56,11 @@ async def read_service_profile(cluster: Cluster, incident: Incident) -> ServiceP
         try:
             profiles.append(ServiceProfile.model_validate(obj))
         except ValidationError as error:
-            _log.warning("Skipping an invalid ServiceProfile", profile=fields.name(obj), error=str(error))
+            import structlog  # slow to import, and rarely needed in the CLI
+
+            structlog.get_logger(__name__).warning(
+                "Skipping an invalid ServiceProfile", profile=fields.name(obj), error=str(error)
+            )
     if not profiles:
         return None
     try:

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher
 from typing import Any
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import selects
 from incident_commander.evidence.kube.storage import has_claims
@@ -17,7 +18,7 @@ from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.planning.config_values import ValueChange
 from incident_commander.ports import Object
 
-_WORD = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+")
+_WORD = compile_lazily(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+")
 _CATEGORIES = {
     "a credential": re.compile(
         r"\b(?:\w*passw(?:or)?d|\w*pass(?<!bypass)(?<!proxy pass)(?<!cgi pass)|pwd|secrets?|tokens?|credentials?"
@@ -35,9 +36,11 @@ _CATEGORIES = {
         r"|shed(?:ding)?|(?:dis|en)able writes?|writes? (?:dis|en)abled|downtime|(?:return|respond|status) 503)\b"
     ),
 }
-_MAINTENANCE_IMAGE = re.compile(r"\b(?:maintenance|downtime|offline)\b")
-_TUNING = re.compile(r"\b(?:timeout|size|mem|memory|workers?|threads?|pool|cache|buffers?|packet|connections?|delay)\b")
-_DATABASE = re.compile(
+_MAINTENANCE_IMAGE = compile_lazily(r"\b(?:maintenance|downtime|offline)\b")
+_TUNING = compile_lazily(
+    r"\b(?:timeout|size|mem|memory|workers?|threads?|pool|cache|buffers?|packet|connections?|delay)\b"
+)
+_DATABASE = compile_lazily(
     r"\b(?:db\w*|databases?|datasource|dsn|jdbc|\w*sql\w*|postgres\w*|pg\w*|maria\w*|mongo\w*|rediss?|valkey|memcached?"
     r"|cassandra|elastic\w*|opensearch|clickhouse|etcd|kafka|amqps?|rabbit\w*|nats|brokers?|bucket)\b"
 )
@@ -45,9 +48,9 @@ _LOCATION = re.compile(r"(?:host|port|name|addr|address|url|uri|schemas?|path|fi
 _DATABASE_PORTS = frozenset(
     {1433, 1521, 2379, 3306, 4222, 5432, 5672, 6379, 6432, 9042, 9092, 9200, 11211, 26257, 27017}
 )
-_DOMAIN = re.compile(r"(?<!\S)[a-z0-9-]+\.(?:com|net|org|io|dev|cloud)(?!\S)")
+_DOMAIN = compile_lazily(r"(?<!\S)[a-z0-9-]+\.(?:com|net|org|io|dev|cloud)(?!\S)")
 """A bare domain, which looks like a file name to the address parser."""
-_SETTING_NAME = re.compile(r"\w[\w.-]*")
+_SETTING_NAME = compile_lazily(r"\w[\w.-]*")
 _CONTAINER_LISTS = frozenset({"containers", "initContainers"})
 _MAX_DEPTH = 16
 

@@ -17,6 +17,7 @@ from incident_commander.api.kinds import DIAGNOSIS_RULE
 from incident_commander.api.names import DNS_LABEL, DNS_SUBDOMAIN
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence.kube import fields
+from incident_commander.rules._toml_cache import load_packaged_toml
 
 MAX_FILE_BYTES = 1024 * 1024
 
@@ -76,6 +77,14 @@ def load_file(path: Path) -> Iterator[Rule | InvalidRule]:
         yield InvalidRule(f"{location}invalid YAML: {error.problem}{hint}")
     except (OSError, ValueError, RecursionError, yaml.YAMLError) as error:
         yield InvalidRule(" ".join(str(error).split()))
+
+
+def load_packaged_signatures(path: Path) -> list[Rule]:
+    """Return the rules of a built-in signature catalogue. Raises ``InvalidRule``."""
+    try:
+        return [_parse_signature(name, entry) for name, entry in load_packaged_toml(path).items()]
+    except ValueError as error:
+        raise InvalidRule(f"{path}: {error}") from error
 
 
 def _resembles_rule(body: Any) -> bool:

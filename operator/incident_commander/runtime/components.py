@@ -22,7 +22,6 @@ from incident_commander.history.changes.memory import Memory
 from incident_commander.ports import ChangeHistory, Cluster
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.log_store import load_optional_log_store
-from incident_commander.runtime.monitors import watch_agents, watch_breaker
 from incident_commander.runtime.predicates import (
     agent_interest,
     coordinator_interest,
@@ -52,6 +51,7 @@ def add_coordinator(process: Process) -> None:
     from incident_commander.coordinator.retention import Retention, Rule
     from incident_commander.coordinator.view import CoordinatorSettings
     from incident_commander.runtime.deciding import add_decisions
+    from incident_commander.runtime.monitors import watch_agents
     from incident_commander.runtime.notifying import Notifying
 
     cluster = process.cluster("coordinator").with_list_cache(LIST_CACHE_SECONDS, COORDINATOR_CACHED_KINDS)
@@ -125,6 +125,7 @@ def add_executor(process: Process) -> None:
     """Add the executor, which applies certified plans."""
     from incident_commander.executor.reconciler import Executor, ExecutorSettings
     from incident_commander.runtime.gitops import add_gitops, build_gitops_settings
+    from incident_commander.runtime.monitors import watch_breaker
 
     cluster = process.cluster("executor")
     lease = process.lease("executor", cluster)

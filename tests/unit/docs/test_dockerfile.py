@@ -16,11 +16,12 @@ STAGES = re.split(r"^FROM ", TEXT, flags=re.MULTILINE)[1:]
 FINAL = STAGES[-1]
 
 
-def test_the_last_stage_takes_the_application_and_makes_nothing() -> None:
+def test_the_last_stage_only_adds_the_application_and_bytecode() -> None:
     assert len(STAGES) == 2
     assert all(stage.startswith("${PYTHON_IMAGE}") for stage in STAGES)
     assert re.findall(r"^COPY .*$", FINAL, re.MULTILINE) == ["COPY --from=build /app /app"]
-    assert "RUN " not in FINAL
+    (command,) = re.findall(r"^RUN (.*)$", FINAL, re.MULTILINE)
+    assert "compileall" in json.loads(command)[-1]
 
 
 def test_the_user_is_a_number_as_kubernetes_needs_to_see_that_it_is_not_root() -> None:

@@ -13,55 +13,56 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 
 from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.lines import clean_line
 from incident_commander.ports import Object
 
-_POSITIVE_CONDITION = re.compile(
+_POSITIVE_CONDITION = compile_lazily(
     r"\w*(Ready|Available|Healthy|Synced|Succeeded|Success|Valid|Accepted|Programmed|Reconciled|Established|Installed|"
     r"Registered|Launched|Initialized|Provisioned|Scheduled|Resolved\w*)"
 )
 """Condition types that are True when healthy and False on failure."""
-_NEGATIVE_CONDITION = re.compile(
+_NEGATIVE_CONDITION = compile_lazily(
     r"(Not|Un)Ready|\w*(Fail(ed|ure)|Errors?|Degraded|Stalled|Unhealthy|Unavailable|Unreachable|Blocked|Conflict(ed)?|"
     r"Exceeded|Invalid|Expired|Stuck|Fallback)"
 )
 """Condition types that are True on failure."""
-_FAILURE = re.compile(
+_FAILURE = compile_lazily(
     r"fail|(?<![a-z])err(?![a-z])|error|invalid|wrong|denied|refus|reject|exceed|exhaust|expired|unauthori|forbidden|"
     r"not ?found|unable|cannot|does ?not ?exist|abort|time[d ]*out|deadline|unreachable|unavailable|unhealthy|degraded|"
     r"not enough|insufficient|unrecoverable|fault|missing|conflict|stalled|^red$",
     re.IGNORECASE,
 )
-_WARNING = re.compile(r"(?<![a-z])warn(ing)?$", re.IGNORECASE)
+_WARNING = compile_lazily(r"(?<![a-z])warn(ing)?$", re.IGNORECASE)
 """A warning state that may have no impact, such as Ceph's ``HEALTH_WARN``."""
-_FAILED_ATTEMPT = re.compile(r"fail|error|invalid|denied", re.IGNORECASE)
+_FAILED_ATTEMPT = compile_lazily(r"fail|error|invalid|denied", re.IGNORECASE)
 """A reason that indicates a failed attempt."""
-_IN_PROGRESS = re.compile(
+_IN_PROGRESS = compile_lazily(
     r"(\w+ )?(progress|in ?progress|reconcil(ing|iation in)|creat(e|ing)\b|provisioning|pending|waiting|"
     r"initiali[sz]ing|starting|installing|updating|upgrading|scaling|rolling|deploying|issuing|setting up|running|"
     r"paused|unknown)",
     re.IGNORECASE,
 )
 """The start of a reason or message that indicates work in progress."""
-_PAUSED = re.compile(r"paus|suspend", re.IGNORECASE)
-_TERMINAL = re.compile(
+_PAUSED = compile_lazily(r"paus|suspend", re.IGNORECASE)
+_TERMINAL = compile_lazily(
     r"stalled|retries ?exceeded|exhausted|terminal|abort|unrecoverable|give up|given up", re.IGNORECASE
 )
-_STATE_KEY = re.compile(r"\w*(phase|state|status|health|robustness)", re.IGNORECASE)
-_MESSAGE_KEY = re.compile(r"\w*(message|reason|error|errors)", re.IGNORECASE)
+_STATE_KEY = compile_lazily(r"\w*(phase|state|status|health|robustness)", re.IGNORECASE)
+_MESSAGE_KEY = compile_lazily(r"\w*(message|reason|error|errors)", re.IGNORECASE)
 _MAX_PARTS = 60
 """The maximum number of conditions or status sections to inspect."""
-_SKIPPED_KEYS = re.compile(r"history|previous|^last|^(?:conditions|listeners|parents)$", re.IGNORECASE)
+_SKIPPED_KEYS = compile_lazily(r"history|previous|^last|^(?:conditions|listeners|parents)$", re.IGNORECASE)
 """Status keys that hold history or that ``routing.gateway_api`` handles."""
-_COLON = re.compile(r':\s+(?=(?:[^"]*"[^"]*")*[^"]*$)')
+_COLON = compile_lazily(r':\s+(?=(?:[^"]*"[^"]*")*[^"]*$)')
 """A colon outside quotation marks."""
-_WRAPPER = re.compile(
+_WRAPPER = compile_lazily(
     r"(failed|unable|cannot|could not|error|errors?) (to|in|while|when|for|from|getting|creating)\b|^error( message)?$|"
     r"has failed|will be retried|^(\w+ ){0,3}(failed|error)$|is in \W?\w*err\w*\W? state|denied the request",
     re.IGNORECASE,
 )
-_GENERIC_MESSAGE = re.compile(
+_GENERIC_MESSAGE = compile_lazily(
     r"(is|are|has|have|does|do)? ?n[o']t (been |have any |yet )?(be(en)? )?(ready|healthy|available|complete)|"
     r"not have minimum availability|\d+/\d+ \w+ (are )?ready|no endpoints available|would exceed context deadline|"
     r"deadline exceeded|time[d ]*out|unavailable|degraded|unhealthy|unready|incomplete status|back-off restarting|"
@@ -69,7 +70,7 @@ _GENERIC_MESSAGE = re.compile(
     re.IGNORECASE,
 )
 """A message that reports a failure without giving its cause."""
-_ADDRESS = re.compile(r"(?:\d{1,3}\.){3}\d{1,3}:\d{1,5}\b")
+_ADDRESS = compile_lazily(r"(?:\d{1,3}\.){3}\d{1,3}:\d{1,5}\b")
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,6 +6,8 @@ import enum
 import re
 from collections.abc import Iterable
 
+from incident_commander._lazy import compile_lazily
+
 
 class Measure(enum.StrEnum):
     """The quantity that a metric measures. Members note the unit that sources are normalised to."""
@@ -66,7 +68,7 @@ _NAME_PATTERNS: tuple[tuple[Measure, re.Pattern[str]], ...] = tuple(
         (Measure.MEMORY, r"mem(?:ory)?(?:_|\b|$)|working_set|rss"),
     )
 )
-_IGNORED_NAME = re.compile(
+_IGNORED_NAME = compile_lazily(
     r"limit|max_tx_duration|(?:job|task|batch)_\w*duration|gc_\w*(?:count|max)(?:_|$)|request(?:s|ed)?_(?:cpu|mem)|allocatable|capacity|quota|Mem(?:Available|Free|Total)|mem(?:ory)?_(?:free|total)",
     re.IGNORECASE,
 )
@@ -92,8 +94,8 @@ def get_millisecond_factor(name: str) -> float | None:
     return next((factor for pattern, factor in _UNITS if pattern.search(name)), None)
 
 
-_RATIO_NAME = re.compile(r"ratio|fraction|share|utili[sz]ation|usage|busy|load|rate", re.IGNORECASE)
-_NON_RATIO_UNIT = re.compile(r"percent|pct|cores|millicores", re.IGNORECASE)
+_RATIO_NAME = compile_lazily(r"ratio|fraction|share|utili[sz]ation|usage|busy|load|rate", re.IGNORECASE)
+_NON_RATIO_UNIT = compile_lazily(r"percent|pct|cores|millicores", re.IGNORECASE)
 
 
 def is_ratio(name: str, points: Iterable[tuple[float, float]]) -> bool:

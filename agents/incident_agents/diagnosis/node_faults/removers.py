@@ -17,6 +17,7 @@ from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.endpoints import count_ready_endpoints
 from incident_agents.diagnosis.topology.ingresses import find_ingresses_for
 from incident_agents.diagnosis.workload import Workload
+from incident_commander._lazy import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
@@ -31,19 +32,21 @@ from incident_commander.ports import Object
 
 _MIN_EVICTIONS = 3
 """Evictions within an hour. They must also exceed the replica count, since a normal drain evicts each pod once."""
-_IGNORED_SOURCES = re.compile(
+_IGNORED_SOURCES = compile_lazily(
     r"kubelet|(default-)?scheduler|(replicaset|deployment|statefulset|daemonset|job|cronjob|endpoint|service|node|"
     r"persistentvolume|horizontal-pod-autoscaler|attachdetach|taint-eviction|disruption|resourcequota)\S*|"
     r"kube-controller-manager|controllermanager|vpa-updater|.*chaos.*",
     re.IGNORECASE,
 )
 """Event sources that belong to the normal workload lifecycle or that other analysers cover."""
-_REMOVAL_EVENT = re.compile(
+_REMOVAL_EVENT = compile_lazily(
     r"evict|deschedul|disrupt|consolidat|drain|scale ?down|\bdelet|\bremov|\bprun|\breap|garbage|expired|ttl\b|"
     r"PodLifeTime|Duplicates|Utilization|terminat",
     re.IGNORECASE,
 )
-_REMOVAL_VERB = re.compile(r"\b(delet|evict|prun|remov|reap|uninstall|garbage.collect)(ed|es|ing|e)?\b", re.IGNORECASE)
+_REMOVAL_VERB = compile_lazily(
+    r"\b(delet|evict|prun|remov|reap|uninstall|garbage.collect)(ed|es|ing|e)?\b", re.IGNORECASE
+)
 _REMOVAL_KEYWORDS = ("delet", "evict", "prun", "remov", "reap", "uninstall", "garbage")
 _KINDS = {"Deployment": "apps/v1", "StatefulSet": "apps/v1", "DaemonSet": "apps/v1", "ReplicaSet": "apps/v1"}
 _REMEDIES = (

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
+from incident_commander._lazy import compile_lazily
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.logs.gist import extract_message
 
@@ -18,19 +19,21 @@ _REJECTION = re.compile(
     r"|(?:Value|Key|Syntax|Parser?|Decode|Validation|Config|Configuration|Format|Argument)(?:Error|Exception)",
     re.IGNORECASE,
 )
-_ENVIRONMENT_FAILURE = re.compile(
+_ENVIRONMENT_FAILURE = compile_lazily(
     r"\b(?:connect(?:ing)? to|connection (?:refused|reset)|dial|timed out|unreachable|unavailable|response"
     r"|(?:unknown|no such) (?:host|database|topic)|credentials|authentication|unauthori[sz]ed|denied|certificate"
     r"|(?:out of|enough|insufficient|available|allocate) memory|memory limit|no space)\b|MemoryError",
     re.IGNORECASE,
 )
-_UNSUPPORTED_CHOICE = re.compile(
+_UNSUPPORTED_CHOICE = compile_lazily(
     r"\b(?:invalid|unknown|unrecogni[sz]ed|unsupported) (?:\w+ )?(?:adapter|dialect|driver|scheme)\b"
     r"|\b(?:invalid|unknown|unrecogni[sz]ed|unsupported) (?:cache|database|db|queue|storage) (?:backend|engine|type)\b",
     re.IGNORECASE,
 )
 """A client rejects these settings before it connects, although its caller may wrap the error in "failed to connect"."""
-_NOT_AN_ERROR = re.compile(r"\b(?:DEBUG|INFO|NOTICE|WARN(?:ING)?)\b(?!['\",=])|(?i:level\W{1,4}(?:debug|info|warn))")
+_NOT_AN_ERROR = compile_lazily(
+    r"\b(?:DEBUG|INFO|NOTICE|WARN(?:ING)?)\b(?!['\",=])|(?i:level\W{1,4}(?:debug|info|warn))"
+)
 _MAX_TAIL_LINES = 40
 _MAX_ERROR_LENGTH = 250
 

@@ -12,6 +12,7 @@ from incident_agents.diagnosis.reasons.changes import format_age
 from incident_agents.diagnosis.reasons.reason import Reason
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
+from incident_commander._lazy import compile_lazily
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence import citing
@@ -20,7 +21,7 @@ from incident_commander.evidence.kube.authors import Edit, get_tool_name, last_a
 from incident_commander.evidence.kube.mounts import read_by
 from incident_commander.ports import Object
 
-_CONFIG_ERROR = re.compile(
+_CONFIG_ERROR = compile_lazily(
     r"\b(?:pars(?:e|er|ing)\b|syntax|unmarshal|ya?ml\b|toml\b|json: |directive|config(?:uration)?\b.{0,60}"
     r"(?:invalid|error|fail|wrong|test)|(?:invalid|bad|wrong|failed|error|unable|cannot|could not)\b.{0,60}config"
     r"|(?:unknown|unrecogni[sz]ed|unsupported|duplicated?|unexpected|invalid)\b.{0,40}"
@@ -30,7 +31,7 @@ _CONFIG_ERROR = re.compile(
     re.IGNORECASE,
 )
 """Generic wording of configuration errors."""
-_FILE = re.compile(r"(?<![\w./])(?:/[\w@.-]+)+|[\w-]+\.\w{1,12}\b|\b[A-Z]\w{3,20}file\b")
+_FILE = compile_lazily(r"(?<![\w./])(?:/[\w@.-]+)+|[\w-]+\.\w{1,12}\b|\b[A-Z]\w{3,20}file\b")
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,11 +9,12 @@ from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.topology.traced_calls import list_traced_calls
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence._workloads.calls import find_calls
 from incident_commander.evidence.reachability import find_reachable
 
-_SERVICE = re.compile(r"^\[?Service\]?: *(?P<name>[a-z0-9][-a-z0-9.]{0,252})", re.IGNORECASE)
-_CALLERS = re.compile(r"called by[^:]*: *(?P<names>[a-z0-9][-a-z0-9., ]{0,1000})", re.IGNORECASE)
+_SERVICE = compile_lazily(r"^\[?Service\]?: *(?P<name>[a-z0-9][-a-z0-9.]{0,252})", re.IGNORECASE)
+_CALLERS = compile_lazily(r"called by[^:]*: *(?P<names>[a-z0-9][-a-z0-9., ]{0,1000})", re.IGNORECASE)
 
 
 @cached_per_case

@@ -10,6 +10,7 @@ from typing import Any
 
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.workload import Workload
+from incident_commander._lazy import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
@@ -21,19 +22,19 @@ from incident_commander.evidence.kube.mounts import iter_env_references, iter_vo
 from incident_commander.evidence.placeholders import to_env_name as variable_of
 from incident_commander.ports import Object
 
-_HOST_NAMES = re.compile(
+_HOST_NAMES = compile_lazily(
     r"(?:^|_|-|\.)(?:HOST|HOSTNAME|ADDR|ADDRESS|SERVER|SERVERS|URL|URI|ENDPOINT|DSN|BROKERS?|NODES?|SERVICE|UPSTREAM"
     r"|BACKEND|TARGET)$",
     re.IGNORECASE,
 )
-_NON_HOST_NAMES = re.compile(
+_NON_HOST_NAMES = compile_lazily(
     r"(?:DATABASE|(?:^|[_.-])DB|DB_?NAME|SCHEMA|KEYSPACE|COLLECTION|USER|USERNAME|ROLE|V(?:IRTUAL)?_?HOST|QUEUE|TOPIC"
     r"|EXCHANGE|BUCKET|INDEX|PREFIX|GROUP(?:_?ID)?|REALM|TENANT|PASSWORD)$",
     re.IGNORECASE,
 )
 """Settings whose values often equal a Service name but are not hosts, such as a database named orders."""
-_PORT_NAME = re.compile(r"(?P<stem>.+?)[_.-]?PORT$", re.IGNORECASE)
-_HOST_NAME = re.compile(r"(?P<stem>.+?)[_.-]?(?:HOST|HOSTNAME|ADDR|ADDRESS|SERVER|SERVICE)$", re.IGNORECASE)
+_PORT_NAME = compile_lazily(r"(?P<stem>.+?)[_.-]?PORT$", re.IGNORECASE)
+_HOST_NAME = compile_lazily(r"(?P<stem>.+?)[_.-]?(?:HOST|HOSTNAME|ADDR|ADDRESS|SERVER|SERVICE)$", re.IGNORECASE)
 _MAX_VALUE_LENGTH = 600
 
 
@@ -199,7 +200,7 @@ def _read_file_settings(case: Case, workload: Workload) -> Iterator[Setting]:
             yield from (s for s in joined if not shared or {s.address.host.split(".")[0], s.address.port} & failing)
 
 
-_SET = re.compile(r"set (?P<key>[^=\s]{1,200})=(?P<value>\S{1,600})(?: unless \S+)?")
+_SET = compile_lazily(r"set (?P<key>[^=\s]{1,200})=(?P<value>\S{1,600})(?: unless \S+)?")
 
 
 @cached_per_case
@@ -238,7 +239,7 @@ def _read_container_settings(
                 )
 
 
-_FLAG = re.compile(r"--?[A-Za-z][\w.-]{0,100}=[^=]*$")
+_FLAG = compile_lazily(r"--?[A-Za-z][\w.-]{0,100}=[^=]*$")
 
 
 def _resolve_value(case: Case, namespace: str, variable: dict[str, Any]) -> str:

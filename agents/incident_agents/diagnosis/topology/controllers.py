@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.workload import Workload
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 
@@ -23,7 +24,7 @@ _ROLE_PATTERNS = {
     METRICS: re.compile(r"metrics-server|metrics-(adapter|apiserver)|prometheus-adapter|\bkeda\b|cluster-agent"),
     BALANCER: re.compile(r"load-?balancer|metallb|kube-vip|cloud-(controller|provider)|(^|[ -])ccm\b|purelb|porter"),
 }
-_GENERIC_WORD = re.compile(
+_GENERIC_WORD = compile_lazily(
     r"com|io|net|org|dev|sh|(x-)?k8s|kubernetes|node|storage|drivers?|cloud|cluster|local|controller|operator|"
     r"(agent-)?not-ready|agent|provisioner|startup(-taint)?|unregistered|uninitialized|v1|apps?"
 )
@@ -60,7 +61,7 @@ def is_controller(case: Case, workload: Workload) -> bool:
     return _CONTROLS.search(build_search_text(case, workload)) is not None
 
 
-_CONTROLS = re.compile(r"operator|controller|manager")
+_CONTROLS = compile_lazily(r"operator|controller|manager")
 
 
 @cached_per_case
@@ -83,7 +84,7 @@ def _has_keyword(text: str, word: str) -> bool:
     return any(part.startswith(word) or part.endswith(word) for part in re.split(r"[^a-z0-9]", text))
 
 
-_STARTUP_TAINT = re.compile(
+_STARTUP_TAINT = compile_lazily(
     r"(?!node\.kubernetes\.io/).+(uninitialized|not-?ready|unregistered|start-?up[\w-]*|initiali[sz]ing)"
 )
 
@@ -107,7 +108,7 @@ def find_taint_removers(case: Case, node: Object) -> list[Workload]:
     return find_controllers(case, CLOUD if key.startswith("node.cloudprovider.kubernetes.io/") else key)
 
 
-_METRICS_UNAVAILABLE = re.compile(
+_METRICS_UNAVAILABLE = compile_lazily(
     r"metrics API: .{0,200}(could not find the requested resource|currently unable|no matches for|not found|unavail)"
     r"|no known available metric versions|metrics not available yet",
     re.IGNORECASE,

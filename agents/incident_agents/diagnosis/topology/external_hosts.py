@@ -8,6 +8,7 @@ import re
 
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology.configuration import list_address_settings
+from incident_commander._lazy import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.evidence.addresses import is_ip, parse_hosts
 from incident_commander.evidence.evidence import Log
@@ -18,21 +19,21 @@ from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 _PUBLIC_TLDS = frozenset({"com", "net", "org", "io", "dev", "ai", "app", "co", "cloud", "eu", "example", "gov", "edu"})
 _INTERNAL_LABELS = frozenset({"svc", "local", "localdomain", "localhost", "cluster", "consul", "test", "pod", "arpa"})
 _NODES = ("compute.internal", "ec2.internal", "c.internal")
-_TLD = re.compile(r"[a-z]{2,12}|xn--[a-z0-9-]{2,59}")
-_DOCUMENTATION_LINK = re.compile(
+_TLD = compile_lazily(r"[a-z]{2,12}|xn--[a-z0-9-]{2,59}")
+_DOCUMENTATION_LINK = compile_lazily(
     r"\b(?:see|visit|refer(?: to)?|read|docs?|documentation|more (?:info(?:rmation)?|details|help)|help)\b:?"
     r"(?: (?:at|the|also|on|docs?|documentation|here|for))*:? *\(?https?://\S+"
 )
-_UPSTREAM = re.compile(r"upstream: \"(?P<url>[^\"]{1,300})\"")
+_UPSTREAM = compile_lazily(r"upstream: \"(?P<url>[^\"]{1,300})\"")
 """The upstream in an nginx error. The ``host`` field in the same line is nginx's own."""
 OUTBOUND = re.compile(r"outbound\|(?P<port>\d{1,5})\|[^|]*\|(?P<host>[a-zA-Z0-9.-]{1,253})")
 """The name of an outbound Envoy cluster in Istio."""
-_CLIENT = re.compile(
+_CLIENT = compile_lazily(
     r"\b(?:client|from|peer|by|remote(?:[_ -]?(?:addr|ip))?|(?:x-)?forwarded-for|ip)[\"']?[=: ]+[\"'\[(]?"
     r"\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5})?"
 )
 """A client address in a lowercased line, which is not a call destination."""
-_ACCESS_LOG = re.compile(r"\"(?:GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS) \S{0,2000} HTTP/[\d.]+\" \d{3}\b")
+_ACCESS_LOG = compile_lazily(r"\"(?:GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS) \S{0,2000} HTTP/[\d.]+\" \d{3}\b")
 TELEMETRY = get_phrases("Telemetry")
 """Telemetry export errors, which do not affect serving."""
 
@@ -97,7 +98,7 @@ def extract_called_hosts(line: str) -> list[str]:
     return [host for host in candidates if host in line]  # mixed-case matches are class names
 
 
-_SUCCESS_STATUS = re.compile(r"(?<![\w.:/-])20[0-6](?![\w.:/-]| ?ms\b)")
+_SUCCESS_STATUS = compile_lazily(r"(?<![\w.:/-])20[0-6](?![\w.:/-]| ?ms\b)")
 """An HTTP success status."""
 
 
@@ -130,7 +131,7 @@ def _is_public_ip(host: str) -> bool:
         return False
 
 
-_PUBLIC_HOST_VARIABLE = re.compile(
+_PUBLIC_HOST_VARIABLE = compile_lazily(
     r"(?:GF_SERVER_)?(?:EXTERNAL|PUBLIC|SITE|ROOT|CANONICAL|PHX|APP|ALLOWED)_(?:URL|HOSTS?|HOSTNAME|DOMAIN|ORIGINS?)"
     r"|SERVER_NAME|KC_HOSTNAME|NEXTAUTH_URL|DOMAIN|HOSTNAME",
     re.IGNORECASE,

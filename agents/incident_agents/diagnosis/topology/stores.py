@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.workload import Workload
+from incident_commander._lazy import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.evidence.addresses import Address, LoggedConnectionError
 from incident_commander.evidence.evidence import reference
@@ -67,7 +68,7 @@ def get_datastore_for_port(port: int | None) -> str:
     return next((kind for kind, _, ports in _KINDS if port in ports), "")
 
 
-_DATASTORE_WORDS = re.compile(
+_DATASTORE_WORDS = compile_lazily(
     r"(?:^|[^a-z])(?:db|database|jdbc|sql|cache|queue|broker|amqp)(?:$|[^a-z])", re.IGNORECASE
 )
 

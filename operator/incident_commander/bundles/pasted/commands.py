@@ -7,18 +7,19 @@ import shlex
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.bundles.pasted.plain import normalise_punctuation
 
 _ARROWS = "\u276f\u279c\u03bb\u2717"
 """Prompt terminators other than ``$``, ``#``, ``%`` and ``>``."""
 _BEFORE = rf"(?:^|[$#%>{_ARROWS}] *|{_ARROWS[1]} +\S+ +(?:git:\S+ +)?)"
 """The start of a line or the end of a prompt, including Oh My Zsh's directory and branch."""
-_KUBECTL = re.compile(
+_KUBECTL = compile_lazily(
     rf"(?:{_BEFORE}|^\++ )(?:sudo |watch (?:-\S+ (?:\d+ )?)*)*(?:[\w.~/\\-]*[/\\])?"
     r"(?:(?:microk8s[ .]|k3s |minikube )?kubectl|kubecolor|oc|k)(?:\.exe)? (?P<rest>.+)"
 )
 """Alone, behind a prompt such as ``me@host:~/shop$`` and ``PS C:\\Users\\me>``, or traced by a shell (``set -x``)."""
-_TOOL = re.compile(
+_TOOL = compile_lazily(
     rf"{_BEFORE}(?P<asked>flux get|argocd app (?:get|list)|helm (?:status|history|hist|list|ls))"
     r"(?P<rest>(?: .*)?)$"
 )
@@ -47,17 +48,17 @@ _SOURCES = {
 """Resources by subcommand of ``flux get sources`` and ``flux get images``."""
 _KUBECTL_NAMES = ("kubectl", "k ", "oc ", "kubecolor", ".exe ")
 """A cheap prefilter that avoids running the regex on every log line."""
-_SHORTENED = re.compile(r"(?<!\S)--(?=\w\b)")
+_SHORTENED = compile_lazily(r"(?<!\S)--(?=\w\b)")
 """The dash of a short option that an editor turned into a long dash."""
-_JOINED = re.compile(r"(?<!\S)(-[nlo])(?=[^\s=])")
+_JOINED = compile_lazily(r"(?<!\S)(-[nlo])(?=[^\s=])")
 """An option with its value: ``-nshop``."""
 _VERBS = frozenset(("get", "describe", "logs", "events"))
-_OTHER_PROMPT = re.compile(
+_OTHER_PROMPT = compile_lazily(
     r"\++ (?:helm|kubectl) |"
     rf"[${_ARROWS}](?: .*)?$|\[?[\w.-]+@[\w.:~/-]+(?: [\w~/.-]+\]?)?[$#%>](?: .*)?$|(?:PS )?[A-Z]:\\[^>]*>"
 )
 """A prompt with any other command or none. Only helm and kubectl shell traces match, since logs contain others."""
-_ALIAS = re.compile(
+_ALIAS = compile_lazily(
     rf"{_BEFORE}(?:sudo |\w+=\S+ )*(?!docker|podman|nerdctl|crictl|helm|flux|argo|velero|minikube|kind |etcdctl|redis)"
     r"[\w./-]+ (?P<rest>(?:-\S+ (?:[^-\s]\S* )?){0,6}(?:get|describe|logs) .+)"
 )
@@ -97,9 +98,9 @@ _WITH_VALUE = frozenset(
 )
 
 
-_PLACEHOLDER = re.compile(r"[$`<{%]")
+_PLACEHOLDER = compile_lazily(r"[$`<{%]")
 """Marks a shell variable, command substitution or ``<pod>`` in place of a name."""
-_FILTER = re.compile(r"\b(?:[ef]?grep|rg|awk|sed|head|tail|findstr|select-string|sls)\b", re.IGNORECASE)
+_FILTER = compile_lazily(r"\b(?:[ef]?grep|rg|awk|sed|head|tail|findstr|select-string|sls)\b", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)

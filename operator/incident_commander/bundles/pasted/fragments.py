@@ -10,6 +10,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.bundles.pasted.commands import Command
@@ -17,19 +18,19 @@ from incident_commander.bundles.pasted.resources import resolve_kind
 from incident_commander.ports.recording import UNNAMED
 
 _COLUMNS = ("Type", "Reason", "Age", "From", "Message")
-_TITLE = re.compile(r" *Type +Reason +Age +From +Message")
-_ROW = re.compile(
+_TITLE = compile_lazily(r" *Type +Reason +Age +From +Message")
+_ROW = compile_lazily(
     r" *(?P<Type>Normal|Warning) {2,}(?P<Reason>\w+) {2,}(?P<Age>\S+(?: \(x\d+ over \S+\))?) {2,}"
     r"(?P<From>\S+(?:, \S+)?) {2,}(?P<Message>\S.*)"
 )
-_CONTAINER_FIELD = re.compile(
+_CONTAINER_FIELD = compile_lazily(
     r"(?P<indent> *)(?:Container ID|Image|Image ID|Ports?|Host Ports?|Command|Args|State|Last State|Ready|"
     r"Restart Count|Limits|Requests|Liveness|Readiness|Startup|Environment|Mounts):(?: .*)?"
 )
-_FAILED_STATE = re.compile(r" *(?:Last )?State: +(?:Terminated|Waiting)")
+_FAILED_STATE = compile_lazily(r" *(?:Last )?State: +(?:Terminated|Waiting)")
 _FIELDS, _FIELD = re.compile(r"(?:Spec|Status):"), re.compile(r"  [A-Z][A-Za-z ]*:(?:  .*)?")
 """Sections and fields of a custom resource description."""
-_CONDITION_FIELD = re.compile(
+_CONDITION_FIELD = compile_lazily(
     r" {4}(?:Last (?:Transition|Update) Time|Message|Observed Generation|Reason|Status): +\S.*"
 )
 _UNKNOWN = "resource"
@@ -67,7 +68,7 @@ _NAMES = tuple(
         ),
     )
 )
-_CONTAINER = re.compile(
+_CONTAINER = compile_lazily(
     r"(?:[Cc]reated|[Ss]tarted|[Ff]ailed|failed) container:? (?P<made>[a-z0-9-]+)|Container (?P<name>[a-z0-9-]+) "
     r"(?:failed|definition)|spec\.containers\{(?P<field>[^}]+)\}"
 )

@@ -10,25 +10,26 @@ import re
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.bundles.pasted.events import build_event
 from incident_commander.evidence.logs.times import find_time
 from incident_commander.ports import Object
 
 _EVENT_MARKERS = "ObjectReference{", '"Event occurred"', "nodes are available: "
-_REFERENCE = re.compile(
+_REFERENCE = compile_lazily(
     r'ObjectReference\{Kind:"(?P<kind>\w+)", Namespace:"(?P<namespace>[^"]*)", Name:"(?P<name>[^"]+)", UID:"[^"]*", '
     r'APIVersion:"(?P<version>[^"]*)"[^}]*\}\): type: \'(?P<type>\w+)\' reason: \'(?P<reason>\w+)\' (?P<message>.*)'
 )
-_UNPLACED = re.compile(r"(?P<message>\d+/\d+ nodes are available: [^\"'`<]+)")
-_POD = re.compile(r'\bpod="(?P<namespace>[a-z0-9-]+)/(?P<name>[a-z0-9.-]+)"')
+_UNPLACED = compile_lazily(r"(?P<message>\d+/\d+ nodes are available: [^\"'`<]+)")
+_POD = compile_lazily(r'\bpod="(?P<namespace>[a-z0-9-]+)/(?P<name>[a-z0-9.-]+)"')
 """The pod in a scheduler log line."""
-_PAIR = re.compile(r'(?<!\S)(?P<key>\w+)="(?P<value>(?:[^"\\]|\\.)*)"')
-_INGRESS = re.compile(r'\bingress="(?P<namespace>[a-z0-9-]+)/(?P<name>[a-z0-9.-]+)"')
-_RECONCILED = re.compile(
+_PAIR = compile_lazily(r'(?<!\S)(?P<key>\w+)="(?P<value>(?:[^"\\]|\\.)*)"')
+_INGRESS = compile_lazily(r'\bingress="(?P<namespace>[a-z0-9-]+)/(?P<name>[a-z0-9.-]+)"')
+_RECONCILED = compile_lazily(
     r'"controller":"ingress".*?"namespace":"(?P<namespace>[a-z0-9-]+)","name":"(?P<name>[a-z0-9.-]+)"'
 )
-_ERROR_TERMS = re.compile(r"error|ignor|invalid|fail", re.IGNORECASE)
+_ERROR_TERMS = compile_lazily(r"error|ignor|invalid|fail", re.IGNORECASE)
 _MAX_OBJECTS = 2000
 """Maximum events or Ingresses extracted per call."""
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import enum
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.bundles.pasted.commands import Command, parse_command
 from incident_commander.bundles.pasted.fragments import find_fragment
 from incident_commander.bundles.pasted.headless import infer_heading
@@ -14,28 +14,28 @@ from incident_commander.bundles.pasted.logs import has_log_records
 from incident_commander.bundles.pasted.plain import normalise_punctuation
 from incident_commander.bundles.pasted.selected import is_selected
 
-_FENCE = re.compile(r"^\s*(?:```|~~~)[\w-]*$")
-_OMISSION = re.compile(r"\s*[\[(<]?(?:\.{3,}|\u2026|snip)[\])>]?")
-_HEADER = re.compile(r"^(?:NAMESPACE\s+)?(?:NAME|LAST SEEN|REVISION)(?:\s+[A-Z][A-Z0-9()./-]*)+$")
-_READY_CELL = re.compile(r"\s\d+/\d+\s+[A-Z]")
-_DESCRIBED = re.compile(r"^Name: +\S+$")
-_RELEASED = re.compile(r"^NAME: \S+$")
+_FENCE = compile_lazily(r"^\s*(?:```|~~~)[\w-]*$")
+_OMISSION = compile_lazily(r"\s*[\[(<]?(?:\.{3,}|\u2026|snip)[\])>]?")
+_HEADER = compile_lazily(r"^(?:NAMESPACE\s+)?(?:NAME|LAST SEEN|REVISION)(?:\s+[A-Z][A-Z0-9()./-]*)+$")
+_READY_CELL = compile_lazily(r"\s\d+/\d+\s+[A-Z]")
+_DESCRIBED = compile_lazily(r"^Name: +\S+$")
+_RELEASED = compile_lazily(r"^NAME: \S+$")
 """The first line of ``helm status``."""
-_HEADER_FIELD = re.compile(r"^(?:Namespace|Roles|Labels|StorageClass|Priority|Selector|Annotations):")
+_HEADER_FIELD = compile_lazily(r"^(?:Namespace|Roles|Labels|StorageClass|Priority|Selector|Annotations):")
 """Fields of which at least one appears near the top of every description."""
 _LOOKAHEAD_LINES = 8
-_SECTION = re.compile(r"(?:(?:Init )?Containers|Conditions|Volumes|Spec|Status|Pod Template|Events):")
+_SECTION = compile_lazily(r"(?:(?:Init )?Containers|Conditions|Volumes|Spec|Status|Pod Template|Events):")
 """A section heading, which starts a description after a command such as ``kubectl describe pod web-1 | tail``."""
-_TITLE = re.compile(r"[A-Z][\w ./()-]*:")
+_TITLE = compile_lazily(r"[A-Z][\w ./()-]*:")
 _WITH_TABLES, _HEAD = "Sync Status:", 25
 """Identifies Argo CD output, whose unindented table rows are not wrapped lines."""
 _MIN_WRAP_WIDTH = 60
 """The narrowest width at which terminals or mail clients wrap lines."""
-_YAML = re.compile(r"^(?:- )?(?:apiVersion: *[\w./-]+|kind: *\w+|items:)$")
-_IN_YAML = re.compile(r"^(?:$|[ #-]|[\w.-]+:(?: |$)|\.\.\.$)")
-_JSON = re.compile(r'^\[?\{?$|^\[?\{ *"(?:apiVersion|kind|items|metadata)"')
-_OBJECT = re.compile(r'"(?:apiVersion|kind|items)" *:')
-_CHAT_PREFIX = re.compile(
+_YAML = compile_lazily(r"^(?:- )?(?:apiVersion: *[\w./-]+|kind: *\w+|items:)$")
+_IN_YAML = compile_lazily(r"^(?:$|[ #-]|[\w.-]+:(?: |$)|\.\.\.$)")
+_JSON = compile_lazily(r'^\[?\{?$|^\[?\{ *"(?:apiVersion|kind|items|metadata)"')
+_OBJECT = compile_lazily(r'"(?:apiVersion|kind|items)" *:')
+_CHAT_PREFIX = compile_lazily(
     r"^(?:\[?\d{1,2}:\d{2}(?::\d{2})?(?: ?[AP]M)?(?:, \d[\d/.]+)?\]? +)?<?[\w@][\w .@-]{0,40}>?: +(?P<rest>\S.*)$"
 )
 """A chat prefix on the first pasted line, such as ``[10:42, 1/12/2026] Alice: ...``."""

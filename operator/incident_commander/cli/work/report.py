@@ -23,7 +23,6 @@ from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.markdown import render_markdown
 from incident_commander.history.reports.month import last_month
 from incident_commander.history.reports.month_data import Month, read_month
-from incident_commander.history.reports.page import render_page
 from incident_commander.history.reports.surroundings import read_report_context
 
 
@@ -56,7 +55,11 @@ class ReportWriter:
             from incident_commander.history.reports.pdf import render_pdf
 
             return render_pdf(document)
-        return (render_page if self.format is Format.HTML else render_markdown)(document).encode()
+        if self.format is Format.HTML:
+            from incident_commander.history.reports.page import render_page
+
+            return render_page(document).encode()
+        return render_markdown(document).encode()
 
 
 async def report(ctx: CommandContext, name: str, addresses: Addresses, written: ReportWriter) -> None:

@@ -18,8 +18,6 @@ from incident_commander.cli.render.proposal import describe_source_change, kusto
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.render.timeline import render_timeline_view
 from incident_commander.cli.work.advice import describe_policy_change, explain_approval_obstacle, get_advice
-from incident_commander.cli.work.breaker import warn_if_stopped
-from incident_commander.cli.work.exported import load_exported_incident
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.memory import HistoryLocation
 from incident_commander.cli.work.output import print_data
@@ -41,6 +39,8 @@ _LIST_STATUS_FIELDS = frozenset({"phase", "outcome", "target", "cause", "action"
 
 async def list_incidents(ctx: CommandContext, output: Output) -> None:
     """Print open Incidents, then finished ones, each newest first."""
+    from incident_commander.cli.work.breaker import warn_if_stopped
+
     namespace = None if ctx.all_namespaces else ctx.namespace
     ctx.set_operation("list the Incidents" + (f" of namespace {namespace}" if namespace else ""))
     if output is not Output.TABLE:
@@ -111,6 +111,7 @@ async def print_sources(ctx: CommandContext, name: str) -> None:
 def print_sources_from_file(file: Path, name: str, namespace: str | None, session: Session) -> ExitCode:
     """Print ``show --why`` for an exported Incident, validating the recorded model responses again."""
     from incident_commander.cli.render.why import render_why_page
+    from incident_commander.cli.work.exported import load_exported_incident
     from incident_commander.llm.playback import replay_explanation
 
     tried = f"read {file}"

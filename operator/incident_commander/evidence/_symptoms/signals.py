@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence._promql_syntax import (
     Aggregate,
     Binary,
@@ -20,8 +21,8 @@ from incident_commander.evidence._promql_syntax import (
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.symptom import Quantity
 
-_OUTCOME_LABEL = re.compile(r"code|status|outcome|result|error|exception|success|classification|response_flags")
-_STATUS_CODE = re.compile(r"[\^(]*(?:[1-5]|\[[-1-5]+\])(?:[\d.xX]{2}(?![\w.])|\.[*+]|\[|\\d)")
+_OUTCOME_LABEL = compile_lazily(r"code|status|outcome|result|error|exception|success|classification|response_flags")
+_STATUS_CODE = compile_lazily(r"[\^(]*(?:[1-5]|\[[-1-5]+\])(?:[\d.xX]{2}(?![\w.])|\.[*+]|\[|\\d)")
 _COMPARISONS = frozenset({">", ">=", "<", "<=", "==", "!="})
 _ARITHMETIC: dict[str, Callable[[float, float], float]] = {
     "+": operator.add,
@@ -34,7 +35,7 @@ _AVERAGES = frozenset({"rate", "irate", "avg_over_time", "min_over_time", "max_o
 _TOTALS = frozenset({"increase", "sum_over_time", "count_over_time"})
 PLATFORM_METRIC = re.compile(r"(?:kube|kubelet|container|node)_|(?:up|ALERTS)$")
 """Series about Kubernetes objects and scrapes, which the objects' own status explains better."""
-_INTERNAL_STATE = re.compile(
+_INTERNAL_STATE = compile_lazily(
     r"(?:^|[_:])(?:hits?|miss(?:es)?|evict[a-z]*|cpu|gc|bytes|size|length|age|lag|behind|uptime|timestamp|is_leader)"
     r"(?:_(?:total|sum|count|bucket|seconds|ms|duration|pause|ratio|rate|max|master))*(?::|$)",
     re.IGNORECASE,

@@ -3,26 +3,26 @@
 from __future__ import annotations
 
 import enum
-import re
 from collections import Counter
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.logs._errors import get_severity, is_served_request, is_success, parse_http_status
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.times import has_time_zone
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, STALE, IndexedLog, LineGroup
 
-_ALL_CLEAR = re.compile(
+_ALL_CLEAR = compile_lazily(
     r"\b(?:no longer (?:exceeded|full|blocked|failing)|cleared|disarmed|restored|re-?established|back to normal)\b"
 )
-_NOT_YET = re.compile(r"\b(?:not|cannot|never|until|unless|once|when|if|be|being|but|still|partially)\b")
-_TERM = re.compile(r"\b(?:\d+(?:\.\d+){3}|[a-z][\w./-]{2,80}\w|[a-z]+\d)\b")
+_NOT_YET = compile_lazily(r"\b(?:not|cannot|never|until|unless|once|when|if|be|being|but|still|partially)\b")
+_TERM = compile_lazily(r"\b(?:\d+(?:\.\d+){3}|[a-z][\w./-]{2,80}\w|[a-z]+\d)\b")
 _MIN_SHARED_TERMS, _MAX_COMPARED_LINES = 2, 20
-_ERROR_FIELD = re.compile(r'\berr(?:or)?(?:=|": ?)"[^"]')
-_METHOD = re.compile(r"\b(?:GET|POST|PUT|PATCH|DELETE)(?= /)")
-_KLOG_TIME = re.compile(r"[IWEF](\d{4} \d\d:\d\d:\d\d)")
+_ERROR_FIELD = compile_lazily(r'\berr(?:or)?(?:=|": ?)"[^"]')
+_METHOD = compile_lazily(r"\b(?:GET|POST|PUT|PATCH|DELETE)(?= /)")
+_KLOG_TIME = compile_lazily(r"[IWEF](\d{4} \d\d:\d\d:\d\d)")
 _MAX_AGE, _MAX_RESOLVED_AGE, MAX_READ_DELAY = timedelta(minutes=30), timedelta(minutes=2), timedelta(seconds=30)
 _CHRONIC_AGE = timedelta(hours=3)
 _MIN_RECURRING_DURATION, _MIN_WARNING_DURATION, _MIN_WARNING_RATIO = timedelta(minutes=1), timedelta(minutes=3), 0.75

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.logs.failures import match_failure
 from incident_commander.evidence.logs.heads import get_level, parse_head
 from incident_commander.evidence.logs.levels import Level, parse_level_prefix
 
-_REQUEST = re.compile(
+_REQUEST = compile_lazily(
     r"\b(?:GET|POST|PUT|PATCH|DELETE|HEAD)\b(?> +/[^\s\"|,]*|).{0,300}?(?:[\s=|\"]|(?<!\d):)"
     r"(?P<after>[1-5]\d\d)(?![\w.-])"
     r"|\b(?:HTTP[ :=]{1,2}|status=)(?P<alone>[1-5]\d\d)(?![\w.-])"
@@ -16,29 +17,29 @@ _REQUEST = re.compile(
 )
 """Matches a status after the path or before the method, but not a query parameter, a port or milliseconds."""
 _REQUEST_MARKERS = ("GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "HTTP", "status=")
-_FAILED = re.compile(r"(?<![\w=\"'-])(?<!\b0 )(?:failed(?::| with\b)|failed to |error: )", re.IGNORECASE)
+_FAILED = compile_lazily(r"(?<![\w=\"'-])(?<!\b0 )(?:failed(?::| with\b)|failed to |error: )", re.IGNORECASE)
 """Error wording in scripts that have no log levels."""
-_TIMESTAMP = re.compile(r".{0,30}?\d\d:\d\d:\d\d")
+_TIMESTAMP = compile_lazily(r".{0,30}?\d\d:\d\d:\d\d")
 """A timestamp, which starts a log record."""
-_FAILURE = re.compile(
+_FAILURE = compile_lazily(
     r"(?i)(?<![\w=/.-])(?<!\b0 )(?<!\bno )(?:fail(?:ed|s|ure)|error|cannot|can't|could ?n[o']t|unable to|timed out"
     r"|denied|refused|not found|exit (?:code|status) [1-9]\d*)"
     r"(?![\w=/-]|\.\w|\"?: *(?:0|false|null|<none>|\"\")(?![\w./]))"
     r"|^[< ]*HTTP/[\d.]+ [45]\d\d\b|\bcurl: \(\d+\)|\b100(?:\.0)?% packet loss"
 )
 """Failure wording and failed client commands, but not a name, a flag or a count of zero."""
-_REASON = re.compile(
+_REASON = compile_lazily(
     r"(?i)(?<!\b0 )\b(?:fail|missing|no such|invalid|refusing|unknown|abort(?:ed|ing)?|unrecogni[sz]ed|core dumped"
     r"|already (?:running|in use|locked|started)|not (?:defined|supported|recogni[sz]ed|permitted)"
     r"|segmentation fault|syntax error)\b"
 )
 """Wording that can explain a known failure, but does not establish one."""
 _PROMPTS = ("$ ", "# ", "% ", "\u276f ")
-_RELAYED_LEVEL = re.compile(r"ERROR|FATAL|PANIC|SEVERE|CRITICAL")
-_SUCCESS = re.compile(
+_RELAYED_LEVEL = compile_lazily(r"ERROR|FATAL|PANIC|SEVERE|CRITICAL")
+_SUCCESS = compile_lazily(
     r"no longer exceeded|(?<!not )\b(?:succe(?:ss|eded)|(?:re)?connected to|recovered|are synced|ready to accept)"
 )
-_PROBE = re.compile(r"kube-probe|/(?:health|ready|live|ping|metrics)")
+_PROBE = compile_lazily(r"kube-probe|/(?:health|ready|live|ping|metrics)")
 
 
 def get_severity(line: str) -> Level:

@@ -7,6 +7,7 @@ import re
 from dataclasses import dataclass
 from functools import cache
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.logs import lexicon
 from incident_commander.evidence.logs.matcher import Phrase
 from incident_commander.evidence.logs.phrase_index import PhraseIndex
@@ -97,8 +98,8 @@ _ADDRESSES = tuple(
         rf"Error \d+ (?:while )?connecting to (?P<host>{_HOST})(?::{_PORT})?",
     )
 )
-_SOURCE_FILE = re.compile(r"\.(?:go|py|js|mjs|cjs|ts|java|kt|scala|rb|rs|cs|c|cc|cpp|h|php|ex|erl)$")
-_LOCAL = re.compile(r"(?:0\.0\.0\.0|\[::\])$")
+_SOURCE_FILE = compile_lazily(r"\.(?:go|py|js|mjs|cjs|ts|java|kt|scala|rb|rs|cs|c|cc|cpp|h|php|ex|erl)$")
+_LOCAL = compile_lazily(r"(?:0\.0\.0\.0|\[::\])$")
 
 
 @cache

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import re
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.logs.heads import STAMP
 from incident_commander.evidence.structured import get_message, list_message_lines, truncate_middle
 
-_PREFIX = re.compile(
+_PREFIX = compile_lazily(
     r"(?:[A-Z]\d{4,6} [\d:.]+ +\d+ \S+:\d+\] "  # klog, glog
     r"|[\w.-]{1,63} [\w./@-]{1,60}(?:\[\d+\]|(?<=kernel)): +(?:\[ *[\d.]+\] )?"  # journalctl, syslog
     r"|\d+:[A-Z] \d\d [A-Z][a-z]{2} \d{4} [\d:.]+ [*#.-] "  # Redis
@@ -23,13 +24,13 @@ _PREFIX = re.compile(
     r"[: ]*"
 )
 """One logger prefix."""
-_RUNTIME_TIMESTAMP = re.compile(
+_RUNTIME_TIMESTAMP = compile_lazily(
     r"\A\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d+)?Z (?=\[?\d{4}[-/]|[a-z]\w*=)"
     r"|\A[\d/:.,\- ]{8,30} (?:[AP]M )?(?=(?:time|ts|level)=)"
 )
 """The timestamp that kubectl or a log viewer adds before the application's timestamp or logfmt fields."""
 _MAX_PREFIXES = 12
-_QUOTED = re.compile(r'"((?:[^"\\]|\\.)*)"')
+_QUOTED = compile_lazily(r'"((?:[^"\\]|\\.)*)"')
 
 
 def extract_message(line: str, limit: int = 400, *, preferred: re.Pattern[str] | None = None) -> str:

@@ -7,6 +7,7 @@ import json
 import re
 from typing import Any, NamedTuple
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.logs import levels
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.structured import unwrap_record
@@ -44,24 +45,26 @@ class Head(NamedTuple):
     """True for a Go or Rust panic, whose continuation lines may be unindented."""
 
 
-_KUBELET = re.compile(rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{8,9}(?:Z|[+-]\d\d:\d\d) (?:std(?:out|err) [FP] )?")
+_KUBELET = compile_lazily(rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{8,9}(?:Z|[+-]\d\d:\d\d) (?:std(?:out|err) [FP] )?")
 STAMP = re.compile(
     rb"\[?(?:\d{4}[-/.]\d\d[-/.]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:\s?(?:Z|UTC|GMT|[+-]\d\d:?\d\d))?"
     rb"|\d{1,2}[-/ ][A-Z][a-z]{2}[-/ ]\d{4}[: ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?: [+-]\d{4})?"
     rb"|[A-Z][a-z]{2} +\d{1,2} \d\d:\d\d:\d\d|\d\d:\d\d:\d\d(?:[.,]\d+)?)\]?:?\s*"
 )
-_ESCAPES = re.compile(rb"\x1b\[[0-?]*[ -/]*[@-~]")
-_POSTGRES = re.compile(rb"(?:\[[\d-]+\] |\S+@\S+ )*(?:\[[\d-]+\] )?(STATEMENT|DETAIL|HINT|CONTEXT|QUERY|LOCATION):  ")
-_CONTINUED = re.compile(
+_ESCAPES = compile_lazily(rb"\x1b\[[0-?]*[ -/]*[@-~]")
+_POSTGRES = compile_lazily(
+    rb"(?:\[[\d-]+\] |\S+@\S+ )*(?:\[[\d-]+\] )?(STATEMENT|DETAIL|HINT|CONTEXT|QUERY|LOCATION):  "
+)
+_CONTINUED = compile_lazily(
     rb"Caused by: |Suppressed: |\.\.\. \d+ (?:more|common frames)|--- End of |---> |at \S+[.(]|goroutine \d+ \["
     rb"|created by \S+[./]|exit status \d|\[signal |During handling of the above|The above exception was the direct"
     rb"|#\d+ |Stack trace:|[}\])]+[;,]?$|note: run with `|note: Some details|stack (?:backtrace|traceback):|thrown in "
     rb"|from \S+:\d+:in "
 )
-_ERLANG_PREFIX = re.compile(rb"\[\w+\] <\d+\.\d+\.\d+> ?(?:$|(?= ))")
+_ERLANG_PREFIX = compile_lazily(rb"\[\w+\] <\d+\.\d+\.\d+> ?(?:$|(?= ))")
 """RabbitMQ writes each line of one report as a record, with the Erlang process before it."""
-_CALL = re.compile(rb"[\w./\-*()\[\]{}$]+\([^()]*\)$")
-_CATEGORY = re.compile(rb"(?:trce|dbug|info|warn|fail|crit): \S+\[\d+\]$")
+_CALL = compile_lazily(rb"[\w./\-*()\[\]{}$]+\([^()]*\)$")
+_CATEGORY = compile_lazily(rb"(?:trce|dbug|info|warn|fail|crit): \S+\[\d+\]$")
 _PANICS = (b"panic: ", b"fatal error: ", b"runtime: ", b"thread '")
 _BINARY = bytes(set(range(32)) - {9, 10, 13, 27}) + b"\x7f"
 _MAX_CONTROL_RATIO = 0.1
@@ -80,7 +83,7 @@ _TRACE = (
     "traceback",
 )
 _ACCESS = ("method", "path", "uri", "status", "status_code", "response_code", "response_flags", "upstream_cluster")
-_HTTP_STATUS = re.compile(rb'HTTP/[\d.]+"?\s+([1-5])\d\d\b')
+_HTTP_STATUS = compile_lazily(rb'HTTP/[\d.]+"?\s+([1-5])\d\d\b')
 HAPROXY_STATUS = re.compile(rb"/\+?\d+ ([1-5])\d\d(?= \+?\d+ \S+ \S+ [A-Za-z-]{4} \d+/)")
 """HAProxy's HTTP log has the status between its timers and the size, cookies and termination state."""
 _MAX_JSON_BYTES = 32 * 1024

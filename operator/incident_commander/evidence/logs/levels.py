@@ -6,6 +6,8 @@ import enum
 import re
 from collections.abc import Mapping
 
+from incident_commander._lazy import compile_lazily
+
 
 class Level(enum.IntEnum):
     """Log levels, numbered as in pino and bunyan. UNKNOWN means that the record has no level."""
@@ -35,23 +37,23 @@ _LEVEL_NAMES: Mapping[bytes, Level] = {
     ),
 }
 
-_LOGFMT = re.compile(rb'(?:^|[\s{,])"?(?:level|lvl|severity|loglevel)"?[=:]\s*"?([A-Za-z]+)', re.IGNORECASE)
-_BRACKETED = re.compile(
+_LOGFMT = compile_lazily(rb'(?:^|[\s{,])"?(?:level|lvl|severity|loglevel)"?[=:]\s*"?([A-Za-z]+)', re.IGNORECASE)
+_BRACKETED = compile_lazily(
     rb"[\[<(|]\s?(trace|debug|info|notice|note|warn|warning|error|err|fatal|critical|crit|alert|emerg|panic|system)\s?[\]>)|]",
     re.IGNORECASE,
 )
-_UPPER = re.compile(
+_UPPER = compile_lazily(
     rb"(?<![\w.])(TRACE|DEBUG\d?|INFO|NOTICE|WARN|WARNING|ERROR|ERR|SEVERE|FATAL|CRITICAL|CRIT|PANIC|EMERG)(?![\w.(=])"
 )
-_DOTNET = re.compile(rb"(trce|dbug|info|warn|fail|crit): ")
-_LOWER = re.compile(  # may follow the command name (https://www.gnu.org/prep/standards/, "Errors")
+_DOTNET = compile_lazily(rb"(trce|dbug|info|warn|fail|crit): ")
+_LOWER = compile_lazily(  # may follow the command name (https://www.gnu.org/prep/standards/, "Errors")
     rb"(?:[\w./-]{1,60}: (?=[A-Za-z]{4,8}: ))?"
     rb"(trace|debug|info|notice|warn|warning|error|err|fatal|critical|panic)(?:\[[^\]]*\])?:? ",
     re.IGNORECASE,
 )
-_LETTER = re.compile(rb"([EWIFD])(?:\d{4}(?:\d\d)? |, \[)|\s([EWIFD])\s")
-_BRACKETED_LETTER = re.compile(rb"(?:\S+ ){0,3}\[([EWIFD])\] ")  # may follow a timestamp and the source location
-_THROWN = re.compile(
+_LETTER = compile_lazily(rb"([EWIFD])(?:\d{4}(?:\d\d)? |, \[)|\s([EWIFD])\s")
+_BRACKETED_LETTER = compile_lazily(rb"(?:\S+ ){0,3}\[([EWIFD])\] ")  # may follow a timestamp and the source location
+_THROWN = compile_lazily(
     rb"(?:[\w$]+[./:])*[\w$]*(?:Exception|Error|Throwable|Failure)\b(?=:|$| \(|\s*\[)"
     rb"|(?:panic|fatal error): |thread '[^']*'(?: \(\d+\))? panicked at |PHP Fatal error|Unhandled exception|Uncaught |"
     rb"Exception in thread |Unhandled Rejection|\S+:\d+:in [`']|\S*lua(?:jit|[\d.]*): \S+:\d+: "
@@ -98,10 +100,10 @@ def get_level(head: bytes) -> Level:
     return Level.UNKNOWN
 
 
-_RELAYED = re.compile(rb"(ERROR|FATAL|PANIC|SEVERE|CRITICAL):? ")
+_RELAYED = compile_lazily(rb"(ERROR|FATAL|PANIC|SEVERE|CRITICAL):? ")
 
 
-_PHP_FATAL = re.compile(rb"PHP message: (?:PHP )?(?:Fatal|Uncaught)")
+_PHP_FATAL = compile_lazily(rb"PHP message: (?:PHP )?(?:Fatal|Uncaught)")
 """Fatal script errors, which PHP-FPM logs at NOTICE like all script output."""
 
 

@@ -10,6 +10,8 @@ import re
 from dataclasses import dataclass
 from functools import lru_cache
 
+from incident_commander._lazy import compile_lazily
+
 _ERRNOS = {
     "EPERM": (1, "operation not permitted"),
     "ENOENT": (2, "no such file or directory"),
@@ -30,7 +32,7 @@ _ERRNOS = {
     "EDQUOT": (122, "disk quota exceeded"),
 }
 """Linux numbers and texts. The ``errno`` module has those of the machine that runs the CLI."""
-_ERRNO = re.compile(
+_ERRNO = compile_lazily(
     "|".join(
         rf"\b(?P<{name}>{name}|{text}|(?:errno|os error)[ =:]{{1,3}}{number})\b"
         for name, (number, text) in _ERRNOS.items()
@@ -51,11 +53,11 @@ _OPERATIONS = {
     r"|save|accept4?",
 }
 """System calls and the words that runtimes use for them, by family."""
-_OPERATION = re.compile(
+_OPERATION = compile_lazily(
     "|".join(rf"(?<![\w\[-])(?P<{family}>{words})(?![\w\]=-]|\.\w)" for family, words in _OPERATIONS.items()),
     re.IGNORECASE,
 )
-_OBJECT = re.compile(r"(?<![\w/:])\.{0,2}/[\w.@+/-]+|(?:\b\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:]+\]|(?<= )):\d{1,5}\b")
+_OBJECT = compile_lazily(r"(?<![\w/:])\.{0,2}/[\w.@+/-]+|(?:\b\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:]+\]|(?<= )):\d{1,5}\b")
 _PSEUDO_FILES = {"/dev/shm": "shm", "/sys/fs/cgroup": "cgroup", "/sys/fs/bpf": "bpf", "/proc/sys": "privilege"}  # noqa: S108
 _MAX_DISTANCE = 200
 """How many characters from the errno the operation and object are searched."""

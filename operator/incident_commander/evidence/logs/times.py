@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from datetime import UTC, datetime, timedelta, timezone
 
+from incident_commander._lazy import compile_lazily
+
 _MONTHS = {
     name: number
     for number, name in enumerate(
@@ -20,7 +22,7 @@ _FORMS = tuple(
         rf"(?P<D>\d{{1,2}})[-/ ](?P<B>[A-Z][a-z]{{2}})[-/ ](?P<Y>\d{{4}})[: ]{_CLOCK}{_ZONE}",
     )
 )
-_CTIME = re.compile(rf"(?P<B>[A-Z][a-z]{{2}}) {{1,2}}(?P<D>\d{{1,2}}) {_CLOCK}{_ZONE} (?P<Y>20\d{{2}})\b")
+_CTIME = compile_lazily(rf"(?P<B>[A-Z][a-z]{{2}}) {{1,2}}(?P<D>\d{{1,2}}) {_CLOCK}{_ZONE} (?P<Y>20\d{{2}})\b")
 """The format of C's asctime, date(1) and Apache's error log."""
 _EPOCH = re.compile(r'"?(?:ts|time|timestamp|@timestamp|t)"?[=:]\s?"?(?P<e>\d{10}(?:\d{3}|\d{6}|\d{9})?(?:\.\d+)?)\b')
 _MAX_SEARCH_BYTES = 600

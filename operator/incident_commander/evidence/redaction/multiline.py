@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.redaction.named import NO_VALUE
 from incident_commander.evidence.redaction.names import holds_secret, looks_random
 
 # Groups are atomic rather than possessive: early Python 3.11 releases mismatch possessive groups.
-_NAME = re.compile(
+_NAME = compile_lazily(
     r"(?P<before> {0,200}+(?>(?:- {1,8}+){0,3}))[\"']?(?:name[\"']?: {0,3}[\"']?(?P<variable>[\w.-]{1,128}+)[\"']?,?"
     r"|<name>(?P<property>[\w.-]{1,128}+)</name>"
     r"|--(?P<flag>[\w-]{1,64}+)[\"']?,?"
@@ -17,10 +18,10 @@ _NAME = re.compile(
 """``name: DB_PASSWORD``, ``- --password``, or a key followed only by ``|``, ``>`` or ``[``."""
 _VALUE = re.compile(r" *[\"']?value[\"']?: {0,3}[\"']?(?P<secret>.+?)[\"']?,?$")
 _XML_VALUE = re.compile(r"\s*<value>(?P<secret>.+)</value>")
-_FIELD = re.compile(r" *(?>(?:- +)*)[\"']?[\w./-]{1,128}+[\"']?\s?:(?:\s|$)")
-_ITEM = re.compile(rf" *+(?>(?:- +)*)[\"']?+(?P<secret>{NO_VALUE}[^\s\[\]{{}}#\"'].*?)[\"']?,?$")
-_LINE = re.compile(r" *(?P<secret>\S.*)$")
-_REFERENCES = re.compile(r"secret|\w*(?:secrets|credentials)", re.IGNORECASE)
+_FIELD = compile_lazily(r" *(?>(?:- +)*)[\"']?[\w./-]{1,128}+[\"']?\s?:(?:\s|$)")
+_ITEM = compile_lazily(rf" *+(?>(?:- +)*)[\"']?+(?P<secret>{NO_VALUE}[^\s\[\]{{}}#\"'].*?)[\"']?,?$")
+_LINE = compile_lazily(r" *(?P<secret>\S.*)$")
+_REFERENCES = compile_lazily(r"secret|\w*(?:secrets|credentials)", re.IGNORECASE)
 """Keys that usually list Secret names rather than secret values."""
 
 

@@ -6,6 +6,8 @@ import re
 from base64 import b64decode
 from functools import lru_cache
 
+from incident_commander._lazy import compile_lazily
+
 ANYWHERE = (
     "password", "passwd", "passphrase", "passcode", "bindpw", "rootpw", "requirepass", "adminpw", "token",
     "credentials?", "secret(?<!existing.secret)(?<!existingsecret)(?<!pull.secret)(?<!pullsecret)(?<!tls.secret)",
@@ -23,18 +25,18 @@ ALONE = ("pass", f"pwd?{_DIRECTORY}", "psk", "csrf", "xsrf", "otp", "salt", "pep
 _TRANSLATIONS = ("passwort", "kennwort", "mot_?de_?passe", "contrase[nñ]a", "(?<!de)senha", "wachtwoord")
 """Translations of "password"."""
 
-_SECRET = re.compile(
+_SECRET = compile_lazily(
     rf"(?:(?:{'|'.join((*ANYWHERE, *_TRANSLATIONS))})|(?:^|[^A-Za-z])(?:{'|'.join(ALONE)}))s?"
     r"(?:[_.-]?(?:value|data|base(?:64)?|b64|hash|primary|secondary|admin|root|user|ro|rw|old|new|previous|current|next"
     r"|live|test|prod|production|staging|dev|[hre]s\d{3}|\d{1,3}))?$|^tf_token_",
     re.IGNORECASE,
 )
-_WORD = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+|\.")
-_NEUTRAL_SUFFIX = re.compile(
+_WORD = compile_lazily(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+|\.")
+_NEUTRAL_SUFFIX = compile_lazily(
     r"base|base64|b64|value|old|new|previous|current|next|live|test|prod|production|staging|dev"
 )
 """Suffixes that do not change a name's meaning, as in ``SECRET_KEY_BASE``."""
-_NON_SECRET_KEY = re.compile(
+_NON_SECRET_KEY = compile_lazily(
     r"public|pub|publishable|authorized|known|host|primary|foreign|partition|partitioning|sort|sorting|range"
     r"|shard|sharding|row|column|cache|lookup|index|unique|composite|natural|surrogate|cluster|clustering|group"
     r"|grouping|dedup|dedupe|deduplication|idempotency|correlation|message|record|object|file|path|s3|topology"
@@ -44,27 +46,31 @@ _NON_SECRET_KEY = re.compile(
     r"|child|first|last|min|max|start|end"
 )
 """Qualifiers of public keys and lookup keys, which are not secret."""
-_AMBIGUOUS_KEY = re.compile(r"hash|routing|storage|event|user|username|password|name|id|session|data|project|\.|keys")
+_AMBIGUOUS_KEY = compile_lazily(
+    r"hash|routing|storage|event|user|username|password|name|id|session|data|project|\.|keys"
+)
 """Qualifiers of keys that are secrets in some applications and identifiers in others."""
-_AUTH_PREFIX = re.compile(r"basic|redis|valkey|registry|docker|npm")
-_RANDOM = re.compile(
+_AUTH_PREFIX = compile_lazily(r"basic|redis|valkey|registry|docker|npm")
+_RANDOM = compile_lazily(
     r"(?:base64:)?(?=[^\d]*\d)(?=[^A-Za-z]*[A-Za-z])(?:[A-Za-z0-9]{20,}[A-Za-z0-9+/_=-]*"
     r"|(?=[^a-z]*[a-z])(?=[^A-Z]*[A-Z])(?=[^\d]*\d[^\d]*\d)[A-Za-z0-9+_=-]{12,})|[A-Za-z0-9+/]{16,}={1,2}"
 )
-_SIGNED = re.compile(r"session|sessions|cookie|cookies|jwt|jws|jwe|token|tokens|csrf|webhook|webhooks|request|url|hmac")
-_SIGNING = re.compile(r"signing|encryption|hs|sha")
+_SIGNED = compile_lazily(
+    r"session|sessions|cookie|cookies|jwt|jws|jwe|token|tokens|csrf|webhook|webhooks|request|url|hmac"
+)
+_SIGNING = compile_lazily(r"signing|encryption|hs|sha")
 """Suffixes of signing keys, as in ``COOKIE_SIGNING`` and ``JWT_HS256``. Algorithm names are exempt as values."""
-_ALGORITHM = re.compile(
+_ALGORITHM = compile_lazily(
     r"(?:hmac-?)?(?:sha-?|[hrep]s)(?:1|256|384|512)|a(?:es-?)?(?:128|192|256)(?:-?(?:gcm|cbc|ctr|kw))?|ed25519", re.I
 )
-_PASSWORD = re.compile(r"(?:passw(?:or)?d|passphrase|passwort|kennwort|(?:^|[^A-Za-z])(?:pass|pwd?))$", re.I)
-_HARMLESS = re.compile(
+_PASSWORD = compile_lazily(r"(?:passw(?:or)?d|passphrase|passwort|kennwort|(?:^|[^A-Za-z])(?:pass|pwd?))$", re.I)
+_HARMLESS = compile_lazily(
     r"|true|false|null|none|yes|no|on|off|enabled|disabled|required|optional|\d{1,6}(?:ms|s|m|h|d|[kmg]i?b?)?|/[\w./-]*"
     r"|\$\([\w.-]+\)|\$\{[\w.:-]+\}|(?:arn:aws|vault:|op://|ref\+\w+:)\S*",
     re.IGNORECASE,
 )
 """Values that are not secrets: empty, booleans, numbers, durations, paths and references."""
-_USER_AND_PASSWORD = re.compile(r"[\w.@-]{1,100}:(?!\d{1,5}$|/)\S+")
+_USER_AND_PASSWORD = compile_lazily(r"[\w.@-]{1,100}:(?!\d{1,5}$|/)\S+")
 
 
 def indicates_secret(name: str, value: str, *, in_text: bool = False) -> bool:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.redaction.commands import COMMANDS, STATEMENTS
 from incident_commander.evidence.redaction.files import FILE_FORMATS
 from incident_commander.evidence.redaction.forms import ENCODED, LABELLED_SECRETS, MARKUP
@@ -43,7 +44,7 @@ class Pattern:
 def _pattern(kind: str, regex: str, hints: str = "", flags: int = 0, outline: str = "") -> Pattern:
     """Compile a pattern for one kind of secret. ``hints`` holds pipe-separated substrings for prefiltering."""
     substrings = tuple(hints.split("|")) if hints else ()
-    return Pattern(kind, re.compile(regex, flags), substrings, re.compile(outline) if outline else None)
+    return Pattern(kind, compile_lazily(regex, flags), substrings, compile_lazily(outline) if outline else None)
 
 
 _SCHEMES = "bearer|basic|token|digest|negotiate|api-?key|sharedkey|key"

@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.api.names import GROUP
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.objects import redact_value
@@ -18,10 +19,10 @@ HIDDEN_VALUE = "[REDACTED:value]"
 MAX_HARMLESS_LENGTH = 256
 
 _REDACTOR = Redactor()
-_MARKER = re.compile(r"\[REDACTED:[a-z-]{1,32}(?::[0-9a-f]{8})?\]")
+_MARKER = compile_lazily(r"\[REDACTED:[a-z-]{1,32}(?::[0-9a-f]{8})?\]")
 _HOST = r"[a-z0-9][a-z0-9_.-]*"
 _PATH = r"(?:/[a-z0-9_.-]*)+"
-_HARMLESS = re.compile(
+_HARMLESS = compile_lazily(
     r"(?i:true|false|null|none|yes|no|on|off|enabled?|disabled?|required?|optional|auto|always|never|default|strict"
     r"|trace|debug|info|notice|warn|warning|error|fatal|critical|dev|development|test|staging|prod|production"
     r"|json|text|yaml|tcp|udp|https?|grpc|tls|utc|utf-?8|localhost"
@@ -30,24 +31,24 @@ _HARMLESS = re.compile(
     rf"|{_PATH}|(?:{_HOST})?:\d{{2,5}}|{_HOST}\.(?:svc|local|internal|example|com|net|org|io)"
     rf"|(?:jdbc:)?[a-z][a-z0-9+]*://{_HOST}(?::\d{{1,5}})?(?:{_PATH})?"
 )
-_DESCRIPTIVE_NAME = re.compile(
+_DESCRIPTIVE_NAME = compile_lazily(
     r"(?:host|hostname|addr|address|server|service|endpoint|upstream|backend|port|region|zone|mode|level|format|env"
     r"|environment|profile|type|driver|engine|strategy|policy|protocol|scheme|locale|lang|tz|namespace|topic|queue"
     r"|database|db.?name|schema|table|bucket|feature|version|dir|file|size|byte|limit|count|timeout|worker|currency)s?$",
     re.IGNORECASE,
 )
-_IDENTIFIER = re.compile(r"[A-Za-z0-9][\w./-]{0,62}")
-_SENSITIVE_NAME = re.compile(r"(?:^|[^a-z])(?:pin|code|seed|login|auth|creds?|webhook)(?:$|[^a-z])", re.IGNORECASE)
-_URL = re.compile(
+_IDENTIFIER = compile_lazily(r"[A-Za-z0-9][\w./-]{0,62}")
+_SENSITIVE_NAME = compile_lazily(r"(?:^|[^a-z])(?:pin|code|seed|login|auth|creds?|webhook)(?:$|[^a-z])", re.IGNORECASE)
+_URL = compile_lazily(
     rf"(?P<scheme>(?:jdbc:)?[a-z][a-z0-9+]*://)(?P<login>\S*@)?(?P<host>{_HOST}(?::\d{{1,5}})?)(?P<rest>[/?;][^\s@]*)?"
 )
-_ASSIGNMENT = re.compile(
+_ASSIGNMENT = compile_lazily(
     r"""(?P<head>\s*+(?:-\s+|export\s+|set\s+)?["']?(?P<key>[A-Za-z_][\w.-]{0,80}+)["']?"""
     r"""(?:\s*+=(?!=|$)\s*+|\s*+:(?:\s++|$)|\s++))(?P<value>.*)"""
 )
-_STRUCTURE = re.compile(r"[\s{}\[\](),;|>-]*")
-_TOKEN = re.compile(r"[A-Za-z0-9]{8,}")
-_WORD = re.compile(r"(?:[A-Z]?[a-z]{1,20}+(?>(?:[A-Z]{1,5}+[a-z]{2,20}+)*)|[A-Z]{1,20}+)\d{0,2}|\d+[A-Za-z]{0,3}")
+_STRUCTURE = compile_lazily(r"[\s{}\[\](),;|>-]*")
+_TOKEN = compile_lazily(r"[A-Za-z0-9]{8,}")
+_WORD = compile_lazily(r"(?:[A-Z]?[a-z]{1,20}+(?>(?:[A-Z]{1,5}+[a-z]{2,20}+)*)|[A-Z]{1,20}+)\d{0,2}|\d+[A-Za-z]{0,3}")
 
 
 def find_opaque_tokens(text: str) -> list[str]:

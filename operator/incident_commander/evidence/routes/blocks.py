@@ -4,15 +4,19 @@ from __future__ import annotations
 
 import re
 
-_UPSTREAM = re.compile(r"(?m)^\s*upstream\s+(?P<name>[\w.-]{1,100})\s*\{(?P<within>[^}]{0,4000})\}")
-_SERVER = re.compile(r"(?m)^\s*server\s+(?P<address>[a-z0-9][a-z0-9.-]{0,252}(?::\d{2,5})?)[\s;]")
-_SET = re.compile(r"(?m)^\s*set\s+\$(?P<name>\w{1,60})\s+[\"']?(?P<value>[a-z0-9][a-z0-9.:/-]{0,260})[\"']?\s*;")
-_PASS = re.compile(r"(?P<how>(?:proxy|grpc)_pass\s+)(?P<scheme>\w{2,6}://)?(?P<name>\$?[\w.-]{1,100})(?=[\s;:/$])")
-_BACKEND = re.compile(r"(?m)^backend\s+(?P<name>\S{1,100})\s*\n(?P<within>(?:[ \t]+.*\n?|\s*\n){1,60})")
-_MEMBER = re.compile(r"(?m)^\s*server\s+\S+\s+(?P<address>[a-z0-9][a-z0-9.-]{0,252}:\d{2,5})\b")
-_USE = re.compile(r"(?m)^\s*use_backend\s+(?P<name>\S{1,100})\s+if\s+(?P<when>[^\n]{1,300})$")
-_ACL = re.compile(r"(?m)^\s*acl\s+(?P<name>\S{1,100})\s+path(?:_beg|_dir|_reg)?\s+(?:-i\s+)?\^?(?P<path>/\S{0,200})")
-_INLINE = re.compile(r"path(?:_beg|_dir|_reg)?\s+(?:-i\s+)?\^?(?P<path>/[^\s}]{0,200})")
+from incident_commander._lazy import compile_lazily
+
+_UPSTREAM = compile_lazily(r"(?m)^\s*upstream\s+(?P<name>[\w.-]{1,100})\s*\{(?P<within>[^}]{0,4000})\}")
+_SERVER = compile_lazily(r"(?m)^\s*server\s+(?P<address>[a-z0-9][a-z0-9.-]{0,252}(?::\d{2,5})?)[\s;]")
+_SET = compile_lazily(r"(?m)^\s*set\s+\$(?P<name>\w{1,60})\s+[\"']?(?P<value>[a-z0-9][a-z0-9.:/-]{0,260})[\"']?\s*;")
+_PASS = compile_lazily(r"(?P<how>(?:proxy|grpc)_pass\s+)(?P<scheme>\w{2,6}://)?(?P<name>\$?[\w.-]{1,100})(?=[\s;:/$])")
+_BACKEND = compile_lazily(r"(?m)^backend\s+(?P<name>\S{1,100})\s*\n(?P<within>(?:[ \t]+.*\n?|\s*\n){1,60})")
+_MEMBER = compile_lazily(r"(?m)^\s*server\s+\S+\s+(?P<address>[a-z0-9][a-z0-9.-]{0,252}:\d{2,5})\b")
+_USE = compile_lazily(r"(?m)^\s*use_backend\s+(?P<name>\S{1,100})\s+if\s+(?P<when>[^\n]{1,300})$")
+_ACL = compile_lazily(
+    r"(?m)^\s*acl\s+(?P<name>\S{1,100})\s+path(?:_beg|_dir|_reg)?\s+(?:-i\s+)?\^?(?P<path>/\S{0,200})"
+)
+_INLINE = compile_lazily(r"path(?:_beg|_dir|_reg)?\s+(?:-i\s+)?\^?(?P<path>/[^\s}]{0,200})")
 
 
 def resolve_upstreams(text: str) -> str:
@@ -63,9 +67,9 @@ def _convert_haproxy(text: str) -> str:
     return "\n".join(directives)
 
 
-_MATCHER = re.compile(r"@(?P<name>[\w-]{1,60})\s+path\s+(?P<path>/\S{0,200})")
-_HANDLE = re.compile(r"(?:handle|handle_path|route)\s+(?P<to>[@/]\S{0,200})\s*\{")
-_PROXY = re.compile(
+_MATCHER = compile_lazily(r"@(?P<name>[\w-]{1,60})\s+path\s+(?P<path>/\S{0,200})")
+_HANDLE = compile_lazily(r"(?:handle|handle_path|route)\s+(?P<to>[@/]\S{0,200})\s*\{")
+_PROXY = compile_lazily(
     r"reverse_proxy\s+(?:(?P<to>[@/*]\S{0,200})\s+)?(?P<scheme>\w{2,6}://)?"
     r"(?P<host>[a-z0-9][a-z0-9.-]{0,252}|\$\{[\w.:/-]{1,300}\})(?P<port>:\d{2,5})?(?=\s|$)"
 )

@@ -10,15 +10,16 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.documents import parse_document
 from incident_commander.evidence.placeholders import expand_placeholders, list_placeholder_variables, to_env_name
 
 _MAX_DEPTH, _MAX_ENTRIES = 40, 300
 _HINTS = ("route", "Route", "paths", "predicates", "endpoint")
 """Prefilter: every routing configuration contains one of these."""
-_NAME = re.compile(r"[A-Za-z][A-Za-z0-9_.@-]{0,62}")
-_PATH = re.compile(r"/[A-Za-z0-9_./*{}-]{0,200}")
-_URL = re.compile(r"(?:https?|lb|grpcs?|h2c|wss?)://[a-z0-9][a-z0-9.-]{0,252}(?::\d{2,5})?(?=$|[/?#])")
+_NAME = compile_lazily(r"[A-Za-z][A-Za-z0-9_.@-]{0,62}")
+_PATH = compile_lazily(r"/[A-Za-z0-9_./*{}-]{0,200}")
+_URL = compile_lazily(r"(?:https?|lb|grpcs?|h2c|wss?)://[a-z0-9][a-z0-9.-]{0,252}(?::\d{2,5})?(?=$|[/?#])")
 _MATCH_KEYS = ("prefix", "path", "path_separated_prefix", "regex")
 
 Route = tuple[str, list[str], str]
@@ -158,10 +159,10 @@ def _parse_generic_routes(config: Any) -> Iterator[Route]:
             yield _text(node, "name"), paths[:1], address
 
 
-_PATH_KEY = re.compile(
+_PATH_KEY = compile_lazily(
     r"^(?!metrics|health|downstream).*path|^(?:prefix|match|endpoint|uri|route|location|from)$", re.I
 )
-_HOST_AND_PORT = re.compile(r"[a-z][a-z0-9.-]{0,252}:\d{2,5}")
+_HOST_AND_PORT = compile_lazily(r"[a-z][a-z0-9.-]{0,252}:\d{2,5}")
 
 
 def _find_address(config: Any) -> str:
@@ -225,7 +226,7 @@ def _parse_url(text: str) -> str:
     )
 
 
-_WHOLE = re.compile(r"\$\{[^{}]{1,500}\}")
+_WHOLE = compile_lazily(r"\$\{[^{}]{1,500}\}")
 _PART = r"(?:[a-z0-9][a-z0-9.-]{0,252}|\$\{[\w.-]{1,100}(?::-?[a-z0-9][a-z0-9.-]{0,252})?\})"
-_TEMPLATED_URL = re.compile(rf"(?:https?|lb|grpcs?|h2c|wss?)://{_PART}(?::{_PART})?(?=$|[/?#])")
-_PLACEHOLDER = re.compile(r"\$\{([\w.-]{1,100})(:-?[^{}]{0,260})?\}")
+_TEMPLATED_URL = compile_lazily(rf"(?:https?|lb|grpcs?|h2c|wss?)://{_PART}(?::{_PART})?(?=$|[/?#])")
+_PLACEHOLDER = compile_lazily(r"\$\{([\w.-]{1,100})(:-?[^{}]{0,260})?\}")

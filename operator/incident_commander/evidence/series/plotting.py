@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from datetime import UTC, datetime
 
 import numpy as np
 from numpy.typing import NDArray
 
+from incident_commander.evidence._sparklines import BLOCKS as BLOCKS
+from incident_commander.evidence._sparklines import without_plot as without_plot
 from incident_commander.evidence.series.samples import Array, Points, to_arrays
 
-BLOCKS = "▁▂▃▄▅▆▇█"
 PLAIN = "_.-~=+*#"
 """ASCII equivalents of ``BLOCKS``, for terminals without Unicode."""
 _GAP = " "
@@ -47,14 +47,6 @@ def inline(points: Points, *, at: float | None = None, width: int = 24) -> str:
         return f"[{line}]" if line else ""
     column = int(_columns(np.array([at]), float(times[0]), float(times[-1]), width)[0])
     return f"[{line[:column]}|{line[column:]}]"
-
-
-def without_plot(text: str) -> str:
-    """Remove inline sparklines from a text, for views that draw a full plot."""
-    return _INLINE.sub("", text)
-
-
-_INLINE = re.compile(rf" ?\[[{BLOCKS}| ]+\]")
 
 
 def plot(

@@ -9,9 +9,6 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from math import isfinite
 
-import numpy as np
-
-from incident_commander.evidence.series import to_arrays
 from incident_commander.history.reports.document import Marker, Plot
 from incident_commander.history.reports.surroundings import Measured, ReportContext
 from incident_commander.ports import Series
@@ -87,7 +84,13 @@ def _get_start(context: ReportContext, series: Sequence[Series]) -> datetime:
 
 def _select_varying(series: Sequence[Series], min_variation: float) -> list[Series]:
     """Return the series with the largest range of values."""
-    ranges = [(float(np.ptp(values)), line) for line in series if len(values := to_arrays(line.points)[1]) > 1]
+    if not series:
+        return []
+    from incident_commander.evidence.series import to_arrays  # imports NumPy
+
+    ranges = [
+        (float(values.max() - values.min()), line) for line in series if len(values := to_arrays(line.points)[1]) > 1
+    ]
     ranges.sort(key=lambda pair: -pair[0])
     return [line for spread, line in ranges[:_MAX_SERIES] if spread > min_variation * abs(line.points[0][1])]
 

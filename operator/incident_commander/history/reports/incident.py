@@ -24,9 +24,9 @@ from incident_commander.api.outcomes import Tone
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
+from incident_commander.evidence._sparklines import without_plot
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.kube.authors import get_tool_name
-from incident_commander.evidence.series import without_plot
 from incident_commander.history._attempts import get_attempt_state
 from incident_commander.history._current import describe_correction, is_advice_refuted
 from incident_commander.history.audience import redact_for_audience

@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterator, Sequence
 
 from incident_commander.evidence.redaction.outbound import redact
-from incident_commander.evidence.series import plot as drawn
 from incident_commander.history.reports.document import Bars, Block, Diff, Document, Items, Line, Plot, Prose, Table
 from incident_commander.history.words.markdown import escape_markdown, format_code
 from incident_commander.history.words.text import to_printable
@@ -78,6 +77,8 @@ def _render_row(cells: Sequence[str], *, raw: bool = False) -> str:
 
 
 def _render_plot(plot: Plot) -> Iterator[str]:
+    from incident_commander.evidence.series import plot as drawn  # imports NumPy
+
     began = next((marker.at.timestamp() for marker in plot.markers if marker.name == "alert"), None)
     for name, series in plot.series:
         yield from [to_printable(name)] if len(plot.series) > 1 else []

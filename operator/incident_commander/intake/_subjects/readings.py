@@ -12,6 +12,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import lru_cache
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.api.incident import Alert
 from incident_commander.evidence.alert_expression import list_selectors
 from incident_commander.evidence.exporter_labels import find_exporter_labels
@@ -101,18 +102,22 @@ _FORMS = {
     for word in words.split()
 }
 """Forms by the last words of a label's name."""
-_UNRELATED_WORDS = re.compile(
+_UNRELATED_WORDS = compile_lazily(
     r"\b(source|src|client|caller|controller|runbook|dashboard|grafana|repo|alert|rule|team|owner|pagerduty|notify)\b"
 )
 """Labels about the caller, the reporting controller or the alert's routing."""
-_WORD = re.compile(r"[A-Z]?[a-z0-9]+|[A-Z][A-Z0-9]*")
+_WORD = compile_lazily(r"[A-Z]?[a-z0-9]+|[A-Z][A-Z0-9]*")
 _PLACEHOLDERS = frozenset({"", "unknown", "none", "-", "_", "*"})
-_PLATFORM = re.compile(r"state-metrics|kubelet|cadvisor|(node|windows|smartctl)[-_]exporter|node-problem-detector")
-_COLLECTOR = re.compile(r"\b(collector|otelcol|alloy|beyla|tempo|grafana-agent|pushgateway|statsd|telegraf|blackbox)\b")
-_RELAY = re.compile(r"exporter|probe|ingress|proxy|nginx|traefik|envoy|kong|apisix|caddy|skipper|burrow|minion|gateway")
-_CHECK = re.compile(r"probe|blackbox|uptime|synthetic|gatus|pinger|(?:http|health|url)[-_]?check|checker")
-_OWN_METRIC = re.compile(r"up$|(scrape|process|go|kube|container)_")
-_LITERAL_PATTERN = re.compile(r"\^?((?:[-\w/:@]|\\?\.(?![*+]))+)(\.[*+])?\$?")
+_PLATFORM = compile_lazily(r"state-metrics|kubelet|cadvisor|(node|windows|smartctl)[-_]exporter|node-problem-detector")
+_COLLECTOR = compile_lazily(
+    r"\b(collector|otelcol|alloy|beyla|tempo|grafana-agent|pushgateway|statsd|telegraf|blackbox)\b"
+)
+_RELAY = compile_lazily(
+    r"exporter|probe|ingress|proxy|nginx|traefik|envoy|kong|apisix|caddy|skipper|burrow|minion|gateway"
+)
+_CHECK = compile_lazily(r"probe|blackbox|uptime|synthetic|gatus|pinger|(?:http|health|url)[-_]?check|checker")
+_OWN_METRIC = compile_lazily(r"up$|(scrape|process|go|kube|container)_")
+_LITERAL_PATTERN = compile_lazily(r"\^?((?:[-\w/:@]|\\?\.(?![*+]))+)(\.[*+])?\$?")
 _MAX_VALUE_LENGTH, _MAX_READINGS = 512, 24
 
 

@@ -17,6 +17,7 @@ from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.symptoms.pod_refusals import Refusal, has_uncreated_pods, iter_refusals
 from incident_agents.diagnosis.workload import Workload
+from incident_commander._lazy import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -39,18 +40,24 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.REPLICA_SET,), events=True),
 )
 
-_ACCOUNT_NOT_FOUND = re.compile(r'service ?account "?(?P<name>[a-z0-9][-a-z0-9./]{0,252})"? not found', re.IGNORECASE)
-_POD_SECURITY = re.compile(r'violates PodSecurity "(?P<policy>[^"]{1,100})": (?P<what>[^\n]*)')
+_ACCOUNT_NOT_FOUND = compile_lazily(
+    r'service ?account "?(?P<name>[a-z0-9][-a-z0-9./]{0,252})"? not found', re.IGNORECASE
+)
+_POD_SECURITY = compile_lazily(r'violates PodSecurity "(?P<policy>[^"]{1,100})": (?P<what>[^\n]*)')
 _WEBHOOK = re.compile(r'(?:admission webhook|failed calling webhook) "(?P<name>[^"]{1,253})"(?P<what>[^\n]*)')
 _POLICY = re.compile(r"ValidatingAdmissionPolicy '(?P<name>[^']{1,253})'(?P<what>[^\n]*)")
-_LIMIT_RANGE = re.compile(r"(?:maximum|minimum) [a-z./-]+ usage per (?:Container|Pod|PersistentVolumeClaim) is [^\n]*")
-_TERMINATING = re.compile(r"because it is being terminated|namespace [^\n]{1,260} is being terminated")
-_HOST_ACCESS = re.compile(r"host namespaces|hostPath|hostPort|privileged \(")
+_LIMIT_RANGE = compile_lazily(
+    r"(?:maximum|minimum) [a-z./-]+ usage per (?:Container|Pod|PersistentVolumeClaim) is [^\n]*"
+)
+_TERMINATING = compile_lazily(r"because it is being terminated|namespace [^\n]{1,260} is being terminated")
+_HOST_ACCESS = compile_lazily(r"host namespaces|hostPath|hostPort|privileged \(")
 """Violations that only the privileged level allows, regardless of the securityContext:
 https://kubernetes.io/docs/concepts/security/pod-security-standards/
 """
-_SECURITY_CONTEXT = re.compile(r"unable to validate against any (?:security context constraint|pod security policy)")
-_CLASS_NOT_FOUND = re.compile(
+_SECURITY_CONTEXT = compile_lazily(
+    r"unable to validate against any (?:security context constraint|pod security policy)"
+)
+_CLASS_NOT_FOUND = compile_lazily(
     r'(?:RuntimeClass|PriorityClass) (?:with name )?"?(?P<name>[^"\s]{1,253})"? (?:was )?not found'
 )
 _REJECTED = estimate(Basis.REPORTED, "missing pods")

@@ -11,6 +11,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
+from incident_commander._lazy import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import Kind
@@ -27,12 +28,12 @@ QUESTION = Question(
 )
 
 _NAME = r"[a-z0-9]([-a-z0-9.]*[a-z0-9])?"
-_MISSING = re.compile(rf'\b(?P<kind>configmap|secret) "(?P<name>{_NAME})" not found', re.IGNORECASE)
-_KEY = re.compile(
+_MISSING = compile_lazily(rf'\b(?P<kind>configmap|secret) "(?P<name>{_NAME})" not found', re.IGNORECASE)
+_KEY = compile_lazily(
     rf"couldn't find key (?P<key>[-._a-zA-Z0-9]+) in (?P<kind>ConfigMap|Secret) (?:(?P<ns>{_NAME})/)?(?P<name>{_NAME})"
 )
-_MOUNTED_KEY = re.compile(r"references non-existent (?P<kind>config|secret) key: (?P<key>[-._a-zA-Z0-9]+)")
-_VOLUME = re.compile(r'for volume "(?P<volume>[^"]{1,63})"')
+_MOUNTED_KEY = compile_lazily(r"references non-existent (?P<kind>config|secret) key: (?P<key>[-._a-zA-Z0-9]+)")
+_VOLUME = compile_lazily(r'for volume "(?P<volume>[^"]{1,63})"')
 
 
 @dataclass(frozen=True, slots=True)

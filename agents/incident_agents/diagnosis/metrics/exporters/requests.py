@@ -22,16 +22,17 @@ from incident_agents.diagnosis.metrics.exporters.series import (
     sum_rates,
 )
 from incident_agents.diagnosis.metrics.measures import Measure, get_millisecond_factor
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence._requests.catalogue import FAMILIES, GRPC_FAILURE_NAMES, GRPC_FAILURE_NUMBERS, Status
 
-_REQUEST_METRIC = re.compile(r"http|rpc|request|response|_rq(?:_|$)|handling|latency", re.IGNORECASE)
-_EXCLUDED_METRIC = re.compile(
+_REQUEST_METRIC = compile_lazily(r"http|rpc|request|response|_rq(?:_|$)|handling|latency", re.IGNORECASE)
+_EXCLUDED_METRIC = compile_lazily(
     r"client|^(?:apiserver|etcd|kubelet|workqueue|rest_client|scheduler|scrape|prometheus|go|jvm|process|storage|cloud)_"
     r"|_(?:size|bytes)(?:_|$)|in_flight|active",
     re.IGNORECASE,
 )
-_PART = re.compile(r"_(?P<part>bucket|sum|count)$")
-_COUNTER = re.compile(
+_PART = compile_lazily(r"_(?P<part>bucket|sum|count)$")
+_COUNTER = compile_lazily(
     r"(?:requests?|handled|response|responses|_rq|_rq_xx|requests_received|calls)(?:_total)?$", re.IGNORECASE
 )
 _STATUSES = (

@@ -47,9 +47,10 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence.logs import lexicon
 from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.logs.sieve import Sieve
-from incident_commander.rules.loader import InvalidRule, Rule, load_file
+from incident_commander.rules.loader import InvalidRule, Rule, load_file, load_packaged_signatures
 
 ANY = "*"
+_FOLDER = Path(__file__).parent
 _MAX_NAME_LENGTH = 60
 _FULL_STOP = re.compile(r"(?<=\w)\.$")
 _GENERIC_CATALOGUES = ("migrations", "stores", "programs")
@@ -140,7 +141,7 @@ def _shorten_name(name: str) -> str:
 
 def read(path: Path) -> Iterable[KnownError]:
     """Yield the entries of a catalogue file in order."""
-    for rule in load_file(path):
+    for rule in load_packaged_signatures(path) if path.parent == _FOLDER else load_file(path):
         if isinstance(rule, InvalidRule):
             raise InvalidRule(f"{path}: {rule}")
         yield _build_error(rule, system=path.stem, **rule.hints)
@@ -159,7 +160,7 @@ def _get_priority(path: Path) -> tuple[int, str]:
     return (_GENERIC_CATALOGUES.index(path.stem) + 1 if path.stem in _GENERIC_CATALOGUES else 0, path.stem)
 
 
-ALL = tuple(error for path in sorted(Path(__file__).parent.glob("*.toml"), key=_get_priority) for error in read(path))
+ALL = tuple(error for path in sorted(_FOLDER.glob("*.toml"), key=_get_priority) for error in read(path))
 """All entries in priority order: the first match wins."""
 DISTINCTIVE_ERRORS = tuple(error for error in ALL if not error.everyday)
 ROUTINE_ERRORS = tuple(error for error in ALL if error.everyday)

@@ -8,20 +8,23 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from typing import Any
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.api.pattern import MAX_PATTERN_NAMES
 from incident_commander.evidence.redaction.redactor import Redactor
 
 _SHORT, _LONG = 256, 1024
 _REDACTOR = Redactor()
-_ALERT = re.compile(r"\b(?:[A-Z][a-z0-9]+|[A-Z]{2,}(?=[A-Z][a-z])){2,}[A-Z]*\b")
+_ALERT = compile_lazily(r"\b(?:[A-Z][a-z0-9]+|[A-Z]{2,}(?=[A-Z][a-z])){2,}[A-Z]*\b")
 """A Prometheus-style alert name such as ``KubePodCrashLooping``."""
-_TIME = re.compile(r"\b(\d{4})[-/.](\d\d)[-/.](\d\d)(?:[T ]+(\d\d:\d\d(?::\d\d)?)(?:\.\d+)? ?(Z|UTC|[+-]\d\d:?\d\d)?)?")
-_DOTTED = re.compile(r"(?<![\d.])(\d{1,2})\. ?(\d{1,2})\. ?(\d{4})\b")
+_TIME = compile_lazily(
+    r"\b(\d{4})[-/.](\d\d)[-/.](\d\d)(?:[T ]+(\d\d:\d\d(?::\d\d)?)(?:\.\d+)? ?(Z|UTC|[+-]\d\d:?\d\d)?)?"
+)
+_DOTTED = compile_lazily(r"(?<![\d.])(\d{1,2})\. ?(\d{1,2})\. ?(\d{4})\b")
 """Day, month, year. Dotted dates always start with the day."""
-_SLASHED = re.compile(r"(?<![\w/.-])(\d{1,2})([/-])(\d{1,2})\2(\d{4})(?![\d/])")
+_SLASHED = compile_lazily(r"(?<![\w/.-])(\d{1,2})([/-])(\d{1,2})\2(\d{4})(?![\d/])")
 """Either the day or the month comes first."""
 _MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
-_NAMED = re.compile(
+_NAMED = compile_lazily(
     rf"\b(?:(?P<day>\d{{1,2}})(?:st|nd|rd|th)? )?(?P<month>{'|'.join(_MONTHS)})[a-z]*\.?,? "
     r"(?:(?P<after>\d{1,2})(?:st|nd|rd|th)?,? )?(?P<year>\d{4})\b",
     re.IGNORECASE,

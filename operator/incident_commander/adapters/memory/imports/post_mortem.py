@@ -12,6 +12,7 @@ from typing import Any
 
 import yaml
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.adapters.memory.imports.entry import (
     Unusable,
     find_ambiguous_date,
@@ -28,21 +29,23 @@ from incident_commander.bundles.mixed import ObjectLoader
 
 WRITTEN, WRITTEN_BEFORE = "written-", "post-mortem-"
 """The current UID prefix, and the legacy prefix of UIDs derived from title and date."""
-_FRONT = re.compile(r"\A\s*---[ \t]*\n(.*?)\n(?:---|\.\.\.)[ \t]*(?:\n|\Z)", re.DOTALL)
-_HEADING = re.compile(r"^(?:#{1,6}[ \t]+(?P<marked>.+?)[ \t]*#*|(?P<lined>\S.*)\n(?:=+|-{3,}))[ \t]*$", re.MULTILINE)
-_LABEL = re.compile(
+_FRONT = compile_lazily(r"\A\s*---[ \t]*\n(.*?)\n(?:---|\.\.\.)[ \t]*(?:\n|\Z)", re.DOTALL)
+_HEADING = compile_lazily(
+    r"^(?:#{1,6}[ \t]+(?P<marked>.+?)[ \t]*#*|(?P<lined>\S.*)\n(?:=+|-{3,}))[ \t]*$", re.MULTILINE
+)
+_LABEL = compile_lazily(
     r"^[ \t]*(?:[-*|][ \t]+)?[*_]*(?P<name>[A-Za-z][A-Za-z ]{1,30}?)[*_]*[ \t]*[:|][*_]*[ \t]*(?P<value>\S.*)$",
     re.MULTILINE,
 )
 """``**Date:** 2026-11-30``, also in a list or a table."""
-_BOLD = re.compile(
+_BOLD = compile_lazily(
     r"^[ \t]*(?:[-*][ \t]+)?(\*\*|__)(?P<name>[A-Za-z][A-Za-z ]{1,30}?):?\1[ \t]*:?[ \t]*"
     r"(?P<value>\S(?:.|\n(?!\s*\n|#|\*\*|__))*)",
     re.MULTILINE,
 )
 """``**Resolution**: ...`` in the place of a heading, up to an empty line: https://sre.google/sre-book/example-postmortem/"""
-_FENCED = re.compile(r"^(```|~~~).*?^\1", re.MULTILINE | re.DOTALL)
-_LINK = re.compile(r"https?://[^\s<>\")\]]+")
+_FENCED = compile_lazily(r"^(```|~~~).*?^\1", re.MULTILINE | re.DOTALL)
+_LINK = compile_lazily(r"https?://[^\s<>\")\]]+")
 
 _FAILED = re.compile(r"(did|does)( not|n.t) (help|work)|without (success|effect)|failed (attempts|fix)", re.IGNORECASE)
 _HELPED = re.compile(
@@ -50,7 +53,7 @@ _HELPED = re.compile(
 )
 _CAUSE = re.compile(r"cause|trigger|contributing|why (did )?(it|this) happen", re.IGNORECASE)
 _SUMMARY = re.compile(r"summary|overview|what happened|description|impact|abstract", re.IGNORECASE)
-_GENERIC_TITLE = re.compile(
+_GENERIC_TITLE = compile_lazily(
     r"(the |an? )?(incident )?(post-? ?mortem|report|review|retrospective|rca|root cause analysis)\W*", re.IGNORECASE
 )
 """A generic title such as "Postmortem", often left over from a template."""
@@ -60,13 +63,13 @@ _FOLLOW_UP = re.compile(
     re.IGNORECASE,
 )
 """Headings of sections that describe neither the incident nor its fix."""
-_SECTION_WORDS = re.compile(
+_SECTION_WORDS = compile_lazily(
     rf"(?:{'|'.join(words.pattern for words in (_FAILED, _HELPED, _CAUSE, _SUMMARY, _FOLLOW_UP))})\w*|"
     r"\b(?:the|and|what|that|how|we|it|was|root|incident|date|executive|customer|immediate|temporary|final|"
     r"factors|steps|things|attempts|tried|learned)\b",
     re.IGNORECASE,
 )
-_OTHER_DATE = re.compile(
+_OTHER_DATE = compile_lazily(
     r"\b(?:due(?! to)|deadline|eta|last (?:updated|edited|modified)|(?:updated|reviewed|published)(?=\W*:| on))\b.*",
     re.IGNORECASE,
 )
@@ -235,7 +238,7 @@ def _strip_markdown(text: str) -> str:
     return " ".join(_MARKS.sub(lambda match: match["code"] or "", text).split())
 
 
-_MARKS = re.compile(
+_MARKS = compile_lazily(
     r"(?P<ticks>`+)(?P<code>[^`]+)(?P=ticks)|[*`]{1,3}(?=\S)|(?<=\S)[*`]{1,3}|(?<!\w)_{1,3}(?=\S)|(?<=\S)_{1,3}(?!\w)|"
     r"^[ \t]*[->|]+[ \t]*(?:\[[ x]\])?",
     re.MULTILINE,
