@@ -9,6 +9,7 @@ import threading
 import time
 import urllib.parse
 from collections.abc import Iterable
+from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import TracebackType
 from typing import Self
@@ -32,6 +33,10 @@ class StubPrometheus:
         class Handler(BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"  # connections stay open, as with a real one
             disable_nagle_algorithm = True  # else a body waits until its headers are acknowledged
+
+            def handle(self) -> None:
+                with suppress(ConnectionError):  # the client timed out or exited
+                    super().handle()
 
             def do_GET(self) -> None:
                 parts = urllib.parse.urlsplit(self.path)
