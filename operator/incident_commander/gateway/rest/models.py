@@ -28,7 +28,7 @@ ReportFormat = Literal["html", "markdown", "pdf", "json"]
 class Input(View):
     """Client input. Unknown fields are rejected, so that a misspelt one is not silently ignored."""
 
-    model_config = ConfigDict(extra="forbid")
+    model_config = ConfigDict(extra="forbid", defer_build=False)  # FastAPI warns about deferred request bodies
 
 
 class ProblemDetails(View):

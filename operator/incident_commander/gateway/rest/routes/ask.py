@@ -20,7 +20,7 @@ from incident_commander.views.base import View
 router = APIRouter(tags=["Incidents"])
 
 
-class AskBody(View):
+class AskBody(View, defer_build=False):  # FastAPI warns about deferred request bodies
     """A question about an Incident."""
 
     question: QuestionText
