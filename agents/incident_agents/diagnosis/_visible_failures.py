@@ -123,7 +123,7 @@ def _iter_unrecovered_errors(case: Case, findings: Sequence[Finding]) -> Iterato
 def _is_shared_state(workload: Workload, quotes: Sequence[Citation]) -> bool:
     """Return True if a finding cites several running replicas for a state, rather than for a failed attempt."""
     states = (c for c in quotes if not _may_be_transient(c.value))
-    cited_pods = {c.ref.rpartition("/")[0] for c in states if not c.ref.endswith(":previous")}
+    cited_pods = {c.source.object_ref for c in states if c.source.container and not c.source.is_previous}
     return len(cited_pods.intersection(map(reference, workload.ready))) > 1
 
 

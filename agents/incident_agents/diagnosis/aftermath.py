@@ -72,10 +72,10 @@ def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime)
     after.case.close()
     errors = find_ongoing_errors(evidence, incident, after.diagnosis.hypotheses, now)
     hypotheses = [*filter(None, (masked, next_failure, pending_edit, errors)), *after.diagnosis.hypotheses][:8]
-    gaps = after.diagnosis.gaps
+    update: dict[str, object] = {"hypotheses": hypotheses, "after": verification.check_id}
     if any(_has_unread_logs(evidence, ref) for ref in (plan.object, incident.spec.target_ref)):
-        gaps = [LOGS_UNREAD, *gaps][:16]
-    return after.diagnosis.model_copy(update={"hypotheses": hypotheses, "gaps": gaps, "after": verification.check_id})
+        update |= {"logs_unread": True, "gaps": [LOGS_UNREAD, *after.diagnosis.gaps][:16]}
+    return after.diagnosis.model_copy(update=update)
 
 
 def _has_unread_logs(evidence: Evidence, ref: TargetRef | None) -> bool:

@@ -16,7 +16,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Decision, Diagnosis, Hypothesis, RuleMatch
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.ports.freshness import require_fresh_reads
-from incident_commander.verification.cause import LOGS_UNREAD, is_cause_check_requested
+from incident_commander.verification.cause import is_cause_check_requested
 
 _MIN_CONFIDENCE_CHANGE = 5
 """A smaller change in confidence is not worth a status write, which wakes every agent."""
@@ -90,7 +90,7 @@ class DiagnosisAgent:
         async with self._source.collect_after_change(case.incident) as evidence:
             diagnosis = diagnose_after_change(evidence, case.incident, case.now)
         has_time = (case.incident.status.deadline or case.now) - case.now > _PUBLISH_MARGIN
-        if diagnosis is not None and LOGS_UNREAD in diagnosis.gaps and has_time:
+        if diagnosis is not None and diagnosis.logs_unread and has_time:
             return None
         return diagnosis and redact_diagnosis(case, evidence, diagnosis)
 

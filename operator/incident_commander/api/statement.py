@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from typing import Annotated, Literal
+from typing import Annotated, Literal, NamedTuple
 
 from pydantic import ConfigDict, Field
 
@@ -25,6 +25,21 @@ class CitationKind(enum.StrEnum):
     LOG = "Log"
     ALERT = "Alert"
     NOTE = "Note"
+
+
+class CitedSource(NamedTuple):
+    """The object or container log that a citation refers to. A part that does not apply is empty."""
+
+    kind: str = ""
+    namespace: str = ""
+    name: str = ""
+    container: str = ""
+    is_previous: bool = False
+
+    @property
+    def object_ref(self) -> str:
+        """The object's ``Kind/namespace/name``, or ``Kind/name`` if it is cluster-scoped."""
+        return "/".join(filter(None, (self.kind, self.namespace, self.name)))
 
 
 class Citation(Model):
@@ -51,6 +66,15 @@ class Citation(Model):
     """The observed field value, measurement with unit, or log line."""
     resource_version: ShortText | None = None
     """resourceVersion at which the object was read."""
+
+    @property
+    def source(self) -> CitedSource:
+        """The parts of ``ref``. A metric, an alert or a note has none."""
+        if self.kind not in (CitationKind.OBJECT, CitationKind.EVENT, CitationKind.LOG):
+            return CitedSource()
+        kind, *parts = self.ref.split("/")
+        namespace, name, log, *_ = ("", *parts, "") if len(parts) == 1 else (*parts, "", "", "")
+        return CitedSource(kind, namespace, name, log.removesuffix(":previous"), log.endswith(":previous"))
 
 
 MIN_CONFIDENCE = 60
@@ -152,6 +176,8 @@ class Diagnosis(Model):
     """True if every firing alert has a lasting, harmless explanation and needs no page. Otherwise omitted."""
     after: ShortText | None = None
     """ID of the attempt whose effect, or of the new symptoms whose cause, this follow-up diagnosis checks."""
+    logs_unread: bool | None = None
+    """True if a follow-up diagnosis could not search the workload's logs for errors. Otherwise omitted."""
     rule_matches: Annotated[list[RuleMatch], Field(max_length=MAX_RULE_MATCHES)] | None = None
     """Advice from the namespace's DiagnosisRules. It is only displayed."""
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from incident_commander.api.statement import RejectedPlan
+from incident_commander.api.statement import Diagnosis, RejectedPlan
 
 ATTEMPTS_FAILED = "attempts failed or were undone"
 """Marks an automatic trip in the breaker ConfigMap's reason. The names of the Incidents follow it."""
@@ -18,6 +18,13 @@ NO_PROMETHEUS = "no Prometheus is configured"
 COMMAND_SEPARATOR = ": kubectl "
 """Separates advice from its command in signed facts, which hold only text."""
 
+# Parts of ``Plan.approval_reason``. A new field would change the digest that earlier versions compute.
+MUTABLE_IMAGE = "which has no digest"
+DATA_ON_VOLUME = "the data on its volume"
+DELETES_LOCAL_DATA = "deletes emptyDir data"
+MIN_HEALTHY_SETTING = "spec.limits.minHealthyPercent"
+
+_LOGS_UNREAD = "the workload's logs could not be read after the fix; check the kubelet and the pods/log permission"
 _REJECTED_PLAN = re.compile(r"([a-z0-9.-]{1,253}): ([A-Z]\w{1,255}) \((.*?)(?:\); (?=[a-z0-9.-]+: [A-Z]\w+ \()|\)?$)")
 
 
@@ -48,3 +55,8 @@ def parse_reverter(message: str) -> str:
 def strip_incident_names(breaker_reason: str) -> str:
     """Remove the names of the failed Incidents from the reason for an automatic breaker trip."""
     return "".join(breaker_reason.partition(ATTEMPTS_FAILED)[:2])
+
+
+def has_unread_logs_gap(diagnosis: Diagnosis) -> bool:
+    """Return True if a diagnosis without the field ``logsUnread`` reports unread logs in its gaps."""
+    return _LOGS_UNREAD in diagnosis.gaps

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from incident_commander.actions.ownership import OwnershipKind, find_declared_owner
+from incident_commander.api.stored_text import DATA_ON_VOLUME, DELETES_LOCAL_DATA, MIN_HEALTHY_SETTING, MUTABLE_IMAGE
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.ports import Object
@@ -55,10 +56,10 @@ _ADVICE = {
     "GitOpsProposal": "for Argo CD or Flux, set the policy's spec.gitOps to PullRequest or Mitigate (docs/gitops.md)",
 }
 _APPROVAL_REASONS = {
-    "which has no digest": ("MutableImage", "pin a digest, or a version tag with imagePullPolicy: IfNotPresent"),
-    "the data on its volume": ("DataOnVolume", "no setting skips this approval"),
-    "deletes emptyDir data": ("LocalData", "if the data is disposable, set spec.limits.deleteEmptyDirData"),
-    "spec.limits.minHealthyPercent": ("BelowHealthyFloor", "add replicas, or use a rolling update with surge pods"),
+    MUTABLE_IMAGE: ("MutableImage", "pin a digest, or a version tag with imagePullPolicy: IfNotPresent"),
+    DATA_ON_VOLUME: ("DataOnVolume", "no setting skips this approval"),
+    DELETES_LOCAL_DATA: ("LocalData", "if the data is disposable, set spec.limits.deleteEmptyDirData"),
+    MIN_HEALTHY_SETTING: ("BelowHealthyFloor", "add replicas, or use a rolling update with surge pods"),
 }
 """A plan stores its approval reasons only as text, which its digest covers."""
 

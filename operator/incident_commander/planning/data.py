@@ -10,6 +10,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
+from incident_commander.api.stored_text import DELETES_LOCAL_DATA
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube.revisions import ends_with_restart, list_revisions
@@ -63,7 +64,7 @@ def explain_data_loss(plan: Plan, policy: RemediationPolicy | None) -> str | Non
     """Return why the plan needs approval if it discards data that is not known to be replicated, or None."""
     if plan.blast_radius is None or not plan.blast_radius.local_data or get_bounds(policy).delete_empty_dir_data:
         return None
-    return "replacing the pods deletes emptyDir data that other replicas may not have"
+    return f"replacing the pods {DELETES_LOCAL_DATA} that other replicas may not have"
 
 
 def require_no_data_loss(impact: StepImpact, policy: RemediationPolicy | None) -> None:

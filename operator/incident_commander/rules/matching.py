@@ -76,7 +76,7 @@ class Messages:
         refs |= {
             reference(p) for ref in refs & self._objects.keys() for p in list_pods(self._objects[ref], evidence.objects)
         }
-        refs |= {"/".join(c.ref.split("/")[:3]) for h in diagnosis.hypotheses for c in h.evidence}
+        refs |= {c.source.object_ref for h in diagnosis.hypotheses for c in h.evidence}
 
         def is_relevant(ref: str) -> bool:
             return evidence.target is None or ref in refs

@@ -12,6 +12,7 @@ from incident_commander.api.incident import Check, CheckResult, Verification
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Diagnosis, Hypothesis
+from incident_commander.api.stored_text import has_unread_logs_gap
 
 CAUSE_GONE = "CauseGone"
 SERVICE_RESTORED = "ServiceRestored"
@@ -55,7 +56,8 @@ def cause_check(plan: Plan, seen: Diagnosis | None, min_confidence: int) -> Chec
 def check_service_restored(before: Sequence[Hypothesis], after: Diagnosis) -> Check:
     """Fail if pods keep logging new errors, or if a likely cause from before the fix is diagnosed again.
 
-    Severe CPU throttling fails too: pods that could not run before the fix did not show it.
+    Severe CPU throttling fails too: pods that could not run before the fix did not show it. The other performance
+    causes are rises above a baseline, which is the outage here, so the recovery itself could match them.
 
     A hypothesis that quotes logs may rest on routine noise, so only the search for ongoing errors decides on those.
     """
@@ -74,7 +76,7 @@ def check_service_restored(before: Sequence[Hypothesis], after: Diagnosis) -> Ch
         ):
             message = ". ".join(filter(None, (hypothesis.summary, hypothesis.facts.get("remedy"))))
             return Check(name=SERVICE_RESTORED, result=CheckResult.FAIL, message=message[:1024])
-    if LOGS_UNREAD in after.gaps:
+    if after.logs_unread or has_unread_logs_gap(after):
         return Check(name=SERVICE_RESTORED, result=CheckResult.INCONCLUSIVE, message=LOGS_UNREAD)
     return Check(name=SERVICE_RESTORED, result=CheckResult.PASS, message="no new errors or other cause found")
 

@@ -33,7 +33,7 @@ def build_feedback_view(incident: Incident, *, can_rate: bool = True) -> Feedbac
         return view
     # A rule applies only to its own namespace.
     cited = [c for hypothesis in status.hypotheses for c in hypothesis.evidence]
-    local = redact_for_audience([c for c in cited if c.ref.split("/")[1:2] == [meta.namespace]], incident)
+    local = redact_for_audience([c for c in cited if c.source.namespace == meta.namespace], incident)
     rule = draft_rule(meta.namespace or "", local, feedback.real_cause)
     command = f"kubectl incident bundle {meta.name} -n {meta.namespace}"
     return view.model_copy(update={"draft_rule": rule, "bundle_command": command})

@@ -522,3 +522,12 @@ def test_a_probe_that_failed_once_is_not_blamed_for_a_container_that_ends_at_onc
     failed = "Liveness probe failed: HTTP probe failed with statuscode: 404"
     made.more.append(event(orders, "Unhealthy", failed, container="orders", age=200))
     assert made.diagnose().hypotheses[0].cause is Cause.CRASH_LOOP
+
+
+def test_a_rollout_that_changed_only_the_probe_keeps_the_advice_about_the_listening_port(monkeypatch):
+    monkeypatch.setattr("incident_agents.diagnosis.analysers.running.probe_failures.listening_ports", lambda *_: {8080})
+    moved = HTTP | {"httpGet": {"path": "/healthz", "port": 9090}}
+    failing = not_ready("dial tcp 10.244.1.17:9090: connect: connection refused", moved, before=HTTP)
+    top = diagnose(failing, incident(), NOW).hypotheses[0]
+    assert "changed only the probe" in top.summary
+    assert top.facts["lasting"].startswith("Use port 8080 instead of 9090")

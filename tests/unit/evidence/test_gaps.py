@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
-from incident_commander.evidence.collect.gaps import Gaps, shorten_gap
+import copy
+
+import pytest
+
+from incident_commander.evidence.collect.gaps import Gap, Gaps, shorten_gap
 
 
 def test_of_a_gap_with_many_names_the_first_are_shown_where_room_is_short() -> None:
@@ -18,3 +22,23 @@ def test_a_gap_without_names_is_shown_as_it_is() -> None:
     said = "a, b, c, d, e, f, g, h, i, j, k, l, m, n"
     assert shorten_gap(said) == said
     assert shorten_gap("pods: 2 are not well-formed objects") == "pods: 2 are not well-formed objects"
+
+
+def test_a_shortened_gap_counts_all_of_its_sources():
+    gaps = Gaps()
+    for n in range(150):
+        gaps.add("timed out", f"pod-{n}")
+    assert shorten_gap(gaps.format_messages(1)[0]).endswith("pod-11 and 138 more: timed out")
+
+
+def test_a_name_does_not_make_a_gap_a_permission_error():
+    gaps = Gaps()
+    gaps.add("timed out", "pods in forbidden-words")
+    gaps.add("no access", "events", is_forbidden=True)
+    assert [Gap.of(gap).is_forbidden for gap in copy.deepcopy(gaps.format_messages(2))] == [False, True]
+
+
+@pytest.mark.parametrize("prefix", ["", "when it was captured: "])
+def test_a_stored_gap_keeps_its_text_and_regains_its_fields(prefix):
+    gap = Gap.of(text := f"{prefix}pods, events: Forbidden: no")
+    assert (gap, gap.sources, gap.reason, gap.is_forbidden) == (text, ("pods", "events"), "Forbidden: no", True)

@@ -39,3 +39,18 @@ def test_severe_throttling_that_a_crash_hid_is_not_a_recovery(name: str, confide
         cause=Cause.CPU_THROTTLED, object=other, confidence=confidence, summary="slow", evidence=evidence
     )
     assert check_service_restored([crash], Diagnosis(hypotheses=[throttled])).result == result
+
+
+@pytest.mark.parametrize("cause", [Cause.CPU_SATURATED, Cause.TRAFFIC_SURGE])
+def test_load_that_returns_after_an_outage_is_a_recovery(cause):
+    crash = Hypothesis(cause=Cause.CRASH_AFTER_ROLLOUT, confidence=90, summary="exits")
+    rise = Hypothesis(cause=cause, confidence=90, summary="rose", evidence=[Citation(kind="Metric", ref="load")])
+    assert check_service_restored([crash], Diagnosis(hypotheses=[rise])).result == "Pass"
+
+
+STORED_GAP = "the workload's logs could not be read after the fix; check the kubelet and the pods/log permission"
+
+
+@pytest.mark.parametrize("body", [{"logsUnread": True}, {"gaps": [STORED_GAP]}])
+def test_unread_logs_are_inconclusive_in_current_and_stored_statements(body):
+    assert check_service_restored([], Diagnosis(hypotheses=[], **body)).result == "Inconclusive"

@@ -48,7 +48,7 @@ def add_possible_causes(case: Case, finding: Finding) -> Finding:
 
 def _build_exec_command(case: Case, quote: Citation, default_container: str) -> str:
     """Return the start of a command that runs in the cited container, or in a copy if it has exited."""
-    _, namespace, name, container, *_ = *quote.ref.removesuffix(":previous").split("/"), default_container, "", ""
+    namespace, name, container = quote.source.namespace, quote.source.name, quote.source.container or default_container
     pod = case.find(kinds.POD, namespace, name)
     status = pods.container(pod, container) if pod else None
     if status is None or name == UNNAMED:

@@ -108,11 +108,10 @@ def _describe_near_match(hypothesis: Hypothesis) -> dict[str, str]:
     """Return the ``facts.near`` value: the cited object whose labels almost match the Service selector."""
     for citation in hypothesis.evidence:
         if citation.path.endswith("metadata.labels"):
-            kind, name = citation.ref.split("/")[0], citation.ref.split("/")[-1]
             try:
                 pairs = sorted(json.loads(citation.value).items())
             except (ValueError, AttributeError):
                 continue
             labels = ",".join(f"{key}={value}" for key, value in pairs if key != "pod-template-hash")
-            return {"facts.near": f"{kind} {name} has {labels}"}
+            return {"facts.near": f"{citation.source.kind} {citation.source.name} has {labels}"}
     return {}

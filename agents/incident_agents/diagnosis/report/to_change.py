@@ -181,7 +181,7 @@ def _list_cited_lines(case: Case, cause: Hypothesis) -> list[tuple[Object, str, 
     """Return the pod, text and container inputs for each log line cited from the cause's workload."""
     lines, workload = [], case.by_ref.get(str(cause.object))
     for citation in (item for item in cause.evidence if item.kind is CitationKind.LOG):
-        pod_ref, _, name = citation.ref.removesuffix(":previous").rpartition("/")
+        pod_ref, name = citation.source.object_ref, citation.source.container
         pod = next((pod for pod in workload.pods if reference(pod) == pod_ref), None) if workload is not None else None
         container = pods.container(pod, name) if pod is not None else None
         if pod is not None and container is not None:

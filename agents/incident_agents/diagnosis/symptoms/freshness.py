@@ -50,7 +50,7 @@ def check_still_true(case: Case, finding: Finding, _: Sequence[Finding]) -> Outc
     is_blocked = any(w.kind != "Job" and has_uncreated_pods(w) for w in workloads)
     if cited and not is_blocked and all(cites_resolved_event(case, citation) for citation in cited):
         return False, "the operation has since succeeded or stopped failing"
-    sources = {"/".join(citation.ref.split("/")[:3]) for citation in finding.evidence}
+    sources = {citation.source.object_ref for citation in finding.evidence}
     if sources and sources <= find_deleted(case) and finding.cause is not Cause.TARGET_GONE:
         return False, "the API server reports that the object no longer exists"
     if _has_error_ended(case, finding):

@@ -83,7 +83,7 @@ def check_symptom(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Ou
     is_route = subject.startswith("Ingress/") or (
         finding.cause is Cause.GATEWAY_MISROUTED and subject not in case.by_ref
     )
-    is_service = not lines and any(citation.ref.startswith("Service/") for citation in finding.evidence)
+    is_service = not lines and any(citation.source.kind == "Service" for citation in finding.evidence)
     if (is_route or is_service) and finding.confidence >= CONFIDENCE_THRESHOLD:
         return True, f"{subject} cannot serve requests as configured; check the fields cited in the evidence"
     return _check_unlinked(case, finding, lines, rivals)

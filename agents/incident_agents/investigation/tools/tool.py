@@ -15,6 +15,7 @@ from incident_commander.api.investigation import ToolStatus
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import Model
 from incident_commander.errors import Forbidden, IncidentCommanderError
+from incident_commander.evidence.collect.gaps import Gap
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.redaction.outbound import map_text
 
@@ -99,12 +100,13 @@ def select_gaps(scope: Scope, *subjects: str) -> list[str]:
 
 def list_unread(scope: Scope, *wanted: Kind) -> list[str]:
     """Return a gap for each kind that was not collected completely."""
-    evidence, gaps = scope.case.evidence, []
+    evidence = scope.case.evidence
+    gaps: list[str] = []
     for kind in wanted:
         if not evidence.was_collected(kind) or kind.resource in evidence.partial:
             # An evidence gap lists every request that failed for the same reason.
-            reasons = [gap.partition(": ")[2] or gap for gap in select_gaps(scope, kind.resource)]
-            gaps += [f"{kind.resource}: {reason}" for reason in reasons or ["not collected"]]
+            causes = [*map(Gap.of, select_gaps(scope, kind.resource))] or [Gap("not collected")]
+            gaps += [Gap(gap.reason, [kind.resource], is_forbidden=gap.is_forbidden) for gap in causes]
     return gaps
 
 
@@ -127,7 +129,7 @@ def _bound(scope: Scope, result: Rows[Row]) -> tuple[ToolStatus, str, list[Row]]
         gaps.insert(0, f"showing {len(rows)} of {len(result.rows)} rows; narrow the request for the others")
     if result.rows or not gaps:
         status = ToolStatus.TRUNCATED if gaps else ToolStatus.OK if rows else ToolStatus.EMPTY
-    elif any("forbidden" in gap.lower() for gap in gaps):
+    elif any(Gap.of(gap).is_forbidden for gap in gaps):
         status = ToolStatus.FORBIDDEN
     else:
         status = ToolStatus.TRUNCATED if result.is_sample else ToolStatus.FAILED

@@ -20,7 +20,7 @@ from incident_commander.cli.diagnose.sections import Line, format_hypothesis, fo
 from incident_commander.cli.diagnose.words import VERDICTS, format_consequences
 from incident_commander.cli.render.text import format_datetime, styled, to_printable
 from incident_commander.evidence.changes import Change
-from incident_commander.evidence.collect.gaps import CAPTURE_PREFIX, format_names, shorten_gap
+from incident_commander.evidence.collect.gaps import Gap, format_names, shorten_gap
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.structured import truncate_middle
 from incident_commander.history.words.advice import format_advice
@@ -180,7 +180,7 @@ def _render_other_causes(report: Report) -> Iterator[RenderableType]:
 
 def _render_footer(report: Report) -> Iterator[RenderableType]:
     """Yield the hint about ``-o wide`` and any missing evidence that could change the result."""
-    gaps = [gap for gap in report.gaps if not gap.endswith(NOT_PASTED)]
+    gaps = [gap for gap in report.gaps if Gap.of(gap).reason != NOT_PASTED]
     if len(gaps) < len(report.gaps) and report.verdict in (Verdict.INCONCLUSIVE, Verdict.UNKNOWN):
         yield Text.assemble(("Next: " if report.lead is None else "Then: ", "bold yellow"), _PASTE_MORE_HINT)
     if report.verdict is Verdict.INCONCLUSIVE:
@@ -191,7 +191,7 @@ def _render_footer(report: Report) -> Iterator[RenderableType]:
         yield Text("-o wide shows details.", style="dim")
         return
     missing = dict.fromkeys(source.split(".", 1)[0] for check in report.undecided for source in check.missing)
-    reasons = dict(entry for gap in report.gaps for entry in _parse_gap(gap))
+    reasons = {source.split(".", 1)[0]: gap.reason for gap in map(Gap.of, report.gaps) for source in gap.sources}
     by_reason: dict[str, list[str]] = {}
     for source in missing:
         by_reason.setdefault(reasons.get(source, ""), []).append(source)
@@ -206,9 +206,3 @@ def _render_footer(report: Report) -> Iterator[RenderableType]:
     passed = [check.name for root in report.roots[:1] for check in root.cause.checks or () if check.passed]
     tally = f" Passed {len(passed)} of 4 checks." if passed else ""
     yield styled(f"-o wide shows details.{tally}{caveat}", "dim")
-
-
-def _parse_gap(gap: str) -> Iterator[tuple[str, str]]:
-    """Split a missing-evidence message (``NAME, NAME: REASON``) into pairs of short name and reason."""
-    names, colon, reason = gap.removeprefix(CAPTURE_PREFIX).partition(": ")
-    yield from ((name.split(".", 1)[0], reason) for name in names.split(", ") if colon)

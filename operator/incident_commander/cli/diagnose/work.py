@@ -37,7 +37,7 @@ from incident_commander.cli.work.progress import show_progress
 from incident_commander.cli.work.session import CommandContext, create_console, fail
 from incident_commander.cli.work.targets import parse_target
 from incident_commander.errors import BundleError, ClusterError, IncidentCommanderError
-from incident_commander.evidence.collect.gaps import NOT_IN_BUNDLE
+from incident_commander.evidence.collect.gaps import NOT_IN_BUNDLE, Gap
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import ON_DEMAND_LIMITS
 from incident_commander.evidence.evidence import Evidence, build_target_ref
@@ -64,7 +64,9 @@ def diagnose_bundle(
     evidence = read_evidence(bundle, target=target, namespace=namespace)
     evidence = replace(evidence, alerts=evidence.alerts or tuple(alerts))
     if bundle.implied is not None:
-        gaps = [gap.replace(NOT_IN_BUNDLE, NOT_PASTED) for gap in evidence.gaps]
+        gaps = [
+            Gap(NOT_PASTED, gap.sources) if gap.reason == NOT_IN_BUNDLE else gap for gap in map(Gap.of, evidence.gaps)
+        ]
         evidence = replace(evidence, gaps=gaps, pasted=True)
     if rules and bundle.namespaces == {bundle.assumed_namespace}:
         rules = [replace(compiled, rule=replace(compiled.rule, namespace=None)) for compiled in rules]
@@ -182,7 +184,7 @@ async def diagnose_live(
     subject, workup = await gather_and_diagnose(ctx, target, addresses, rules=rules)
     code = _print_report(subject, workup, form)
     evidence = workup.case.evidence
-    forbidden = not evidence.was_collected(kinds.POD) and any("Forbidden" in gap for gap in evidence.gaps)
+    forbidden = not evidence.was_collected(kinds.POD) and any(Gap.of(gap).is_forbidden for gap in evidence.gaps)
     return ExitCode.FORBIDDEN if code is ExitCode.NO and forbidden else code
 
 

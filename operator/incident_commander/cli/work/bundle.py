@@ -25,6 +25,7 @@ from incident_commander.cli.work.progress import show_progress
 from incident_commander.cli.work.session import CommandContext, create_console
 from incident_commander.errors import BundleError
 from incident_commander.evidence.citing import cite_log
+from incident_commander.evidence.collect.gaps import Gap
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import CAPTURE_LIMITS, RECORDED
 from incident_commander.evidence.evidence import Log
@@ -61,7 +62,9 @@ async def write(
     with show_progress(create_console(stderr=True), f"querying {addresses.describe_sources()}, then writing {path}"):
         record = await _capture(ctx, namespaces, target, incident, addresses)
         refusal = (
-            next((gap for gap in record.gaps if "Forbidden" in gap), "") if kinds.POD not in record.objects else ""
+            next((gap for gap in record.gaps if Gap.of(gap).is_forbidden), "")
+            if kinds.POD not in record.objects
+            else ""
         )
         if refusal and not any(objects for kind, objects in record.objects.items() if kind != kinds.INCIDENT):
             advice = "request read access to the namespace, or use another --context; nothing was written"

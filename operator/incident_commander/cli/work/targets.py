@@ -46,6 +46,6 @@ def parse_target(
         advice = f"did you mean {suggestions[0]}{slash}{name}? {advice}"
     elif not slash:
         advice = f"write KIND/NAME, for example deployment/{kind_name}; {advice}"
-    if "deployment/" not in advice:
+    if (suggestions or slash) and not (slash and suggestions == ["deployment"]):
         advice += "; as in deployment/web"
     raise CommandError(operation, f"{kind_name!r} is not a supported target kind", advice, ExitCode.USAGE)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Self
 
 from incident_commander.evidence.lines import clean_line
 
@@ -13,31 +14,64 @@ _MAX_NAMES, _MAX_SHORT_NAMES = 100, 12
 """Names listed in a full and in a shortened gap message."""
 
 
+class Gap(str):
+    """A message about missing evidence. Logic reads its fields; statements and bundles store only the text."""
+
+    __slots__ = ("is_forbidden", "prefix", "reason", "sources")
+
+    reason: str
+    sources: tuple[str, ...]
+    prefix: str
+    is_forbidden: bool
+
+    def __new__(cls, reason: str, sources: Sequence[str] = (), *, prefix: str = "", is_forbidden: bool = False) -> Self:
+        """Render the text and attach the fields."""
+        gap = super().__new__(cls, prefix + _format_gap(sources, reason, _MAX_NAMES))
+        gap.reason, gap.sources, gap.prefix, gap.is_forbidden = reason, tuple(sources), prefix, is_forbidden
+        return gap
+
+    @classmethod
+    def of(cls, text: str) -> Gap:
+        """Return a Gap unchanged, or restore the fields of one that exists only as text, as in a bundle."""
+        if isinstance(text, Gap):
+            return text
+        prefix = CAPTURE_PREFIX if text.startswith(CAPTURE_PREFIX) else ""
+        names, colon, reason = text.removeprefix(prefix).partition(": ")
+        sources, reason = (names.split(", "), reason) if colon else ([], names)
+        return cls(reason, sources, prefix=prefix, is_forbidden="forbidden" in text.lower())
+
+
 class Gaps:
     """Missing evidence grouped by reason, in order of first occurrence."""
 
     def __init__(self) -> None:
         self._by_reason: dict[str, list[str]] = {}
+        self._forbidden: set[str] = set()
 
-    def add(self, reason: str, source: str = "") -> None:
+    def add(self, reason: str, source: str = "", *, is_forbidden: bool = False) -> None:
         """Record that the evidence source ``source`` is missing, and ``reason``.
 
         Omit ``source`` if ``reason`` names it.
         """
-        self._by_reason.setdefault(clean_line(reason)[:400], []).append(clean_line(source)[:200])
+        reason, source = clean_line(reason)[:400], clean_line(source)[:200]
+        self._by_reason.setdefault(reason, []).extend([source] if source else [])
+        if is_forbidden:
+            self._forbidden.add(reason)
 
     def format_messages(self, limit: int) -> list[str]:
         """Return up to ``limit`` messages about missing evidence, followed by the number omitted."""
-        messages = [_format_gap(sources, reason) for reason, sources in self._by_reason.items()]
+        messages = [
+            Gap(reason, sources, is_forbidden=reason in self._forbidden) if sources else reason
+            for reason, sources in self._by_reason.items()
+        ]
         shown = messages[:limit]
         if len(messages) > len(shown):
             shown.append(f"and {len(messages) - len(shown)} more gaps")
         return shown
 
 
-def _format_gap(sources: Sequence[str], reason: str) -> str:
-    names = [name for name in sources if name]
-    return f"{format_names(names, _MAX_NAMES)}: {reason}" if names else reason
+def _format_gap(sources: Sequence[str], reason: str, max_names: int) -> str:
+    return f"{format_names(sources, max_names)}: {reason}" if sources else reason
 
 
 def format_names(names: Sequence[str], limit: int) -> str:
@@ -48,5 +82,5 @@ def format_names(names: Sequence[str], limit: int) -> str:
 
 def shorten_gap(gap: str) -> str:
     """Shorten the list of names in a message about missing evidence."""
-    sources, colon, reason = gap.partition(": ")
-    return f"{format_names(sources.split(', '), _MAX_SHORT_NAMES)}{colon}{reason}" if colon else gap
+    typed = Gap.of(gap)
+    return typed.prefix + _format_gap(typed.sources, typed.reason, _MAX_SHORT_NAMES)

@@ -62,11 +62,12 @@ class RequestBudget:
                 self.late = True
                 self._gaps.add(f"no response within {self._limits.seconds:g} s", source)
             except Forbidden as error:
-                self._gaps.add(_format_forbidden(error), source)
+                self._gaps.add(_format_forbidden(error), source, is_forbidden=True)
             except ClusterError as error:
                 self._gaps.add(_format_error(error), source)
             except (LogsUnavailable, MetricsUnavailable, TracesUnavailable) as error:
-                self._gaps.add(str(error), source)
+                # These errors have no status code, but quote the server's response.
+                self._gaps.add(str(error), source, is_forbidden="forbidden" in str(error).lower())
             return None
 
     def seconds_left(self) -> float:

@@ -33,8 +33,8 @@ def confine_to_namespaces(diagnosis: Diagnosis, namespaces: Collection[str | Non
 
 def _is_foreign(citation: Citation, namespaces: Collection[str | None]) -> bool:
     """Return True if a citation quotes logs, Events or configuration from outside these and shared namespaces."""
-    parts = citation.ref.split("/")
-    if len(parts) < 3 or parts[1] in namespaces or parts[1] in SHARED_NAMESPACES:
+    namespace = citation.source.namespace
+    if not namespace or namespace in namespaces or namespace in SHARED_NAMESPACES:
         return False
     if citation.kind is CitationKind.OBJECT:
         content = (".env", ".args", ".command", ".annotations", ".terminated.message")

@@ -10,6 +10,7 @@ from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.policy import RemediationPolicy
+from incident_commander.api.stored_text import MIN_HEALTHY_SETTING
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.planning.policy import get_bounds
@@ -47,7 +48,7 @@ def find_floor_shortfall(
         return None
     return Shortfall(
         f"{step.action} may leave {disruption.remaining} of {disruption.desired} pods of {step.target} ready; "
-        f"the policy requires {floor} ({percent} %, spec.limits.minHealthyPercent)",
+        f"the policy requires {floor} ({percent} %, {MIN_HEALTHY_SETTING})",
         disruption.remaining,
         disruption.retry_at,
     )

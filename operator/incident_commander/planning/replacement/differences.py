@@ -8,6 +8,7 @@ from incident_commander.actions import rollouts
 from incident_commander.actions.action import Situation
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Step
+from incident_commander.api.stored_text import DATA_ON_VOLUME, MUTABLE_IMAGE
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.image_tags import has_floating_tag, has_mutable_image
@@ -65,7 +66,7 @@ def _find_recoveries(plan: Plan, step: Step, situation: Situation) -> Iterator[s
         return
     with_volumes = filter(has_claims, list_replaced_pods(step, situation))
     if starting := next((pod for pod in with_volumes if is_still_starting(pod, plan.issued_at)), None):
-        yield f"{reference(starting)} is still starting and may be recovering the data on its volume"
+        yield f"{reference(starting)} is still starting and may be recovering {DATA_ON_VOLUME}"
 
 
 def _find_mutable_images(step: Step, situation: Situation, working: Sequence[Object]) -> Iterator[str]:
@@ -79,7 +80,7 @@ def _find_mutable_images(step: Step, situation: Situation, working: Sequence[Obj
     for container in future:
         is_restored = all(other.get("image") != container.get("image") for other in current)
         if (working and has_mutable_image(container)) or (is_restored and has_floating_tag(container)):
-            yield f"a new pod may pull a different build of {container.get('image')}, which has no digest"
+            yield f"a new pod may pull a different build of {container.get('image')}, {MUTABLE_IMAGE}"
 
 
 def _find_staged_template(situation: Situation) -> Iterator[str]:

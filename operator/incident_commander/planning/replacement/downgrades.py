@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Situation
 from incident_commander.api.plan import Step
+from incident_commander.api.stored_text import DATA_ON_VOLUME
 from incident_commander.evidence.kube.revisions import (
     list_skipped_upgrades,
     list_upgraded_containers,
@@ -27,7 +28,7 @@ def explain_downgrade(step: Step, situation: Situation) -> str | None:
     started |= {name for name in upgraded if not history.is_unused or history.has_started(name) is not False}
     if started & list_claim_writers(situation.target):
         return (
-            f"the new image of {step.target} may have upgraded the data on its volume; "
+            f"the new image of {step.target} may have upgraded {DATA_ON_VOLUME}; "
             "check that the previous version can read it"
         )
     if skipped:

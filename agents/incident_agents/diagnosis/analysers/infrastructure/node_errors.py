@@ -44,7 +44,6 @@ from incident_commander.ports import Object
 _MAX_LINE_AGE = timedelta(days=1)
 """Kernel logs reach back to boot and use the node's local time, so the cut-off is generous."""
 _OUT_OF_MEMORY = "NodeOutOfMemory"
-_SUMMARY_PREFIX = "node {node} "
 _PROBLEM_CONDITIONS = re.compile(
     r"KernelDeadlock|ReadonlyFilesystem|CorruptDockerOverlay2|DockerHung|CPULockup|XfsShutdown|"
     r"Frequent(?:Kubelet|Docker|Containerd)Restart|FrequentUnregisterNetDevice"
@@ -77,12 +76,9 @@ def find_node_errors(case: Case) -> Iterator[Finding]:
         *from_metrics,
     )
     errors = group_by(occurrences, lambda item: (fields.name(item.node), item.error.name)).values()
-    findings = (
-        _build_finding(case, group[0].node, group[0].error, [item.citation for item in group]) for group in errors
-    )
-    yield from _attribute_to_daemon_sets(
-        occurrences, [*map(_merge_findings, group_by(findings, lambda finding: finding.key).values())], case
-    )
+    by_cause = group_by(errors, lambda group: (fields.name(group[0].node), group[0].error.cause or Cause.NODE_FAULTY))
+    findings = [_merge_errors(case, groups) for groups in by_cause.values()]
+    yield from _attribute_to_daemon_sets(occurrences, findings, case)
     for node in nodes.values():
         yield from _check_conditions(case, node)
     if not case.evidence.list_objects(kinds.NODE) and not any(_scan_notes(case, nodes)):
@@ -123,13 +119,17 @@ def _attribute_to_daemon_sets(
     yield from findings
 
 
-def _merge_findings(findings: list[Finding]) -> Finding:
-    """Merge the two most confident findings, such as a disk failure and the resulting file system error."""
-    first, *others = sorted(findings, key=lambda finding: -finding.confidence)
-    for other in others[:1]:
-        detail = other.summary.removeprefix(_SUMMARY_PREFIX.format(node=other.object.name if other.object else ""))
-        return replace(first, summary=f"{first.summary}; it also {detail}", evidence=(*first.evidence, *other.evidence))
-    return first
+def _merge_errors(case: Case, groups: list[list[_Occurrence]]) -> Finding:
+    """Report the two most confident errors together, such as a disk failure and the resulting file system error."""
+
+    def build(group: list[_Occurrence], subject: str = "") -> Finding:
+        return _build_finding(case, group[0].node, group[0].error, [item.citation for item in group], subject)
+
+    if len(groups) == 1:
+        return build(groups[0])
+    ranked = sorted(groups, key=lambda group: -build(group).confidence)
+    first, second = build(ranked[0]), build(ranked[1], "it also")
+    return replace(first, summary=f"{first.summary}; {second.summary}", evidence=(*first.evidence, *second.evidence))
 
 
 def _check_container_exits(case: Case, nodes: Mapping[str, Object]) -> Iterator[Finding]:
@@ -157,7 +157,7 @@ def _quote_first(citations: Mapping[tuple[str, str], Citation]) -> str:
     return extract_message(next(iter(citations.values())).value, _MAX_QUOTE_LENGTH)
 
 
-def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Citation]) -> Finding:
+def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Citation], subject: str = "") -> Finding:
     """Build the finding for a known kernel, kubelet or runtime error on a node."""
     name, cause = fields.name(node), error.cause or Cause.NODE_FAULTY
     workloads = [case.by_ref[ref] for ref in sorted(workloads_by_node(case).get(reference(node), ()))]
@@ -184,7 +184,7 @@ def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Cita
         confidence=estimate(Basis.OBSERVED, "node component", has_impact)
         if has_impact
         else estimate(Basis.INTERPRETED, alternatives=1, impact=len(cited) > 1),
-        summary=_SUMMARY_PREFIX.format(node=name) + detail,
+        summary=f"{subject or f'node {name}'} {detail}",
         evidence=list(dict.fromkeys(cited[-4:])),
         facts={fact: value for fact, value in facts.items() if value and fact in KNOWN[cause]},
         affected=find_affected_refs(case, node) | affected,

@@ -65,7 +65,7 @@ def find_dangling_references(case: Case) -> Iterator[Finding]:
                 if existing and not _exists(case, namespace, entry, name):
                     yield _report_missing(case, obj, entry, path, name, existing)
                 elif entry.option and namespace != fields.namespace(obj) and _is_cross_namespace_disabled(case, entry):
-                    yield _report_cross_namespace(case, obj, entry, path, f"{entry.to} {name} of namespace {namespace}")
+                    yield _report_cross_namespace(case, obj, entry, path, namespace, name)
 
 
 def _list_referrers(case: Case, entry: Reference) -> Iterator[Object]:
@@ -134,9 +134,11 @@ def _has_logged_warning(case: Case, namespace: str, name: str) -> bool:
     return any(namespace in r.line and get_severity(r.line) >= Level.WARN for r in line_groups)
 
 
-def _report_cross_namespace(case: Case, obj: Object, entry: Reference, path: str, description: str) -> Finding:
+def _report_cross_namespace(
+    case: Case, obj: Object, entry: Reference, path: str, namespace: str, referenced_name: str
+) -> Finding:
     """Report a reference to another namespace that the controller does not allow."""
-    kind, name, referenced_name = entry.kind, fields.name(obj), description.split()[1]
+    kind, name, description = entry.kind, fields.name(obj), f"{entry.to} {referenced_name} of namespace {namespace}"
     return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         obj,

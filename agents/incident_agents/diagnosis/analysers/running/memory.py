@@ -92,7 +92,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             yield _build_node_oom_finding(usage)
             continue
         for verdict in _classify_oom_kill(usage) if usage.killed else _classify_near_limit(usage):
-            finding = _add_explanation(case, usage, _build_finding(usage, verdict, peak))
+            finding = _add_explanation(case, usage, verdict, _build_finding(usage, verdict, peak))
             likely_cache = (
                 verdict.description == _NEAR_LIMIT_SUMMARY
                 and not case.is_unhealthy(usage.pod)
@@ -275,6 +275,26 @@ def _describe_limit(limit: int | None) -> str:
     return f"limit of {format_memory(limit)}" if limit is not None else "limit not known"
 
 
+def _get_limit_annotation(usage: _MemoryUsage) -> str:
+    name = usage.container.name
+    return get_annotation(name, "limits.memory") if not usage.workload.template_of(name) else ""
+
+
+def _is_injected(usage: _MemoryUsage) -> bool:
+    return usage.workload.is_injected(usage.container.name) or bool(_get_limit_annotation(usage))
+
+
+def _format_summary(usage: _MemoryUsage, verdict: _Verdict, limit_origin: str = "") -> str:
+    name = usage.container.name
+    limit = ", ".join(filter(None, (_describe_limit(usage.limit), limit_origin)))
+    parts = usage.workload.changed(name) if usage.workload.recent_rollout else []
+    tail = f"; the newest revision changed its {describe_parts(parts)}" if parts else ""
+    if _is_injected(usage):
+        tail = f"; it is not in the template of {usage.workload.ref}: its limit is set where it is injected"
+        tail = tail if usage.workload.is_injected(name) else ""
+    return f"container {name} {verdict.description} ({limit}){tail}"
+
+
 def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding:
     """Build the finding for a memory verdict, with usage evidence and a suggested limit."""
     name = usage.container.name
@@ -287,8 +307,7 @@ def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding
     if usage.cite is not None and usage.peak is not None:
         growth_rate = f", {_format_mib(verdict.trend.per_hour)}/h" if verdict.trend is not None else ""
         evidence.append(usage.cite(f"peak {_format_mib(usage.peak)}{growth_rate} ({name}) {inline(usage.points)}"))
-    limit_annotation = get_annotation(name, "limits.memory") if not usage.workload.template_of(name) else ""
-    injected = usage.workload.is_injected(name) or bool(limit_annotation)
+    limit_annotation, injected = _get_limit_annotation(usage), _is_injected(usage)
     facts = {
         "memoryLimit": format_memory(usage.limit) if usage.limit is not None else "",
         "suggestedMemoryLimit": "" if injected else suggested_limit(usage.limit, peak),
@@ -296,12 +315,7 @@ def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding
     }
     if verdict.cause is Cause.MEMORY_LEAK and verdict.trend is not None:
         facts["growthPerHour"] = format_memory(_round_up_to_mib(Decimal(verdict.trend.per_hour)))
-    limit = _describe_limit(usage.limit)
-    parts = usage.workload.changed(name) if usage.workload.recent_rollout else []
-    tail = f"; the newest revision changed its {describe_parts(parts)}" if parts else ""
     if injected:
-        tail = f"; it is not in the template of {usage.workload.ref}: its limit is set where it is injected"
-        tail = tail if usage.workload.is_injected(name) else ""
         hint = f": annotation {limit_annotation} in the pod template" if limit_annotation else ""
         facts["remedy"] = f"Raise the memory limit of {name} where it is injected{hint}."
         facts["avoid"] = f"a higher limit in {usage.workload.ref}: its template does not have that container"
@@ -311,13 +325,13 @@ def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding
         [usage.pod],
         name,
         confidence=estimate(verdict.confidence, timing=changed and verdict.cause is Cause.MEMORY_LIMIT_TOO_LOW),
-        summary=f"container {name} {verdict.description} ({limit}){tail}",
+        summary=_format_summary(usage, verdict),
         evidence=evidence,
         facts=facts,
     )
 
 
-def _add_explanation(case: Case, usage: _MemoryUsage, finding: Finding) -> Finding:
+def _add_explanation(case: Case, usage: _MemoryUsage, verdict: _Verdict, finding: Finding) -> Finding:
     """Add the source of the limit and the memory consumer to the finding."""
     if not usage.killed or usage.limit is None:
         return finding
@@ -327,10 +341,7 @@ def _add_explanation(case: Case, usage: _MemoryUsage, finding: Finding) -> Findi
     if consumer is None and set_by is None:
         return finding
     facts = _merge_advice(finding, consumer, set_by)
-    summary = finding.summary
-    if set_by is not None:
-        limit = _describe_limit(usage.limit)
-        summary = summary.replace(limit, f"{limit}, {set_by.description}", 1)
+    summary = _format_summary(usage, verdict, set_by.description if set_by is not None else "")
     if consumer is not None:
         summary = f"{summary}; {consumer.description}"
     cited = (*(consumer.citations if consumer is not None else ()), *(set_by.citations if set_by is not None else ()))

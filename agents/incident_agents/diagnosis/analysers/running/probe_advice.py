@@ -2,50 +2,51 @@
 
 from __future__ import annotations
 
-import re
+from dataclasses import dataclass
 from typing import Any
 
-from incident_agents.diagnosis.analysers.running.probe_redirects import REDIRECTED, TO_HTTPS
+from incident_agents.diagnosis.analysers.running.probe_redirects import Redirect
 from incident_agents.diagnosis.symptoms.probe_details import FailingProbe, get_handler, get_probe_type
 from incident_commander.evidence.kube import fields
 
-# Parts of the probe summaries that select a correction.
-LISTENS_ON = "but the application listens on"
-DECLARED_PORTS = "the container and its Service use"
-HTTPS_TO_PLAIN_PORT = "sends HTTPS to a port that serves plain HTTP"
-HTTP_TO_TLS_PORT = "sends plain HTTP to a TLS port and gets HTTP 400"
 
-_LISTENING_PORT_PATTERN = re.compile(rf"{re.escape(LISTENS_ON)} (\d+)$")
-_DECLARED_PORTS_PATTERN = re.compile(rf"\({re.escape(DECLARED_PORTS)} ([\d, ]+)\)")
+@dataclass(frozen=True, slots=True)
+class Endpoint:
+    """The known differences between the application's endpoint and the one that its probe expects."""
+
+    listening_port: int | None = None
+    declared_ports: tuple[int, ...] = ()
+    scheme: str = ""
+    redirect: Redirect | None = None
 
 
-def advise_on_probe(failing: FailingProbe, problem: str, summary: str) -> str:
-    """Return advice for the ``problem`` fact and the summary clause ``summary``. Empty if the probe is correct."""
+def suggest_probe_fix(failing: FailingProbe, problem: str, endpoint: Endpoint) -> str:
+    """Return advice for the ``problem`` fact. Empty if the probe is correct."""
     name = failing.container.name
     probe_label, probed_port = f"the {failing.probe} probe of container {name}", port_text(failing.spec)
-    if problem == "Port" and (port := _LISTENING_PORT_PATTERN.search(summary)) is not None:
+    if problem == "Port" and (port := endpoint.listening_port) is not None:
         return (
-            f"Use port {port[1]} instead of {probed_port} in the {failing.probe} probe, containerPort and the "
+            f"Use port {port} instead of {probed_port} in the {failing.probe} probe, containerPort and the "
             f"Service's targetPort, or configure container {name} to listen on {probed_port} again."
         )
-    if problem == "Port" and (port := _DECLARED_PORTS_PATTERN.search(summary)) is not None:
-        return f"Point {probe_label} at port {port[1]} instead of {probed_port}."
+    if problem == "Port" and (ports := ", ".join(map(str, endpoint.declared_ports))):
+        return f"Point {probe_label} at port {ports} instead of {probed_port}."
     if problem == "Timing" and failing.timeout_only:
         return f"Raise timeoutSeconds of {probe_label} (now {failing.timeout}), or make the health check faster."
     if problem == "Timing":
         return (
             f"Give the container more time to start: add a startupProbe, or raise initialDelaySeconds of {probe_label}."
         )
-    if REDIRECTED in summary:
+    if endpoint.redirect is not None:
         path = fields.text(get_handler(failing.spec), "path")[:60] or "/"
         alternative = (
-            "send X-Forwarded-Proto: https (httpGet.httpHeaders)" if TO_HTTPS in summary else "use a path without one"
+            "send X-Forwarded-Proto: https (httpGet.httpHeaders)"
+            if endpoint.redirect.is_to_https
+            else "use a path without one"
         )
         return f"Exempt {path} from the application's redirect, or make {probe_label} {alternative}."
-    if problem == "Protocol" and HTTPS_TO_PLAIN_PORT in summary:
-        return f"Set scheme: HTTP in httpGet of {probe_label}."
-    if problem == "Protocol" and HTTP_TO_TLS_PORT in summary:
-        return f"Set scheme: HTTPS in httpGet of {probe_label}."
+    if problem == "Protocol" and endpoint.scheme:
+        return f"Set scheme: {endpoint.scheme} in httpGet of {probe_label}."
     if problem == "Protocol":
         return f"Change {probe_label} to the protocol that port {probed_port} serves: httpGet, grpc or tcpSocket."
     if problem == "Path" and get_probe_type(failing.spec) == "httpGet":

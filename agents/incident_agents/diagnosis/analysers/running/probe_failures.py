@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from incident_agents.diagnosis.analysers.running.failed_checks import (
     FailedCheck,
     find_failed_check,
 )
 from incident_agents.diagnosis.analysers.running.probe_advice import (
-    DECLARED_PORTS,
-    HTTP_TO_TLS_PORT,
-    HTTPS_TO_PLAIN_PORT,
-    LISTENS_ON,
+    Endpoint,
 )
-from incident_agents.diagnosis.analysers.running.probe_redirects import describe_redirect
+from incident_agents.diagnosis.analysers.running.probe_redirects import find_probe_redirect
 from incident_agents.diagnosis.analysers.running.slow_starts import (
     SlowStart,
 )
@@ -78,6 +75,7 @@ class ProbeVerdict:
     check: FailedCheck | None = None
     quote: str = ""
     """The status reported by the health endpoint."""
+    endpoint: Endpoint = field(default_factory=Endpoint)
 
 
 def classify_failure(case: Case, failing: FailingProbe) -> ProbeVerdict:
@@ -86,13 +84,16 @@ def classify_failure(case: Case, failing: FailingProbe) -> ProbeVerdict:
     if failing.event is None:
         verdict = _classify_connection_failure(case, failing)
         return replace(verdict, confidence=estimate(verdict.confidence, gaps=1 if verdict.problem else 2))
-    if redirect := describe_redirect(case, failing):
-        return ProbeVerdict(estimate(Basis.REPORTED), redirect, "Path")
+    if redirect := find_probe_redirect(case, failing):
+        return ProbeVerdict(
+            estimate(Basis.REPORTED), redirect.description, "Path", endpoint=Endpoint(redirect=redirect)
+        )
     status = HTTP_STATUS.search(message)
     if status is not None:
         return _classify_http_status(case, failing, int(status["code"]))
     if _NO_TLS.search(message):
-        return ProbeVerdict(estimate(Basis.REPORTED), HTTPS_TO_PLAIN_PORT, "Protocol")
+        description = "sends HTTPS to a port that serves plain HTTP"
+        return ProbeVerdict(estimate(Basis.REPORTED), description, "Protocol", endpoint=Endpoint(scheme="HTTP"))
     if _SCHEME.search(message):
         return ProbeVerdict(
             estimate(Basis.OBSERVED, "pod spec"), "uses a different protocol from the application", "Protocol"
@@ -125,7 +126,8 @@ def _classify_http_status(case: Case, failing: FailingProbe, code: int) -> Probe
             _AUTHENTICATION_ADVICE if code in (401, 403) else "",
         )
     if code == 400 and targets_tls_port(case, failing):
-        return ProbeVerdict(estimate(Basis.REPORTED), HTTP_TO_TLS_PORT, "Protocol")
+        description = "sends plain HTTP to a TLS port and gets HTTP 400"
+        return ProbeVerdict(estimate(Basis.REPORTED), description, "Protocol", endpoint=Endpoint(scheme="HTTPS"))
     if code == 400 and (host := _host_header(failing)):
         description = f"gets HTTP 400, probably because the application rejects the host {host}"
         return ProbeVerdict(
@@ -215,11 +217,16 @@ def _classify_connection_failure(case: Case, failing: FailingProbe) -> ProbeVerd
     if port is not None and open_ports and port not in open_ports:
         port_list = ", ".join(str(n) for n in sorted(open_ports)[:3])
         confidence = estimate(Basis.REPORTED) if port not in known else estimate(Basis.OBSERVED)
-        return ProbeVerdict(confidence, f"checks port {port}, {LISTENS_ON} {port_list}", "Port")
+        description = f"checks port {port}, but the application listens on {port_list}"
+        endpoint = Endpoint(listening_port=min(open_ports) if len(open_ports) == 1 else None)
+        return ProbeVerdict(confidence, description, "Port", endpoint=endpoint)
     if port is not None and known and port not in known:
-        port_list = ", ".join(str(n) for n in sorted(known)[:3])
-        description = f"checks port {port}, which is not declared anywhere ({DECLARED_PORTS} {port_list})"
-        return ProbeVerdict(estimate(Basis.OBSERVED, "pod spec"), description, "Port")
+        endpoint = Endpoint(declared_ports=tuple(sorted(known)[:3]))
+        port_list = ", ".join(map(str, endpoint.declared_ports))
+        description = (
+            f"checks port {port}, which is not declared anywhere (the container and its Service use {port_list})"
+        )
+        return ProbeVerdict(estimate(Basis.OBSERVED, "pod spec"), description, "Port", endpoint=endpoint)
     if port in open_ports and _has_ip_family_mismatch(case, failing, port):
         description = f"connects over IPv6, but the application listens on port {port} over IPv4 only (0.0.0.0)"
         return ProbeVerdict(

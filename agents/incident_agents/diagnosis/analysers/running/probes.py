@@ -16,8 +16,8 @@ from incident_agents.diagnosis.analysers.running.failed_checks import (
     find_unreachable_host,
 )
 from incident_agents.diagnosis.analysers.running.probe_advice import (
-    advise_on_probe,
     port_text,
+    suggest_probe_fix,
 )
 from incident_agents.diagnosis.analysers.running.probe_failures import HTTP_STATUS, ProbeVerdict, classify_failure
 from incident_agents.diagnosis.analysers.running.slow_starts import (
@@ -187,7 +187,7 @@ def _build_finding(case: Case, group: list[FailingProbe], verdict: ProbeVerdict)
     failing = group[0]
     workload, pod, container = failing.workload, failing.pod, failing.container
     verdict = _adjust_for_probe_change(case, failing, verdict, [f.pod for f in group])
-    probe_fix = advise_on_probe(failing, verdict.problem, verdict.description) if verdict.check is None else ""
+    probe_fix = suggest_probe_fix(failing, verdict.problem, verdict.endpoint) if verdict.check is None else ""
     path = f"{failing.container.spec_path}.{failing.probe}Probe"
     evidence = [citing.cite_event(e) for e in (failing.event, *failing.kills[:1]) if e is not None]
     evidence += [citing.cite_object(pod, path), citing.cite_object(pod, f"{container.path}.ready")]
@@ -321,4 +321,6 @@ def _adjust_for_probe_change(
     known = resolve_port(failing.container.spec, get_handler(failing.spec).get("port")) in known_ports(case, failing)
     problem = verdict.problem or classify_probe_change(before, failing.spec, known=known)
     description = f"{verdict.description}; the newest revision changed only the probe"
-    return ProbeVerdict(estimate(Basis.REPORTED, verdict.problem, timing=True), description, problem)
+    return ProbeVerdict(
+        estimate(Basis.REPORTED, verdict.problem, timing=True), description, problem, endpoint=verdict.endpoint
+    )
