@@ -24,6 +24,7 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.api.role import LOG_READERS, Role
 from incident_commander.api.runbook import Runbook
+from incident_commander.evidence.collect._retention import DEFAULT_RETENTION, Retention
 from incident_commander.evidence.collect.scope import FULL, VOTER_SCOPE
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, Traces
 from incident_commander.ports.log_store import LogStore
@@ -37,6 +38,38 @@ STATEMENT_PHASES = {
     Role.COMMUNICATION: CommunicationAgent.speaks_in,
     Role.VERIFICATION: VerificationAgent.speaks_in | ResolutionAgent.speaks_in,
 }
+
+
+def build_evidence_source(
+    role: Role,
+    cluster: Cluster,
+    metrics: Metrics | None,
+    clock: Clock,
+    *,
+    operator_namespace: str = OPERATOR_NAMESPACE,
+    disabled_actions: Collection[ActionName] = (),
+    history: ChangeHistory | None = None,
+    traces: Traces | None = None,
+    log_store: LogStore | None = None,
+    retention: Retention | None = DEFAULT_RETENTION,
+) -> EvidenceSource:
+    """Build the source of all evidence that a role may read. With a ``retention`` of None, it always reads all."""
+    is_diagnosis = role is Role.DIAGNOSIS
+    scope = FULL if is_diagnosis else replace(VOTER_SCOPE, logs=role in LOG_READERS)
+    if ActionName.REVERT_CHANGE not in disabled_actions:
+        scope = replace(scope, kinds=tuple(dict.fromkeys((*scope.kinds, CONFIG_MAP))))
+    return EvidenceSource(
+        cluster,
+        metrics,
+        clock,
+        operator_namespace=operator_namespace,
+        full_scope=replace(scope, retention=retention or DEFAULT_RETENTION),
+        parts=retention is not None,
+        history=history,
+        changes=is_diagnosis,
+        traces=traces,
+        log_store=log_store,
+    )
 
 
 def build_agent(
@@ -60,19 +93,14 @@ def build_agent(
     Prometheus, and ``history`` is None without a change journal.
     """
     history = SerialHistory(history) if history is not None else None
-    is_diagnosis = role is Role.DIAGNOSIS
-    full_scope = FULL if is_diagnosis else replace(VOTER_SCOPE, logs=role in LOG_READERS)
-    if ActionName.REVERT_CHANGE not in disabled_actions:
-        full_scope = replace(full_scope, kinds=tuple(dict.fromkeys((*full_scope.kinds, CONFIG_MAP))))
-    evidence = source or EvidenceSource(
+    evidence = source or build_evidence_source(
+        role,
         cluster,
         metrics,
         clock,
         operator_namespace=operator_namespace,
-        full_scope=full_scope,
-        parts=True,
+        disabled_actions=disabled_actions,
         history=history,
-        changes=is_diagnosis,
         traces=traces,
         log_store=log_store,
     )

@@ -107,6 +107,8 @@ class EvidenceSource:
         self._pacer = Pacer(clock)
         self._slots = asyncio.Semaphore(_MAX_FULL_COLLECTIONS)
         self._outages: dict[str, tuple[datetime, datetime]] = {}
+        self.was_narrowed = False
+        """Whether the latest collection omitted unrelated objects. Health polls do not change it."""
 
     def has_read_logs(self, evidence: Evidence) -> bool:
         """Return True if evidence from ``diagnosis`` or ``certain`` lacks no log that could affect the result."""
@@ -160,7 +162,10 @@ class EvidenceSource:
         ):
             return None
         kinds = tuple(kind for kind in self._full_scope.kinds if kind in needed_kinds)
-        snapshot = await self._get_snapshot(incident, Scope(kinds, logs=False, metrics=False, narrow_if=is_degraded))
+        # Without logs and metrics, a healthy workload shows no fault and offers nothing to compare.
+        retention = replace(self._full_scope.retention, peers=0, dependencies=0)
+        scope = Scope(kinds, logs=False, metrics=False, narrow_if=is_degraded, retention=retention)
+        snapshot = await self._get_snapshot(incident, scope)
         key = (cause, incident.metadata.generation)
         if key not in snapshot.confirmed:
             snapshot.confirmed[key] = confirm_cause(snapshot.evidence, incident, self._clock.now(), cause)
@@ -233,6 +238,7 @@ class EvidenceSource:
                 with self._pacer.track_collection():
                     evidence = await self._gather(incident, scope, self._history if changes else None)
                 self._raise_if_retryable(evidence)
+                self.was_narrowed = self.was_narrowed if scope.target_only else bool(evidence.omitted_hosts)
                 collected = scope if evidence.omitted_hosts else replace(scope, narrow_if=None)
                 snapshot = _Snapshot(collected, evidence, changes, stamp)
                 # A vote that was slow to collect its evidence must not collect it again.

@@ -135,6 +135,7 @@ class Registry:
         """How often each image reference was overwritten. Only ``imagePullPolicy: Always`` gets the later builds."""
         self.fallback: Program | None = None
         """If set, unknown repositories contain this application under every tag except ``UNPUBLISHED_TAG``."""
+        self.is_down = False
 
     def publish(self, image: Image) -> None:
         """Add or replace an image repository."""
@@ -149,7 +150,7 @@ class Registry:
         if image is None and self.fallback is not None and tag != UNPUBLISHED_TAG:
             image = Image(repository, frozenset({tag}), self.fallback)
         prefix = f'failed to pull and unpack image "{reference}": failed to resolve reference "{reference}": '
-        if image is not None and image.unreachable:
+        if self.is_down or (image is not None and image.unreachable):
             host = repository.split("/", 1)[0]
             text = f'failed to do request: Head "https://{host}/v2/": dial tcp: lookup {host}: i/o timeout'
             return PullFailure("Unknown", prefix + text)

@@ -14,7 +14,9 @@ from types import MappingProxyType
 from typing import Any
 
 from incident_agents.agent import Agent as Voter
-from incident_agents.assembly import STATEMENT_PHASES, build_agent
+from incident_agents.assembly import STATEMENT_PHASES, build_agent, build_evidence_source
+from incident_agents.evidence_source import EvidenceSource
+from incident_agents.history import SerialHistory
 from incident_agents.runner import AgentIdentity, AgentRunner
 from incident_commander.adapters.kubernetes.recent import COORDINATOR_CACHED_KINDS
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
@@ -31,6 +33,7 @@ from incident_commander.consensus.keys import SigningKey
 from incident_commander.coordinator.problem import problem_interest
 from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.coordinator.reconciler import Coordinator
+from incident_commander.evidence.collect._retention import DEFAULT_RETENTION, Retention
 from incident_commander.evidence.collect.scope import DEFAULT_LIMITS
 from incident_commander.executor.gitops.context import GitOpsSettings
 from incident_commander.executor.reconciler import LEDGER_SAVE_SECONDS, Executor, ExecutorSettings
@@ -43,7 +46,7 @@ from incident_commander.notifier.delivery import Delivery
 from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules, find_idle_cursors
 from incident_commander.planning.runbooks import builtin_runbooks
-from incident_commander.ports import Destination, NullTelemetry
+from incident_commander.ports import Cluster, Destination, Metrics, NullTelemetry
 from incident_commander.runtime.predicates import (
     agent_interest,
     coordinator_interest,
@@ -112,7 +115,9 @@ class RehearsedSystem:
         wrap_agent: Callable[[Voter], Voter] = lambda agent: agent,
         gitops: SimulatedGitOps | None = None,
         custom_fields: CustomFields = NO_CUSTOM_FIELDS,
+        retention: Retention = DEFAULT_RETENTION,
     ) -> None:
+        self._retention = retention
         self.gitops = gitops
         self._key_seed = world.seed if key_seed is None else key_seed
         self._wrap_agent = wrap_agent
@@ -170,19 +175,32 @@ class RehearsedSystem:
         def build() -> AgentRunner:
             metrics, clock = self.world.metrics(user), self.clocks[name]
             cluster = cache_lists(self.world.cluster(user), self.world.clock)
-            agent = build_agent(
-                role,
-                cluster=cluster,
-                metrics=metrics,
-                clock=clock,
-                runbooks=self.runbooks,
-                disabled_actions=self.disabled_actions,
-                custom_fields=self.custom_fields,
-                history=Memory(cluster, clock.now, OPERATOR_NAMESPACE, limit=DEFAULT_LIMITS.versions),
-            )
+            agent, _ = self.build_voter(role, cluster, metrics, self._retention)
             return AgentRunner((wrap or self._wrap_agent)(agent), self.get_identity(role), cluster, clock)
 
         return build
+
+    def build_voter(
+        self, role: Role, cluster: Cluster, metrics: Metrics, retention: Retention | None
+    ) -> tuple[Voter, EvidenceSource]:
+        """Build an agent and its evidence source. With a ``retention`` of None, it decides on full evidence."""
+        clock, disabled = self.clocks[role.value], self.disabled_actions
+        history = SerialHistory(Memory(cluster, clock.now, OPERATOR_NAMESPACE, limit=DEFAULT_LIMITS.versions))
+        source = build_evidence_source(
+            role, cluster, metrics, clock, disabled_actions=disabled, history=history, retention=retention
+        )
+        agent = build_agent(
+            role,
+            cluster=cluster,
+            metrics=metrics,
+            clock=clock,
+            runbooks=self.runbooks,
+            source=source,
+            disabled_actions=disabled,
+            custom_fields=self.custom_fields,
+            history=history,
+        )
+        return agent, source
 
     def get_identity(self, role: Role) -> AgentIdentity:
         """Return an agent's name and signing key."""

@@ -1,6 +1,7 @@
 """Evidence collection in namespaces with many healthy workloads."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
@@ -165,10 +166,36 @@ async def test_a_dependency_behind_an_alias_is_retained(crowded):
     assert apps & {"postgres", "app-6"} == {"postgres"}
 
 
-async def test_indirect_callers_are_retained_without_their_other_dependencies(shop):
+@pytest.mark.parametrize("is_failing", [True, False])
+async def test_indirect_callers_are_retained_only_on_a_path_to_a_failure(shop, is_failing):
     shop.deploy("edge", env={"FRONT_URL": "http://front", "OTHER_URL": "http://app-6"})
+    shop.deploy("outer", lambda _: CRASHING if is_failing else HEALTHY, env={"EDGE_URL": "http://edge"})
     apps = list_apps((await collect(shop, RELATED)).list_objects(kinds.POD))
-    assert apps & {"edge", "app-6"} == {"edge"}
+    assert apps & {"edge", "outer", "app-6"} == ({"edge", "outer"} if is_failing else set())
+
+
+@pytest.mark.parametrize(("is_edited", "retained"), [(False, 6), (True, 8)])
+async def test_a_chain_of_dependencies_ends_after_the_nearest_or_at_the_last_changed_one(crowded, is_edited, retained):
+    for index in range(10):
+        crowded.deploy(f"hop-{index}", env={"URL": f"http://hop-{index + 1}"}, config="settings" if index == 7 else "")
+    crowded.world.clock.advance(600)
+    if is_edited:
+        crowded.set_timeout("6")
+    crowded.deploy("web", lambda _: CRASHING, env={"URL": "http://hop-0"})
+    scope = replace(RELATED, kinds=(*RELATED.kinds, kinds.CONFIG_MAP))
+    apps = list_apps((await collect(crowded, scope)).list_objects(kinds.POD))
+    assert apps == {"web", *(f"hop-{index}" for index in range(retained))}
+
+
+async def test_failing_peers_are_sampled_by_symptom(crowded):
+    for name in ("web", *(f"peer-{index}" for index in range(8))):
+        crowded.deploy(name, lambda _: CRASHING)
+    crowded.deploy("unusual", lambda _: Behaviour(exit_after=1.0, exit=Exit(139)))
+    evidence = await collect(crowded, RELATED)
+    apps = list_apps(evidence.list_objects(kinds.POD))
+    assert (sum(app.startswith("peer") for app in apps), "unusual" in apps) == (3, True)
+    subjects = [{"metadata": event["involvedObject"]} for event in evidence.list_objects(kinds.EVENT)]
+    assert list_apps(subject for subject in subjects if subject["metadata"]["kind"] == "Pod") == apps
 
 
 async def test_a_recent_rollback_to_an_old_replica_set_is_retained(crowded):

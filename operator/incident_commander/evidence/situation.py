@@ -16,9 +16,10 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_OFFER, GROUP
 from incident_commander.errors import Forbidden, NotFound, NotRecorded
+from incident_commander.evidence._workloads.possible_calls import list_mentioned_hosts
 from incident_commander.evidence._workloads.situation import Situation
 from incident_commander.evidence.collect.listing import format_selector
-from incident_commander.evidence.collect.narrowing import format_exclusion, list_mentioned_hosts, select_skippable
+from incident_commander.evidence.collect.narrowing import format_exclusion, select_skippable
 from incident_commander.evidence.collect.scope import VOTER_SCOPE
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients
 from incident_commander.evidence.kube import fields

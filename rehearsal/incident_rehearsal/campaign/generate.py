@@ -11,7 +11,7 @@ from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
 from incident_rehearsal.campaign._sequences import generate_sequence
 from incident_rehearsal.campaign.chaos import generate_disruptions
-from incident_rehearsal.campaign.families import FAMILIES, _custom_fixes
+from incident_rehearsal.campaign.families import FAMILIES, _crowds, _custom_fixes
 from incident_rehearsal.campaign.families._requests import WITHOUT_ALERT
 from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.manifests import SERVER_KINDS, describe_workload
@@ -46,6 +46,7 @@ _DETECTION_RATIO, _SEQUENCE_RATIO, _OPT_IN_RATIO = 0.25, 0.35, 0.7
 _DOUBLE_FAULT_RATIO, _CALL_RATIO, _ROUTINE_RATIO = 0.12, 0.3, 0.4
 _CUSTOM_FIX_SEEDS, _SEED_PERIOD = range(2000, 2200), 10_000
 """Custom fixes have seeds of their own, because a weight would change the trial of most other seeds."""
+_CROWD_SEEDS = range(2200, 2300)
 
 
 def generate_trial(seed: int, inputs: Inputs) -> Trial:
@@ -53,6 +54,9 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
     rng = random.Random(f"trial/{seed}")
     if seed % _SEED_PERIOD in _CUSTOM_FIX_SEEDS and not inputs.workloads and not inputs.policies:
         return _generate_custom_fix(rng, seed, inputs)
+    if seed % _SEED_PERIOD in _CROWD_SEEDS and not inputs.workloads and not inputs.policies:
+        family = _crowds.FAMILIES[seed % len(_crowds.FAMILIES)]
+        return compose_trial(seed, inputs, [family], SITUATIONS["unattended"])
     if not inputs.workloads and random.Random(f"sequence/{seed}").random() < _SEQUENCE_RATIO:
         trial = generate_sequence(rng, seed, _list_namespaces(rng, inputs)[0], rng.choice(_NAMES))
         disruptions = generate_disruptions(rng, trial.faults[0].at_seconds) if inputs.operator_faults else ()

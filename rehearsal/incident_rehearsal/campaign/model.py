@@ -172,3 +172,5 @@ class TrialResult:
     trace: tuple[str, ...] = ()
     """Log lines in time order, if requested."""
     miss: Miss | None = None
+    narrowed_approvals: int = 0
+    """Approvals on narrowed evidence that were compared with a vote on full evidence."""

@@ -14,13 +14,15 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps, Mode, ReleaseAnalysis, RemediationPolicy
+from incident_commander.evidence.collect._retention import DEFAULT_RETENTION
 from incident_commander.ports import Object
 from incident_rehearsal.campaign._counterfactual import Suspect, list_suspects
+from incident_rehearsal.campaign._narrowing import FORCED, NarrowingCheck
 from incident_rehearsal.campaign._responses import ResponseMonitor
 from incident_rehearsal.campaign._second_events import EVENTS, await_phase
 from incident_rehearsal.campaign.blocks import explain_miss, list_blocks
 from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
-from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families import FAMILIES, _crowds
 from incident_rehearsal.campaign.families._custom_fixes import list_custom_fields
 from incident_rehearsal.campaign.families._requests import REQUEST_ALERTS
 from incident_rehearsal.campaign.invariants import InvariantMonitor
@@ -83,12 +85,16 @@ class Simulation:
             site.start_traffic(monitoring.with_known_names() if is_judged else monitoring)
         disabled = frozenset(map(ActionName, trial.disabled_actions))
         pager = Pager()
-        self.system = RehearsedSystem(
+        self._narrowing = NarrowingCheck(lambda: self.system)
+        is_crowded = any(FAMILIES[fault.family] in _crowds.FAMILIES for fault in casts)
+        self.system: RehearsedSystem = RehearsedSystem(
             site.world,
             policies=policies,
             disabled_actions=disabled,
             destinations={"pager": pager},
             gitops=site.gitops,
+            wrap_agent=self._narrowing.wrap,
+            retention=FORCED if is_crowded else DEFAULT_RETENTION,
             custom_fields=list_custom_fields(FAMILIES[fault.family] for fault in casts),
         )
         self._monitor = InvariantMonitor(self.system, trial.disruptions, canaries=(CANARY,))
@@ -174,6 +180,7 @@ class Simulation:
             *oracle.find_false_claims(incidents),
             *oracle.find_false_detections(incidents),
             *self._monitor.finish(),
+            *self._narrowing.violations,
             *(() if any(d.kind == "lying-coordinator" for d in self._trial.disruptions) else self._responses.finish()),
             *(() if self._trial.disruptions else oracle.find_paging_errors(incidents)),
         )
@@ -195,6 +202,7 @@ class Simulation:
             blocks=tuple(dict.fromkeys(block for incident in incidents for block in list_blocks(incident, store))),
             violations=violations,
             miss=explain_miss(incidents, unfixed) if fixable and recovery is None else None,
+            narrowed_approvals=self._narrowing.comparisons,
             trace=self._format_trace(incidents, oracle.writes) if trace else (),
         )
 

@@ -85,6 +85,7 @@ class Summary:
 
     def __init__(self) -> None:
         self.overall = Totals()
+        self.narrowed_approvals = 0
         self.byzantine = Totals()
         self.undisrupted = Totals()
         self.families: defaultdict[str, Totals] = defaultdict(Totals)
@@ -100,6 +101,7 @@ class Summary:
     def add(self, result: TrialResult) -> None:
         """Count one trial in every group that it belongs to."""
         self.overall.add(result)
+        self.narrowed_approvals += result.narrowed_approvals
         if result.byzantine:
             self.byzantine.add(result)
         elif not result.disruptions:

@@ -82,6 +82,7 @@ def print_summary(console: Console, report: Report) -> None:
         "Verdicts": f"{total.restored:,} restored, {total.untouched:,} untouched, {total.harmed:,} harmed",
         "MTTR": f"{mean} (median {median}, p95 {p95})" if times.histogram else mean,
         "Byzantine faults": f"{text.format_trials(byzantine.trials)}, {byzantine.failed:,} failed",
+        "Narrowed approvals": f"{report.narrowed_approvals:,} compared with full evidence",
         "Untested families": str(len(report.untested_families)),
         "Runbooks executed": f"{sum(entry.executed > 0 for entry in report.runbooks)} of {len(report.runbooks)}",
         "Resilience score": text.format_score(report),

@@ -11,6 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import NotFound, NotRecorded, Throttled, Unavailable
+from incident_commander.evidence._workloads.possible_calls import list_hosts
 from incident_commander.evidence.bookkeeping import is_own
 from incident_commander.evidence.collect import ingress_controllers, narrowing
 from incident_commander.evidence.collect.gaps import Gaps
@@ -24,6 +25,7 @@ from incident_commander.evidence.collect.listing import (
     format_selector,
     sort_by_group_size,
 )
+from incident_commander.evidence.collect.log_selection import select_logs
 from incident_commander.evidence.collect.request_budget import RequestBudget
 from incident_commander.evidence.collect.scope import Limits, Scope
 from incident_commander.evidence.kube import fields
@@ -118,17 +120,26 @@ class ObjectReader:
         is_informed = all(by_kind.get(kind) is not None for kind in (kinds.EVENT, kinds.SERVICE, *LONG_RUNNING_KINDS))
         if not (is_informed and workload and scope.narrow_if and scope.narrow_if(workload, topology)):
             return {}
-        skipped = narrowing.select_unrelated(workload, objects, topology)
-        if not skipped:
-            lists = {**by_kind, **await self._list_kinds(_NARROWED_KINDS, scope)}
-            listed = lists[kinds.POD]
-            return lists if listed is None or narrowing.has_unscheduled_pod(listed) else self._omit([], lists)
-        listed = await self._list(kinds.POD, scope, narrowing.format_exclusion(skipped))
+        peers = narrowing.Peers(workload, objects, topology, scope.retention)
+        listed = await self._list(kinds.POD, scope, narrowing.format_exclusion(peers.skipped))
         if listed is None or narrowing.has_unscheduled_pod(listed):
-            return {}
-        self.partial.append(kinds.POD)
-        names = narrowing.list_needed_nodes(workload, {**objects, kinds.POD.resource: listed})
-        return self._omit(skipped, {**by_kind, kinds.POD: listed, kinds.NODE: await self._read_nodes(names, scope)})
+            return {} if peers.skipped else {kinds.POD: listed}
+        objects = {**objects, kinds.POD.resource: listed}
+        if peers.skipped:
+            self.partial.append(kinds.POD)
+            nodes = await self._read_nodes(narrowing.list_needed_nodes(workload, objects), scope)
+        else:
+            nodes = await self._list(kinds.NODE, scope)
+        topology = Topology(objects)
+        logs = (
+            select_logs(listed, topology.pods_of(workload), True, self._limits, self._namespace)[0]
+            if scope.logs
+            else []
+        )
+        surplus = peers.select_surplus(topology, {log.pod for log in logs})
+        if surplus:
+            self._gaps.add("of the unrelated Deployments that are failing or were just released, a sample was analysed")
+        return self._omit([*peers.skipped, *surplus], {**by_kind, kinds.POD: listed, kinds.NODE: nodes})
 
     async def _read_nodes(self, names: Collection[str], scope: Scope) -> list[Object] | None:
         """Read the named nodes, or all if there are many, a request fails or the scope includes the cluster's state."""
@@ -143,9 +154,9 @@ class ObjectReader:
     def _omit(
         self, skipped: Sequence[Object], by_kind: Mapping[Kind, list[Object] | None]
     ) -> dict[Kind, list[Object] | None]:
-        """Remove idle nodes and the objects of the ``skipped`` ReplicaSets, and mark the shortened lists as partial."""
+        """Remove idle nodes and the objects of the ``skipped`` workloads, and mark the shortened lists as partial."""
         omitted = narrowing.find_omitted(skipped, _index_by_resource(by_kind))
-        self.omitted_hosts = {host for obj in omitted for host in narrowing.list_hosts(obj)}
+        self.omitted_hosts = {host for obj in omitted for host in list_hosts(obj)}
         narrowed, omitted_ids = dict(by_kind), set(map(id, omitted))
         for kind, objects in by_kind.items():
             retained = [obj for obj in objects or () if id(obj) not in omitted_ids]

@@ -1,29 +1,36 @@
-"""Leave healthy Deployments and nodes that are unrelated to the target out of a large collection. Pure.
+"""Leave Deployments and nodes that are unrelated to the target out of a large collection. Pure.
 
 Deployments are judged by their status, templates and Events, so their pods need not be downloaded. The pod selector is
-negative: whatever was not shown to be healthy and unrelated is still read.
+negative: whatever was not shown to be healthy and unrelated is still read. Failing peers are then sampled.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterable, Sequence
-from datetime import timedelta
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
+from incident_commander.evidence._workloads.possible_calls import PossibleCalls, extract_hosts
+from incident_commander.evidence._workloads.rollouts import is_fully_rolled_out
+from incident_commander.evidence.collect._peer_sample import iter_symptoms, select_surplus
+from incident_commander.evidence.collect._retention import DEFAULT_RETENTION, Retention
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.mounts import pod_spec, read_by
+from incident_commander.evidence.kube._cache import cached_per_version
+from incident_commander.evidence.kube.authors import last_alteration
+from incident_commander.evidence.kube.mounts import Source, pod_spec, read_by
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.revisions import get_revision_number
-from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
-from incident_commander.evidence.reachability import find_reachable
+from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object
 
 MIN_OMITTED = 100
 """Fewer pods or nodes than this are cheap enough to analyse."""
 MIN_PEERS = 5
-"""Unrelated Deployments and nodes that are retained for comparison."""
+"""Idle nodes that are retained for comparison."""
+_MIN_SURPLUS = 5
+"""Fewer surplus Deployments than this do not justify narrowing a small namespace."""
 _MAX_HASHES = 400
 """Keeps the request line below the 8 KiB that proxies commonly allow."""
 _HASH_LABEL = "pod-template-hash"
@@ -32,7 +39,6 @@ _MAX_POD_NAME_PREFIX, _POD_NAME_SUFFIX = 58, 5
 """The lengths of the two parts of a generated name (apiserver's storage/names/generate.go)."""
 _RELEASE_WINDOW = timedelta(hours=1)
 """Deployments released this shortly before the target, or later, may be part of the same change."""
-_HOST = re.compile(r"\d+\.\d+\.\d+\.\d+|[a-z0-9][a-z0-9-]*")
 
 Precondition = Callable[[Object, Topology], bool]
 """Decides from a target workload and its controllers whether the collection may be narrowed."""
@@ -48,7 +54,7 @@ def is_rollout_failing(workload: Object, topology: Topology) -> bool:
 
     The older pods are a control group: they have the same clients and neighbouring workloads.
     """
-    active = sorted(_list_active(workload, topology), key=get_revision_number)
+    active = sorted(topology.list_active_replica_sets(workload), key=get_revision_number)
     if len(active) < 2 or _count(active[-1], "readyReplicas"):
         return False
     return not any(is_degraded(older, topology) for older in active[:-1])
@@ -56,37 +62,87 @@ def is_rollout_failing(workload: Object, topology: Topology) -> bool:
 
 def is_settled(workload: Object, topology: Topology) -> bool:
     """Return True if a Deployment has finished its rollout and all desired pods are available."""
-    desired = fields.integer(workload, "spec", "replicas")
-    return (
-        len(_list_active(workload, topology)) == 1
-        and fields.integer(workload, "metadata", "generation") == _count(workload, "observedGeneration")
-        and all(_count(workload, key) == desired for key in ("replicas", "updatedReplicas", "availableReplicas"))
-    )
+    return len(topology.list_active_replica_sets(workload)) == 1 and is_fully_rolled_out(workload)
 
 
 def select_unrelated(workload: Object, objects: Objects, topology: Topology) -> list[Object]:
     """Return the ReplicaSets whose pods need not be read to diagnose the workload."""
-    if fields.condition(workload, "ReplicaFailure"):
-        return []  # a quota is used up by healthy workloads
-    related, warned = _find_related(workload, objects, topology), _list_warned(objects)
-    warned |= {name[:-_POD_NAME_SUFFIX] for name in warned}
-    released_at = max(filter(None, map(fields.created, [workload, *_list_active(workload, topology)])), default=None)
-    unrelated = []
-    for deployment in objects.get(kinds.DEPLOYMENT.resource, ()):
-        is_local = fields.namespace(deployment) == fields.namespace(workload)
-        if not is_local or reference(deployment) in related or not is_settled(deployment, topology):
-            continue
-        (active,) = _list_active(deployment, topology)
-        names = [fields.name(obj) for obj in (deployment, active, *topology.autoscalers(deployment))]
-        # A rollback reuses an old ReplicaSet, so its age does not date the release.
-        progressed_at = fields.moment(fields.condition(deployment, "Progressing"), "lastUpdateTime")
-        is_old = progressed_at is not None and released_at is not None and progressed_at < released_at - _RELEASE_WINDOW
-        if (is_old or get_revision_number(active) == 1) and warned.isdisjoint([*names, _get_pod_name_prefix(active)]):
-            unrelated.append(active)
-    return select_skippable(unrelated[MIN_PEERS:], objects.get(kinds.REPLICA_SET.resource, ()))
+    return Peers(workload, objects, topology, DEFAULT_RETENTION).skipped
 
 
-def select_skippable(candidates: Sequence[Object], replica_sets: Iterable[Object]) -> list[Object]:
+class Peers:
+    """The other Deployments of a workload's namespace, divided by how much of them its diagnosis needs."""
+
+    def __init__(self, workload: Object, objects: Objects, topology: Topology, retention: Retention) -> None:
+        self._workload, self._topology, self._retention = workload, topology, retention
+        self._warnings = _index_warnings(objects)
+        calls = PossibleCalls(topology)
+        self._callees = calls.callees
+        own, namespace = reference(workload), fields.namespace(workload)
+        is_over_quota = fields.condition(workload, "ReplicaFailure")  # which healthy workloads use up
+        deployments = () if is_over_quota else objects.get(kinds.DEPLOYMENT.resource, ())
+        local = {reference(obj): obj for obj in deployments if fields.namespace(obj) == namespace}
+        released_at = max(
+            filter(None, map(fields.created, [workload, *topology.list_active_replica_sets(workload)])), default=None
+        )
+        stable = {ref for ref, obj in local.items() if self._is_stable(obj, released_at)}
+        related = _find_related(own, self._callees, stable, retention.dependencies)
+        related.update(*(backends for _, backends in calls.backends if own in backends))
+        unrelated = {ref: obj for ref, obj in local.items() if ref not in related}
+        self._unstable = [obj for ref, obj in unrelated.items() if ref not in stable]
+        idle = [topology.list_active_replica_sets(obj)[0] for ref, obj in unrelated.items() if ref in stable]
+        idle.sort(key=lambda obj: _count(obj, "replicas"))
+        del idle[: retention.peers if len(related & stable) < retention.peers else 0]
+        self.skipped = select_skippable(
+            idle, objects.get(kinds.REPLICA_SET.resource, ()), is_forced=retention.is_forced
+        )
+        """The ReplicaSets whose pods need not be read."""
+
+    def select_surplus(self, with_pods: Topology, logged: Collection[str]) -> list[Object]:
+        """Return the unrelated, unstable Deployments that only repeat the symptoms of more recently changed ones.
+
+        ``logged`` names the pods whose logs will be read. Their Deployments are retained.
+        """
+        nodes = set(map(_get_node, with_pods.pods_of(self._workload)))
+        dependencies = self._callees.get(reference(self._workload), set())
+        required, optional = [], []
+        for peer in sorted(self._unstable, key=lambda obj: str(_get_progress_time(obj)), reverse=True):
+            own_pods = with_pods.pods_of(peer)
+            symptoms = {
+                (is_degraded(peer, with_pods), bool(own_pods), *sorted(dependencies & self._callees[reference(peer)])),
+                *iter_symptoms(fields.name(peer), own_pods, self._list_warnings(peer), nodes),
+            }
+            if any(fields.name(pod) in logged for pod in own_pods):
+                required.append((peer, symptoms))
+            else:
+                optional.append((peer, symptoms))
+        retained = {id(peer) for peer, _ in required}
+        surplus = [peer for peer in select_surplus(required + optional) if id(peer) not in retained]
+        return surplus if self.skipped or self._retention.is_forced or len(surplus) >= _MIN_SURPLUS else []
+
+    def _is_stable(self, deployment: Object, released_at: datetime | None) -> bool:
+        """Return True if a Deployment is settled, has no warning and was not changed around ``released_at``."""
+        if not is_settled(deployment, self._topology) or self._list_warnings(deployment):
+            return False
+        configs = (
+            self._topology.find(kind, fields.namespace(deployment), name) for kind, name in _list_sources(deployment)
+        )
+        changes: list[datetime | None] = [edit.at for config in configs if (edit := last_alteration(config))]
+        if get_revision_number(self._topology.list_active_replica_sets(deployment)[0]) != 1:
+            changes.append(_get_progress_time(deployment))
+        return all(at and released_at and at < released_at - _RELEASE_WINDOW for at in changes)
+
+    def _list_warnings(self, deployment: Object) -> list[Object]:
+        active = self._topology.list_active_replica_sets(deployment)
+        names = map(fields.name, (deployment, *active, *self._topology.autoscalers(deployment)))
+        return [
+            event for name in (*names, *map(_get_pod_name_prefix, active)) for event in self._warnings.get(name, ())
+        ]
+
+
+def select_skippable(
+    candidates: Sequence[Object], replica_sets: Iterable[Object], *, is_forced: bool = False
+) -> list[Object]:
     """Return the candidates whose pods a selector can exclude, or nothing if that would save little.
 
     ``replica_sets`` are all those of the namespace. A hash that another ReplicaSet has would exclude its pods too.
@@ -95,7 +151,7 @@ def select_skippable(candidates: Sequence[Object], replica_sets: Iterable[Object
     names = set(map(fields.name, largest))
     needed = {_get_hash(obj) for obj in replica_sets if fields.name(obj) not in names}
     skipped = [obj for obj in largest if _HASH.fullmatch(_get_hash(obj)) and _get_hash(obj) not in needed]
-    return skipped if sum(_count(obj, "replicas") for obj in skipped) >= MIN_OMITTED else []
+    return skipped if is_forced or sum(_count(obj, "replicas") for obj in skipped) >= MIN_OMITTED else []
 
 
 def format_exclusion(replica_sets: Collection[Object]) -> str | None:
@@ -103,28 +159,10 @@ def format_exclusion(replica_sets: Collection[Object]) -> str | None:
     return f"{_HASH_LABEL} notin ({','.join(sorted(map(_get_hash, replica_sets)))})" if replica_sets else None
 
 
-def list_mentioned_hosts(workload: Object, topology: Topology) -> set[str]:
-    """Return every word in a workload's container settings and ConfigMaps that could be a Service's name or IP."""
-    spec = pod_spec(workload)
-    texts = []
-    for container in pods.all_containers(spec):
-        texts += [fields.text(variable, "value") for variable in fields.items(container, "env")]
-        texts += [*fields.get_strings(container, "command"), *fields.get_strings(container, "args")]
-    for kind, name in read_by(spec):
-        texts += fields.strings(topology.find(kind, fields.namespace(workload), name), "data").values()
-    return set(_HOST.findall(" ".join(texts).lower()))
-
-
-def list_hosts(obj: Object) -> list[str]:
-    """Return the names and IPs by which a log or a setting can refer to an object."""
-    pod_ips = (ip for endpoint in fields.items(obj, "endpoints") for ip in fields.get_strings(endpoint, "addresses"))
-    return [fields.name(obj), *filter(None, [fields.text(obj, "spec", "clusterIP")]), *pod_ips]
-
-
 def logs_mention_omitted(evidence: Evidence) -> bool:
     """Return True if a log names an omitted object, which may then be a dependency configured in a Secret."""
     return bool(evidence.omitted_hosts) and any(
-        not evidence.omitted_hosts.isdisjoint(_HOST.findall(" ".join(log.lines).lower())) for log in evidence.logs
+        not evidence.omitted_hosts.isdisjoint(extract_hosts(log.lines)) for log in evidence.logs
     )
 
 
@@ -140,23 +178,29 @@ def has_unscheduled_pod(listed: Iterable[Object]) -> bool:
 
 
 def find_omitted(skipped: Sequence[Object], objects: Objects) -> list[Object]:
-    """Return the objects that belong only to the ``skipped`` ReplicaSets, and healthy nodes without a retained pod."""
-    topology, warned = Topology(objects), _list_warned(objects)
-    omitted = [
-        obj
-        for deployment in map(topology.top, skipped)
-        for obj in (deployment, *topology.list_owned(deployment, kinds.REPLICA_SET), *topology.autoscalers(deployment))
-    ]
+    """Return the objects that belong only to the ``skipped`` ReplicaSets or Deployments, and idle, healthy nodes."""
+    topology, warned = Topology(objects), _index_warnings(objects)
+    deployments = list(map(topology.top, skipped))
+    replica_sets = [obj for owner in deployments for obj in topology.list_owned(owner, kinds.REPLICA_SET)]
+    omitted = [*deployments, *replica_sets]
+    omitted += [pod for owner in deployments for pod in topology.list_owned(owner, kinds.POD)]
+    omitted += [autoscaler for owner in deployments for autoscaler in topology.autoscalers(owner)]
     refs = set(map(reference, omitted))
     omitted += [
         service
-        for service, backends in (_list_backends(objects) if skipped else ())
-        if backends and backends <= refs and not topology.pods_of(service) and fields.name(service) not in warned
+        for service, backends in (PossibleCalls(topology).backends if skipped else ())
+        if backends
+        and backends <= refs
+        and fields.name(service) not in warned
+        and refs.issuperset(map(reference, topology.pods_of(service)))
     ]
-    needed = warned | {_get_node(pod) for pod in objects.get(kinds.POD.resource, ())}
+    needed = {*warned, *map(_get_node, objects.get(kinds.POD.resource, ()))}
     nodes = [n for n in objects.get(kinds.NODE.resource, ()) if fields.name(n) not in needed and _is_node_healthy(n)]
     omitted += nodes[MIN_PEERS:] if len(nodes) >= MIN_OMITTED else []
-    refs = {*map(reference, omitted), *(f"Pod/{fields.namespace(obj)}/{_get_pod_name_prefix(obj)}" for obj in skipped)}
+    refs = {
+        *map(reference, omitted),
+        *(f"Pod/{fields.namespace(obj)}/{_get_pod_name_prefix(obj)}" for obj in replica_sets),
+    }
     attached = (kinds.EVENT, kinds.ENDPOINTS, kinds.ENDPOINT_SLICE, kinds.LEASE) if refs else ()
     return omitted + [obj for k in attached for obj in objects.get(k.resource, ()) if _get_subject(k, obj) in refs]
 
@@ -173,57 +217,55 @@ def _get_subject(kind: kinds.Kind, obj: Object) -> str:
     return f"Service/{fields.namespace(obj)}/{service}"
 
 
-def _find_related(workload: Object, objects: Objects, topology: Topology) -> set[str]:
-    """Return the workload, its transitive callers and dependencies, and the other backends of its Services.
+def _find_related(own: str, callees: Mapping[str, set[str]], stable: set[str], nearest: int) -> set[str]:
+    """Return a workload, its direct callers and dependencies, and its ``nearest`` dependencies.
 
-    Any mention of a Service in a container's settings or ConfigMaps is treated as a call.
+    Farther callers and dependencies are included only on a path to a workload that is not ``stable``.
     """
-    backends = {host: refs for service, refs in _list_backends(objects) for host in list_hosts(service)}
-    for service in objects.get(kinds.SERVICE.resource, ()):
-        if alias := fields.text(service, "spec", "externalName"):
-            backends[fields.name(service)] = backends.get(alias.partition(".")[0], set())
-    callees = {
-        reference(caller): {
-            ref
-            for revision in _list_active(caller, topology) or [caller]
-            for host in list_mentioned_hosts(revision, topology)
-            for ref in backends.get(host, ())
-        }
-        for caller in _list_workloads(objects)
-    }
-    own = reference(workload)
-    dependencies = find_reachable(own, lambda ref: callees.get(ref, set()))
-    callers = find_reachable(own, lambda ref: {caller for caller, refs in callees.items() if ref in refs})
-    return {own}.union(dependencies, callers, *(refs for refs in backends.values() if own in refs))
+    callers: dict[str, set[str]] = {}
+    for caller, refs in callees.items():
+        for ref in refs:
+            callers.setdefault(ref, set()).add(caller)
+    related = {own}
+    for level in _iter_levels({own}, callees):
+        if len(related) > nearest:
+            break
+        related |= level
+    for outward, inward in ((callees, callers), (callers, callees)):
+        reachable = {own}.union(*_iter_levels({own}, outward)) - {own}
+        unstable = reachable - stable
+        related |= outward.get(own, set()) | (reachable & unstable.union(*_iter_levels(unstable, inward)))
+    return related
 
 
-def _list_backends(objects: Objects) -> list[tuple[Object, set[str]]]:
-    """Return each Service with the references of the workloads whose templates it selects."""
-    by_label: dict[tuple[str, str, str], set[str]] = {}
-    for workload in _list_workloads(objects):
-        for label in fields.strings(workload, "spec", "template", "metadata", "labels").items():
-            by_label.setdefault((fields.namespace(workload), *label), set()).add(reference(workload))
-    backends = []
-    for service in objects.get(kinds.SERVICE.resource, ()):
-        selector = fields.strings(service, "spec", "selector")
-        matches = [by_label.get((fields.namespace(service), *label), set()) for label in selector.items()]
-        backends.append((service, set.intersection(*matches) if matches else set()))
-    return backends
+def _iter_levels(start: set[str], edges: Mapping[str, set[str]]) -> Iterator[set[str]]:
+    """Yield the workloads at each distance from ``start``, nearest first."""
+    visited, level = set(start), start
+    while level := {ref for source in level for ref in edges.get(source, ()) if ref not in visited}:
+        visited |= level
+        yield level
 
 
-def _list_workloads(objects: Objects) -> list[Object]:
-    return [obj for kind in LONG_RUNNING_KINDS for obj in objects.get(kind.resource, ())]
+def _index_warnings(objects: Objects) -> dict[str, list[Object]]:
+    """Return the Warning Events by their object's name. A pod's name loses its generated suffix."""
+    warnings: dict[str, list[Object]] = {}
+    for event in objects.get(kinds.EVENT.resource, ()):
+        if event.get("type") != "Normal":
+            involved = fields.mapping(event, "involvedObject")
+            name = fields.text(involved, "name")
+            warnings.setdefault(name[:-_POD_NAME_SUFFIX] if involved.get("kind") == "Pod" else name, []).append(event)
+    return warnings
 
 
-def _list_active(workload: Object, topology: Topology) -> list[Object]:
-    """Return the workload's ReplicaSets that have pods."""
-    return [obj for obj in topology.list_owned(workload, kinds.REPLICA_SET) if _count(obj, "replicas")]
+@cached_per_version
+def _list_sources(workload: Object) -> tuple[Source, ...]:
+    return tuple(read_by(pod_spec(workload)))
 
 
-def _list_warned(objects: Objects) -> set[str]:
-    """Return the names of the objects that have a Warning Event."""
-    events = objects.get(kinds.EVENT.resource, ())
-    return {fields.text(event, "involvedObject", "name") for event in events if event.get("type") != "Normal"}
+@cached_per_version
+def _get_progress_time(deployment: Object) -> datetime | None:
+    """Return when the rollout last progressed. A rollback reuses an old ReplicaSet, whose age does not date it."""
+    return fields.moment(fields.condition(deployment, "Progressing"), "lastUpdateTime")
 
 
 def _is_node_healthy(node: Object) -> bool:

@@ -8,6 +8,7 @@ from datetime import timedelta
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
+from incident_commander.evidence.collect._retention import DEFAULT_RETENTION, Retention
 from incident_commander.evidence.collect.narrowing import Precondition
 
 BASELINE_LEAD = timedelta(minutes=15)
@@ -73,7 +74,7 @@ class Scope:
     ``cluster_context`` adds shared kube-system components (``listing``), and request and node metrics
     (``namespace_queries``). ``custom`` adds all discoverable custom resources. ``target_only`` limits a workload
     target's kind to the target, and pods and revisions to those that its selector matches. If the target meets
-    ``narrow_if``, a large collection omits healthy objects that are unrelated to it (``narrowing``).
+    ``narrow_if``, a large collection omits objects that are unrelated to it (``narrowing``).
     """
 
     kinds: tuple[Kind, ...]
@@ -83,10 +84,12 @@ class Scope:
     custom: bool = False
     target_only: bool = False
     narrow_if: Precondition | None = None
+    retention: Retention = DEFAULT_RETENTION
 
     def covers(self, other: Scope) -> bool:
         """Return True if this scope includes everything in ``other``."""
-        if not other.target_only and (self.target_only or self.narrow_if not in (None, other.narrow_if)):
+        is_narrower = self.narrow_if and (self.narrow_if, self.retention) != (other.narrow_if, other.retention)
+        if not other.target_only and (self.target_only or is_narrower):
             return False
         flags = ("logs", "metrics", "cluster_context", "custom")
         return set(other.kinds) <= set(self.kinds) and all(getattr(self, f) or not getattr(other, f) for f in flags)

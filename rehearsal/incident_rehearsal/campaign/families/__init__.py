@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from incident_rehearsal.campaign.families import (
+    _crowds,
     _custom_fixes,
     _requests,
     capacity,
@@ -20,6 +21,18 @@ from incident_rehearsal.campaign.families.family import Family
 
 FAMILIES: Mapping[str, Family] = {
     family.name: family
-    for module in (releases, edits, processes, capacity, jobs, nodes, external, safeguards, _requests, _custom_fixes)
+    for module in (
+        releases,
+        edits,
+        processes,
+        capacity,
+        jobs,
+        nodes,
+        external,
+        safeguards,
+        _requests,
+        _custom_fixes,
+        _crowds,
+    )
     for family in module.FAMILIES
 }

@@ -84,6 +84,7 @@ def build_report(
         undisrupted=_build_results(summary.undisrupted),
         disruptions={kind: _build_results(totals) for kind, totals in sorted(summary.disruptions.items())},
         families={family: _build_results(totals) for family, totals in sorted(summary.families.items())},
+        narrowed_approvals=summary.narrowed_approvals,
         untested_families=sorted(FAMILIES.keys() - summary.families.keys()),
         runbooks=[
             schema.RunbookCoverage(

@@ -141,6 +141,8 @@ class Report(Model):
     undisrupted: Results
     disruptions: dict[str, Results]
     families: dict[str, Results]
+    narrowed_approvals: int = 0
+    """Approvals on narrowed evidence that were compared with a vote on full evidence."""
     untested_families: list[str]
     runbooks: list[RunbookCoverage]
     actions: dict[str, int]
