@@ -207,6 +207,7 @@ class Process:
         # Exclude imported modules from garbage collection. Scanning them takes 50 ms, several times per Incident.
         gc.collect()
         gc.freeze()
+        gc.set_threshold(20_000, 4, 4)  # Decoded lists have no cycles, and most are freed before they are scanned.
         show = self._open_incidents.show if self._open_incidents is not None else None
         health = HealthServer(
             self.settings.health_bind, self.registry, self._check_liveness, self._check_readiness, before_scrape=show

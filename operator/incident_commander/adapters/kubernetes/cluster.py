@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 from collections.abc import AsyncIterator, Collection, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
@@ -10,13 +11,13 @@ from functools import partial
 from typing import Any
 
 from incident_commander import errors
+from incident_commander.adapters.kubernetes._list_decoder import ListDecoder
 from incident_commander.adapters.kubernetes.following import WatchEvent, follow
 from incident_commander.adapters.kubernetes.recent import RecentLists
 from incident_commander.adapters.kubernetes.transport import Identity, RequestObserver, Transport, decode
 from incident_commander.api.kinds import EVENT, LEASE, POD, Kind, custom_kind
 from incident_commander.api.meta import format_time
 from incident_commander.evidence.kube import fields as read
-from incident_commander.evidence.kube._cache import VersionCache
 from incident_commander.evidence.kube.owners import find_controller
 from incident_commander.ports import Object, PatchType, Propagation
 
@@ -43,7 +44,7 @@ class KubernetesCluster:
         self._transport = transport
         self._identity = identity
         self._recent = recent
-        self._versions = VersionCache()
+        self._decoder = ListDecoder()
         self._discovery_cache: dict[str, tuple[float, frozenset[str]]] = {}
         self._custom: tuple[float, Sequence[Kind]] | None = None
 
@@ -123,9 +124,7 @@ class KubernetesCluster:
         path = kind.path(namespace)
         for _ in range(_MAX_LIST_ATTEMPTS):
             try:
-                pages = self._pages(kind, path, query)
-                if self._recent is not None:
-                    return [item async for page in pages for item in self._versions.share(page)]
+                pages = self._pages(kind, path, query, is_shared=self._recent is not None)
                 return [item async for page in pages for item in page]
             except errors.Conflict as error:
                 if error.status != 410:
@@ -157,19 +156,30 @@ class KubernetesCluster:
         query: dict[str, str | int] = {"limit": size} | ({"fieldSelector": fields} if fields else {})
         return self._pages(kind, kind.path(namespace), query | ({"labelSelector": labels} if labels else {}))
 
-    async def _pages(self, kind: Kind, path: str, query: Mapping[str, str | int]) -> AsyncIterator[_Objects]:
+    async def _pages(
+        self, kind: Kind, path: str, query: Mapping[str, str | int], *, is_shared: bool = False
+    ) -> AsyncIterator[_Objects]:
         """Yield each page of a list request, filling in the items' ``apiVersion`` and ``kind``."""
-        token = ""
-        while True:
-            page = query if not token else {**query, "continue": token}
-            response = decode(f"GET {path}", await self._transport.read(self._identity, path, page))
-            items: _Objects = response.get("items") or []
+
+        def prepare(items: _Objects) -> None:
             for item in items:
                 item.setdefault("apiVersion", kind.api_version)
                 item.setdefault("kind", kind.kind)
             if self._identity.compact_lists:
                 _drop_field_sets(kind, items)
-            yield items
+
+        async def read_page(number: int, token: str) -> Object:
+            content = await self._transport.read(self._identity, path, {**query, "continue": token} if token else query)
+            if is_shared:
+                return self._decoder.decode(f"GET {path}", content, prepare, number)
+            response = decode(f"GET {path}", content)
+            prepare(response.get("items") or [])
+            return response
+
+        token = ""
+        for number in itertools.count():
+            response = await read_page(number, token)
+            yield response.get("items") or []
             token = (response.get("metadata") or {}).get("continue") or ""
             if not token:
                 return
