@@ -387,3 +387,15 @@ def test_a_store_that_waits_for_space_is_why_its_callers_wait() -> None:
     made.logs.append(log(made.pods["orders"], *[slow] * 8, container="orders"))
     top = made.diagnose().hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.VOLUME_FULL, "PersistentVolumeClaim/shop/db-data")
+
+
+@pytest.mark.parametrize(("seconds_ago", "is_reported"), [([125], False), ([30], True), ([125, 30], True)])
+def test_a_rejected_login_before_the_pod_became_ready_is_ignored(seconds_ago, is_reported):
+    made = shop()
+    pod = made.pods["orders"]
+    for condition in pod["status"]["conditions"]:
+        condition["lastTransitionTime"] = ago(seconds=120)
+    lines = [f'{ago(seconds=seconds)} [19] FATAL:  role "app" does not exist' for seconds in seconds_ago]
+    made.logs = [log(pod, *lines, container="orders")]
+    diagnosis = made.diagnose()
+    assert any(h.cause is C.DATABASE_CREDENTIALS_INVALID for h in diagnosis.hypotheses) is is_reported, told(diagnosis)

@@ -40,11 +40,11 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.evidence import Log, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs._errors import is_below_warning
 from incident_commander.evidence.logs.gist import extract_message
-from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT, LineGroup
 from incident_commander.evidence.structured import get_message
 from incident_commander.ports import Object
 
@@ -285,6 +285,8 @@ def _collect_errors(case: Case, workload: Workload) -> dict[tuple[Cause, str], _
             if error.until is not None and key in groups and error.until.search(message.line) is not None:
                 groups[key].persists = False
             match = error.phrases.match(message.line)
+            if match and error.cause is Cause.DATABASE_CREDENTIALS_INVALID and message.is_startup_noise():
+                continue
             if match is not None and not (
                 error.cause in _TRANSIENT_CAUSES and not server_kind and is_below_warning(message.line)
             ):
@@ -307,6 +309,7 @@ class _Message:
     times: int
     at: Callable[[], float]
     citation: Callable[[], Citation]
+    is_startup_noise: Callable[[], bool] = lambda: False
 
 
 def _list_messages(case: Case, workload: Workload) -> Iterator[_Message]:
@@ -319,10 +322,20 @@ def _list_messages(case: Case, workload: Workload) -> Iterator[_Message]:
                     partial(indexed_log.recency, line_group.last),
                     partial(citing.cite_log, log, line_group.line),
                 )
-                yield _Message(line_group.line, line_group.count, at, citation)
+                is_noise = partial(_is_startup_noise, case, workload, pod, log, line_group)
+                yield _Message(line_group.line, line_group.count, at, citation, is_noise)
         if not pods.is_ready(pod):
             for event in case.events(pod, "Unhealthy"):
                 yield _Message(fields.text(event, "message"), 1, lambda: 1.0, partial(citing.cite_event, event))
+
+
+def _is_startup_noise(case: Case, workload: Workload, pod: Object, log: Log, lines: LineGroup) -> bool:
+    """Return True for isolated lines, such as a startup probe's login, after which the pod became ready and works."""
+    if lines.count >= _MIN_ERRORS or log.previous or not pods.is_ready(pod) or case.is_unhealthy(pod):
+        return False
+    logged_at = case.listen(log).get_timestamp(lines.last)
+    ready_at = fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime")
+    return bool(logged_at and ready_at and logged_at < ready_at) and measure_failures(case, workload) is None
 
 
 def _build_finding(
