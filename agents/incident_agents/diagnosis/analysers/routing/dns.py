@@ -98,7 +98,12 @@ def _collect_failures(case: Case, workload: Workload) -> _LookupFailures:
             address.host.split(".")[2:3] == ["svc"] and _RESOLVER_FAILURE.search(error.line) is not None
         )
         if error.is_dns_failure and (
-            affects_all_names or (service is not None and not _is_empty_headless_service(case, workload, service))
+            affects_all_names
+            or (
+                service is not None
+                and not _is_empty_headless_service(case, workload, service)
+                and not _is_removed_member(case, address, service)
+            )
         ):
             failures.errors.setdefault(address.host.split(".")[0], []).append(error)
     # An IP address in a lookup error is the resolver's. Use it only if no hostname is known.
@@ -119,6 +124,17 @@ def _is_empty_headless_service(case: Case, client: Workload, service: Object) ->
     backend = find_service_backend(case, service)
     headless = fields.text(service, "spec", "clusterIP") == "None"
     return headless and backend is not None and backend is not client and not backend.ready
+
+
+def _is_removed_member(case: Case, address: Address, service: Object) -> bool:
+    """Return True if the address names a pod outside its StatefulSet's ordinals, which rightly has no DNS record."""
+    member = re.match(r"([^.]+)-([0-9]{1,9})\.", address.host)
+    owner = case.by_ref.get(f"StatefulSet/{fields.namespace(service)}/{member[1]}") if member else None
+    if member is None or owner is None or fields.text(owner.object, "spec", "serviceName") != fields.name(service):
+        return False
+    index = int(member[2]) - (fields.integer(owner.object, "spec", "ordinals", "start") or 0)
+    replicas = fields.integer(owner.object, "spec", "replicas")
+    return replicas is not None and not 0 <= index < replicas
 
 
 def _is_ongoing(workload: Workload, errors: list[LoggedConnectionError], *, custom_resolver: bool) -> bool:
