@@ -104,3 +104,21 @@ async def test_an_alert_with_other_label_values_does_not_undo_a_fix(checks_healt
         labels["db"], database.labels["db"] = "orders", "users"
     status = await database.approve()
     assert (database.runs, status.phase) == (["ping", "end-idle"], "Escalated"), status.message
+
+
+class SlowCheck(Reversible):
+    def _run_job(self, container):
+        super()._run_job(container)
+        self.sessions = self.after_fix
+        return Behaviour(exit_after=90.0, exit=Exit(0))
+
+
+@pytest.mark.parametrize(("sessions", "outcome"), [(0, "SelfHealed"), (3, "Escalated")])
+async def test_the_fix_does_not_start_if_the_symptom_clears_during_the_check(sessions, outcome):
+    database = SlowCheck(sessions)
+    await database.leak()
+    await database.approve()
+    await database.wait(900)
+    status = database.system.incidents()[0].status
+    assert (database.runs, status.outcome) == (["ping"], outcome), status.message
+    assert [attempt.outcome for attempt in status.execution.attempts] == ["Refused"]

@@ -15,7 +15,7 @@ from incident_commander.actions.write import is_undone, written_address
 from incident_commander.api import kinds
 from incident_commander.api._jobs import JobStage
 from incident_commander.api.agent import Agent
-from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import statement_annotation
 from incident_commander.api.plan import ActionName, Plan, VerificationPlan
@@ -287,9 +287,11 @@ async def _recheck_symptom(context: CoordinatorContext, incident: Incident) -> s
         return ""
     phase = incident.status.phase
     is_approved = approval and (approval.plan_digest, approval.decision) == (plan.digest, "Approve")
-    if (phase is Phase.AWAITING_APPROVAL and is_approved) or (
-        phase is Phase.EXECUTING and not current_attempt(incident)
-    ):
+    attempt = current_attempt(incident)
+    is_before_fix = attempt is None or (
+        attempt.outcome is StepOutcome.INTENDED and [run.stage for run in attempt.runs] == [JobStage.CHECK]
+    )
+    if (phase is Phase.AWAITING_APPROVAL and is_approved) or (phase is Phase.EXECUTING and is_before_fix):
         try:
             await require_symptom(context.metrics, plan.symptom, context.clock.now())
         except Refusal as refusal:

@@ -61,7 +61,7 @@ class JobRunner:
     async def _start_next(self, incident: Incident, attempt: Attempt, job: PlannedJob) -> float | None:
         """Start the check or the fix, if the certificate, the template and the guards still allow it."""
         try:
-            if incident.status.phase is not Phase.EXECUTING:
+            if incident.status.phase is not Phase.EXECUTING or incident.status.consensus.round != attempt.round:
                 raise Refusal(Reason.EXECUTION_TIMED_OUT, "the attempt was abandoned before the fix started")
             plan = await verify_plan(self.cluster, incident, self.clock.now())
             if plan.digest != attempt.plan_digest:
