@@ -93,7 +93,12 @@ RESOURCES = (
             Column("Cause", "status.cause", "Most likely cause."),
             Column("Action", "status.action", "Planned or executed action."),
             Column("Outcome", "status.outcome", "Final result."),
-            Column("About", "spec.targetRef.name", "Name of the target; the wide column Target has its kind, too."),
+            # The API server prints the first match: spec.targetRef.name, or else status.plan.object.name.
+            Column(
+                "About",
+                "*['targetRef.name','plan.object.name']",
+                "Name of the target; the wide column Target has its kind, too.",
+            ),
         ),
         wide=(
             Column("Severity", "spec.severity", "Severity of the Incident."),

@@ -81,7 +81,9 @@ async def test_an_exporters_alert_uses_the_default_target_and_its_policy():
     policy = build_policy(Mode.AUTO, auto_runbooks=pinned, match={"selector": {"matchLabels": {"app": "web"}}})
     database.world.edit(kinds.REMEDIATION_POLICY, None, "rehearsal", spec=policy.spec.to_json())
     status = await database.leak()
-    assert (status.target, status.outcome, database.runs) == ("", "Remediated", ["orders"]), status.message
+    assert (status.target, status.outcome, database.runs) == ("Deployment/web", "Remediated", ["orders"]), (
+        status.message
+    )
     assert "WorkloadHealthy" in [check.name for check in status.verification.checks]
 
 

@@ -111,6 +111,8 @@ class Draft:
             *earlier, last = self.fields["timeline"]
             led_to = {"phase": self.fields["phase"], "outcome": self.fields.get("outcome")}
             self.fields["timeline"] = [*earlier, last.model_copy(update=led_to)]
+        if (plan := self.fields.get("plan")) and plan.is_symptom_only and self.incident.spec.target_ref is None:
+            self.fields["target"] = plan.object.short_ref[:256]
         if self.fields:
             status = status.model_copy(update={"observed_generation": self.incident.metadata.generation, **self.fields})
         return Transition(

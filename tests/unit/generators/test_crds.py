@@ -77,7 +77,10 @@ def test_every_column_shows_a_field_that_exists(resource: Resource) -> None:
     paths = {path.replace("[]", "[0]") for path, _ in own_nodes(resource)}
     for column in (*resource.columns, *resource.wide):
         path = re.sub(r"\[\?\(.*?\)\]", "[0]", column.field)  # the condition of a type is one of the list
-        assert path in paths, column.name
+        if path.startswith("*["):
+            assert all({f"spec.{part}", f"status.{part}"} & paths for part in re.findall(r"'(.+?)'", path))
+        else:
+            assert path in paths, column.name
 
 
 def test_what_only_the_api_server_checks_keeps_no_stored_object_from_opening() -> None:
@@ -95,7 +98,7 @@ def test_the_table_of_incidents_says_what_each_is_about_and_a_usual_line_is_unde
         "status.cause": "CrashAfterRollout",
         "status.action": "RollbackRollout",
         "status.outcome": "Remediated",
-        "spec.targetRef.name": "payments",
+        "*['targetRef.name','plan.object.name']": "payments",
     }
     assert [column.field for column in incident.columns] == list(line)
     cells = ["kubepodcrashlooping-5f2c81a90d", *line.values(), "12m"]
