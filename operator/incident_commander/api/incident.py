@@ -163,7 +163,7 @@ class IncidentSpec(Model):
     Entries are atomic, because tracking field ownership for every label would double the cost of a write.
     """
     omitted_alerts: Annotated[int, Field(ge=0)] = 0
-    """Number of further alerts that exceeded the list's limit or were truncated by Alertmanager."""
+    """Number of further alerts: over the list's limit, truncated by Alertmanager or about a custom fix's Job."""
     severity: Severity = Severity.WARNING
     """Severity, from the alerts' labels."""
     target_ref: Annotated[

@@ -14,6 +14,7 @@ from incident_commander.adapters.telemetry.tracing import IncidentRef, trace_inc
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.names import FIELD_MANAGER_GATEWAY, LABEL_ARCHIVED, LABEL_TARGET_HASH
 from incident_commander.gateway.alerts import request_log
+from incident_commander.gateway.alerts._fix_jobs import count_job_alerts, find_job_incident
 from incident_commander.gateway.alerts.incident_cache import IncidentCache, Reading
 from incident_commander.gateway.alerts.late_alerts import find_outdated_alerts
 from incident_commander.gateway.metrics import GatewayMetrics
@@ -135,6 +136,9 @@ class Committer:
                 batch.overflow = True
                 return
             reading = await self._incidents.load(lane)
+        # An Incident about the Job itself must still receive its alerts' resolutions.
+        if not batch.truncated and all(known.lane != lane.hash for known in reading.incidents):
+            await self._count_job_alerts(lane, batch)
         decision = await self._decide(reading, lane, batch, state)
         if decision.create is not None:
             # Never create from cached data: the target may have been recreated, or another replica may have created the
@@ -161,6 +165,16 @@ class Committer:
             batch.truncated.clear()
         else:
             batch.overflow = True
+
+    async def _count_job_alerts(self, lane: Lane, batch: Batch) -> None:
+        if (incident := await find_job_incident(self._cluster, lane)) is None:
+            return
+        patch = count_job_alerts(incident, lane, batch.arrivals)
+        if patch.operations:
+            await self._patch(lane, patch, batch, None)
+            self._incidents.invalidate(lane)  # The patched Incident belongs to another lane.
+        else:
+            batch.settle(patch.outcomes, incident.key)
 
     async def _decide(self, reading: Reading, lane: Lane, batch: Batch, state: _CommitState) -> Decision:
         """Decide the writes. Consult storm control at most once per commit, and only for new alerts."""
