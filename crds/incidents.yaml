@@ -40,7 +40,7 @@ spec:
           description: Final result.
         - name: About
           type: string
-          jsonPath: .spec.targetRef.name
+          jsonPath: .*['targetRef.name','plan.object.name']
           description: Name of the target; the wide column Target has its kind, too.
         - name: Age
           type: date
@@ -163,7 +163,8 @@ spec:
                         type: string
                         maxLength: 1024
                 omittedAlerts:
-                  description: Number of further alerts that exceeded the list's limit or were truncated by Alertmanager.
+                  description: >-
+                    Number of further alerts: over the list's limit, truncated by Alertmanager or about a custom fix's Job.
                   type: integer
                   minimum: 0
                 severity:
@@ -1226,6 +1227,12 @@ spec:
                                 description: Command that reverses the fix.
                                 type: string
                                 maxLength: 2048
+                              environment:
+                                description: >-
+                                  The template's variables that the commands refer to, such as a script, as redacted NAME=value
+                                  lines.
+                                type: string
+                                maxLength: 4096
                     verification:
                       description: How the fix is verified.
                       type: object
@@ -2033,6 +2040,12 @@ spec:
                                     description: Command that reverses the fix.
                                     type: string
                                     maxLength: 2048
+                                  environment:
+                                    description: >-
+                                      The template's variables that the commands refer to, such as a script, as redacted NAME=value
+                                      lines.
+                                    type: string
+                                    maxLength: 4096
                         verification:
                           description: How the fix is verified.
                           type: object
@@ -2653,6 +2666,12 @@ spec:
                                       description: Command that reverses the fix.
                                       type: string
                                       maxLength: 2048
+                                    environment:
+                                      description: >-
+                                        The template's variables that the commands refer to, such as a script, as redacted
+                                        NAME=value lines.
+                                      type: string
+                                      maxLength: 4096
                                 runs:
                                   description: The Jobs that were started from the template, in order.
                                   type: array

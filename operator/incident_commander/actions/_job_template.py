@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import re
 import shlex
 from collections.abc import Mapping
 from fnmatch import fnmatchcase
@@ -23,7 +24,13 @@ from incident_commander.actions.objects import (
 )
 from incident_commander.actions.steps import build_step
 from incident_commander.api import kinds
-from incident_commander.api._jobs import MAX_JOB_TEXT_LENGTH, TEMPLATE_TARGET_KINDS, JobStage, PlannedJob
+from incident_commander.api._jobs import (
+    MAX_ENVIRONMENT_LENGTH,
+    MAX_JOB_TEXT_LENGTH,
+    TEMPLATE_TARGET_KINDS,
+    JobStage,
+    PlannedJob,
+)
 from incident_commander.api.names import ANNOTATION_OFFER, ANNOTATION_RERUN
 from incident_commander.api.plan import Risk, Step, Undo, Verb
 from incident_commander.api.reasons import Reason
@@ -32,13 +39,16 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
-from incident_commander.evidence.redaction.settings import mask_field
+from incident_commander.evidence.redaction.settings import mask_field, mask_free_text, mask_value
 from incident_commander.ports import Object
 
 TTL_SECONDS = 86_400
 """The minimum retention of the finished Job, for inspection and so that a restarted executor sees that it ran."""
 _DROPPED_KEYS = ("app.kubernetes.io/instance", "argocd.argoproj.io/", "fluxcd.io/", "helm.sh/", ANNOTATION_RERUN)
 """Labels and annotations that could get the Job pruned or run again."""
+_REFERENCE = re.compile(r"\$[({]?(\w+)")
+_SCRIPT_REFERENCE = re.compile(r"""\s(?:-[a-z]*[ce]|(?:--)?eval|--command)[\s=]"?\$[({]?(\w+)""")
+"""A variable that is passed to an interpreter as code, as in ``sh -ec $(SCRIPT)``."""
 
 
 def plan_template_job(request: StepRequest) -> Step:
@@ -59,6 +69,7 @@ def plan_template_job(request: StepRequest) -> Step:
     require_valid_parameters(cron_job, offer, variables)
     pod = fields.mapping(cron_job, "spec", "jobTemplate", "spec", "template", "spec")
     container = pod["containers"][0]
+    fix = [*(container.get("command") or ["ENTRYPOINT"]), *(container.get("args") or [])]
     job = PlannedJob(
         template=name,
         digest=_compute_template_digest(cron_job),
@@ -69,8 +80,9 @@ def plan_template_job(request: StepRequest) -> Step:
         image=fields.text(container, "image")[:1024],
         service_account=fields.text(pod, "serviceAccountName") or "default",
         check=_format_command(offer.check) if offer.check else None,
-        fix=_format_command([*(container.get("command") or ["ENTRYPOINT"]), *(container.get("args") or [])]),
+        fix=_format_command(fix),
         undo=_format_command(offer.undo) if offer.undo else None,
+        environment=_format_environment(container, [*(offer.check or ()), *fix, *(offer.undo or ())], variables),
     )
     mark = compute_step_marker(request)
     header = kinds.JOB.body(metadata={"name": build_marked_name(name[:46], mark), "namespace": target.namespace})
@@ -138,4 +150,25 @@ def _drop_tracking_keys(entries: Mapping[str, str]) -> dict[str, str]:
 
 def _format_command(command: list[str]) -> str:
     text = " ".join(mask_field(["containers", "0", "command"], list(map(str, command)))).strip()
-    return text if len(text) <= MAX_JOB_TEXT_LENGTH else f"{text[: MAX_JOB_TEXT_LENGTH - 16]}… (truncated)"
+    return _truncate(text, MAX_JOB_TEXT_LENGTH)
+
+
+def _format_environment(container: Object, arguments: list[str], parameters: Mapping[str, str]) -> str | None:
+    """List the literal variables that the arguments refer to, also through other variables.
+
+    A script is masked like a command. Other values are shown only if they are known to be harmless.
+    """
+    values = {fields.text(entry, "name"): fields.text(entry, "value") for entry in fields.items(container, "env")}
+    text = " ".join(mask_field(["containers", "0", "command"], list(map(str, arguments))))
+    pending, scripts, lines = _REFERENCE.findall(text), _SCRIPT_REFERENCE.findall(text), []
+    while pending:
+        name = pending.pop(0)
+        if name not in parameters and (value := values.pop(name, "")):
+            masked = f"\n{mask_free_text(name, value).strip()}" if name in scripts else mask_value(name, value)
+            lines.append(f"{name}={masked}")
+            pending += _REFERENCE.findall(masked)
+    return _truncate("\n".join(lines), MAX_ENVIRONMENT_LENGTH) or None
+
+
+def _truncate(text: str, limit: int) -> str:
+    return text if len(text) <= limit else f"{text[: limit - 16]}… (truncated)"

@@ -10,6 +10,7 @@ from pydantic import Field
 from incident_commander.api.meta import Model, ShortText, Text, Timestamp
 
 MAX_JOB_TEXT_LENGTH = 2048
+MAX_ENVIRONMENT_LENGTH = 4096
 MAX_CHECK_SECONDS = 120
 """Limit of a check's deadline, so that the votes are still valid when the fix starts."""
 TEMPLATE_TARGET_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod", "Service", "PersistentVolumeClaim")
@@ -61,6 +62,8 @@ class PlannedJob(Model):
     """Command of the fix."""
     undo: _JobText | None = None
     """Command that reverses the fix."""
+    environment: Annotated[str, Field(max_length=MAX_ENVIRONMENT_LENGTH)] | None = None
+    """The template's variables that the commands refer to, such as a script, as redacted ``NAME=value`` lines."""
 
     def get_deadline_seconds(self, stage: JobStage) -> int:
         """Return the time limit of one stage."""

@@ -24,6 +24,7 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.history.words.plans import plan_rows
 from incident_commander.planning._custom_fixes import pin_runbook
 from incident_commander.planning.planner import derive
 from incident_commander.ports import Object
@@ -141,3 +142,19 @@ def test_any_accepted_value_survives_the_kubelets_expansion() -> None:
 def test_an_invalid_template_names_its_field(template: Object, field: str) -> None:
     with pytest.raises(Refusal, match=re.escape(f"{field}: ")):
         parse_offer(template)
+
+
+def test_approvers_see_referenced_variables_once_and_redacted() -> None:
+    values = {"SCRIPT": f"login --password={PASSWORD}\nflush $(MODE)", "MODE": "all", "P": "x9!Tr0ub4dor&3", "X": "1"}
+    env = [{"name": name, "value": value} for name, value in values.items()]
+    command = ["sh", "-ec", "$(SCRIPT)", "$(P)"]
+    plan = plan_fix(build_template({"undo": command}, command=command, env=env))
+    lines = [line for _, line in plan_rows(plan)]
+    assert [lines.count(line) for line in ("flush $(MODE)", "MODE=all", "X=1")] == [1, 1, 0]
+    assert not any(secret in plan.model_dump_json() for secret in (PASSWORD, values["P"]))
+
+
+@pytest.mark.parametrize("arguments", [["--password", "$(P)"], ["--password=$(P)"], ["postgres://app:$(P)@db"]])
+def test_a_variable_that_is_used_as_a_password_is_hidden(arguments: list[str]) -> None:
+    template = build_template(command=["fix", *arguments], env=[{"name": "P", "value": "sunshine"}])
+    assert "sunshine" not in plan_fix(template).model_dump_json()

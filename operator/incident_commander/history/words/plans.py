@@ -61,7 +61,7 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
 def _list_job_rows(job: PlannedJob) -> list[Row]:
     """Return rows for what a Job template runs, one for each line of its commands."""
     rows = [("Image", f"{job.image} as ServiceAccount {job.service_account}, for at most {job.deadline_seconds} s")]
-    for label, command in (("Check", job.check), ("Command", job.fix), ("Undo", job.undo)):
+    for label, command in (("Check", job.check), ("Command", job.fix), ("Undo", job.undo), ("Env", job.environment)):
         rows += [("" if index else label, line) for index, line in enumerate(_COMMAND_LINE.findall(command or ""))]
     return rows
 
