@@ -2971,8 +2971,10 @@ spec:
                             The files that configure the target and its ConfigMaps, by Kind/namespace/name, highest precedence
                             first.
                           type: object
+                          maxProperties: 8
                           additionalProperties:
                             type: array
+                            maxItems: 8
                             x-kubernetes-list-type: atomic
                             items: {type: string, maxLength: 256}
                     preparation:

@@ -51,7 +51,7 @@ class GitSource(Model):
     last_healthy_revision: ShortText = ""
     """The last revision at which the reconciler's workloads stayed healthy. Empty if unknown."""
     commit: SourceCommit | None = None
-    files: dict[str, list[ShortText]] | None = None
+    files: Annotated[dict[str, Annotated[list[ShortText], Field(max_length=8)]], Field(max_length=8)] | None = None
     """The files that configure the target and its ConfigMaps, by Kind/namespace/name, highest precedence first."""
 
 
