@@ -56,5 +56,5 @@ def test_the_diagram_shows_every_phase_and_only_ways_that_there_are() -> None:
 
 
 def test_every_outcome_is_explained() -> None:
-    table = PAGE[PAGE.index("## Outcomes") :]
+    table = PAGE[PAGE.index("## Outcomes") :].partition("\n## ")[0]
     assert set(re.findall(r"^\| (\w+) \| [RCE]", table, re.M)) == set(Outcome)
