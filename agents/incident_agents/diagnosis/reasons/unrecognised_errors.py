@@ -34,7 +34,7 @@ def explain_unrecognised_error(case: Case, finding: Finding) -> Reason | None:
         if citation.kind is CitationKind.EVENT and _PROBE_HTTP_ERROR.search(citation.value)
     )
     event = next(failed, None) if finding.cause is Cause.APP_NOT_ANSWERING else None
-    pod = case.find(kinds.POD, *event.ref.split("/")[1:3]) if event is not None else None
+    pod = case.find(kinds.POD, event.source.namespace, event.source.name) if event is not None else None
     if pod is None:
         return None
     container = finding.facts.get("container")

@@ -34,7 +34,6 @@ _APPLICATION_CAUSES = (Cause.CRASH_LOOP, Cause.CRASH_AFTER_ROLLOUT, Cause.BAD_CO
 _MOUNT_ERROR = re.compile(r"permission denied|not permitted|read-only|EACCES|EROFS|is a directory", re.IGNORECASE)
 """Errors about how a file is mounted rather than about its content."""
 _WORD = re.compile(r"[\w./-]*\w")
-_NAMESPACED_REF = re.compile(r"(?P<kind>\w+)/(?P<place>[^/]+)/(?P<name>[^/]+)")
 _CREDENTIAL_NAME = re.compile(r"PASS(?:WORD|WD)?(?![A-Z])|PWD|DSN$|(?:DATABASE|DB)_UR[IL]$", re.IGNORECASE)
 
 
@@ -129,22 +128,22 @@ def _matches_target(target: re.Match[str], kind: str, name: str) -> bool:
 def _find_address_sources(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
     """Yield the ConfigMap entries that hold a cited wrong address, directly or through an environment variable."""
     for citation in cause.evidence if cause.cause in _ADDRESS_CAUSES else ():
-        ref = _NAMESPACED_REF.fullmatch(citation.ref) if citation.kind is CitationKind.OBJECT else None
-        kind = kinds.find_kind_by_name(ref["kind"]) if ref is not None else None
-        if ref is None or kind is None:
+        source = citation.source
+        kind = kinds.find_kind_by_name(source.kind) if citation.kind is CitationKind.OBJECT else None
+        if kind is None or not source.namespace:
             continue
         name, key = "", ""
         if kind is kinds.CONFIG_MAP and citation.path.startswith("data."):
-            name, key = ref["name"], citation.path.removeprefix("data.")
+            name, key = source.name, citation.path.removeprefix("data.")
         elif citation.path.endswith(".configMapRef.name"):
             name = citation.value
         elif citation.path.endswith(".valueFrom"):
             key_ref = citing.value_at(
-                case.find(kind, ref["place"], ref["name"]) or {}, f"{citation.path}.configMapKeyRef"
+                case.find(kind, source.namespace, source.name) or {}, f"{citation.path}.configMapKeyRef"
             )
             name, key = fields.text(key_ref, "name"), fields.text(key_ref, "key")
         if name:
-            yield ToChange(_build_ref(kinds.CONFIG_MAP, ref["place"], name), key)
+            yield ToChange(_build_ref(kinds.CONFIG_MAP, source.namespace, name), key)
 
 
 def _find_mentioned_inputs(case: Case, cause: Hypothesis) -> Iterator[ToChange]:

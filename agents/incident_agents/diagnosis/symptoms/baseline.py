@@ -16,7 +16,7 @@ from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.addresses import CONNECTION_FAILURES
 from incident_commander.evidence.logs._rates import Trend
 
-_PROXIES = ("/istio-proxy", "/linkerd-proxy", "/envoy")
+_PROXIES = ("istio-proxy", "linkerd-proxy", "envoy")
 _MIN_RISE_FACTOR, _MIN_SLOWDOWN_FACTOR, _MIN_SLOWDOWN_MILLISECONDS = 1.3, 2.0, 5.0
 
 
@@ -63,7 +63,8 @@ def _is_sporadic(case: Case, finding: Finding) -> bool:
 def _find_connectivity_cause(finding: Finding, rivals: Sequence[Finding]) -> Finding | None:
     """Return the workload's own connectivity fault, if the finding only quotes failed connections or a mesh proxy."""
     lines = [citation for citation in finding.evidence if citation.kind is CitationKind.LOG]
-    if not lines or not all(line.ref.endswith(_PROXIES) or CONNECTION_FAILURES.search(line.value) for line in lines):
+    others = (line for line in lines if line.source.container not in _PROXIES or line.source.is_previous)
+    if not lines or not all(CONNECTION_FAILURES.search(line.value) for line in others):
         return None
     causes = (r for r in rivals if r.cause.record.blocks_connections and r.confidence >= CONFIDENCE_THRESHOLD)
     return next((cause for cause in causes if str(finding.object) in cause.affected), None)

@@ -67,7 +67,7 @@ def _has_error_ended(case: Case, finding: Finding) -> bool:
         return False  # a controller logs what happened to another object only once
     if any(is_affected(case, workload) for workload in finding.list_workloads(case)):
         return False
-    return all(line.ref.endswith(":previous") for line in lines) or assess_lines(case, lines) is Course.ENDED
+    return all(line.source.is_previous for line in lines) or assess_lines(case, lines) is Course.ENDED
 
 
 @cached_per_case

@@ -121,8 +121,8 @@ def find_log_quote(cause: Hypothesis) -> str:
     """Return the first cited log line of the failing workload, unless the summary already quotes it."""
     if cause.object is None:
         return ""
-    pod_prefix = f"Pod/{cause.object.namespace}/{cause.object.name}"
-    line = next((c.value for c in cause.evidence if c.kind is CitationKind.LOG and c.ref.startswith(pod_prefix)), "")
+    logs = (c for c in cause.evidence if c.kind is CitationKind.LOG and c.source.namespace == cause.object.namespace)
+    line = next((c.value for c in logs if c.source.name.startswith(cause.object.name)), "")
     message = extract_message(line)
     return "" if message[:_QUOTE_PREFIX_LENGTH] in cause.summary or _SUCCESSFUL_REQUEST.search(line) else message
 
