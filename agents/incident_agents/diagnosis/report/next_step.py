@@ -99,9 +99,8 @@ def _iter_templates(hypothesis: Hypothesis) -> Iterator[str]:
         yield _FIX_SELECTOR
     yield from record.next_steps
     message = Instruction.of(record.advice.message)
-    advice = message.text.partition(". ")[2]
-    yield Instruction(advice, message.command)
-    yield Instruction(advice, message.command.replace(" -c ${facts.container}", ""))  # the first is the default
+    yield Instruction(message.action, message.command)
+    yield Instruction(message.action, message.command.replace(" -c ${facts.container}", ""))  # default container
 
 
 def _describe_near_match(hypothesis: Hypothesis) -> dict[str, str]:

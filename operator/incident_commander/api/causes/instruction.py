@@ -6,17 +6,26 @@ from typing import Self
 
 
 class Instruction(str):
-    """Advice rendered as ``text: command``. Reports read the two fields; Runbooks store the rendered string."""
+    """Advice rendered as ``text: command``. Reports read the fields; Runbooks store the rendered string."""
 
-    __slots__ = ("command", "text")
+    __slots__ = ("action", "command", "text")
 
     text: str
+    action: str
+    """The text without the description of the problem."""
     command: str
 
     def __new__(cls, text: str, command: str = "") -> Self:
         """Render the advice and attach the fields."""
         instruction = super().__new__(cls, f"{text}: {command}" if command else text)
-        instruction.text, instruction.command = text, command
+        instruction.text, instruction.action, instruction.command = text, text, command
+        return instruction
+
+    @classmethod
+    def for_problem(cls, problem: str, action: str, command: str = "") -> Self:
+        """Build advice that describes the problem before the next step."""
+        instruction = cls(f"{problem} {action}", command)
+        instruction.action = action
         return instruction
 
     @classmethod

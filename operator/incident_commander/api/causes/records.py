@@ -114,9 +114,9 @@ _SERVICE_REASON = "The Service and its pods do not match, and their owners must 
 _ADMISSION = Advice(
     "admission",
     "Admission rules are never changed automatically.",
-    Instruction(
-        "The API server rejects pods of ${object.kind} ${object.name}; the error is in the evidence. Create "
-        "the missing object, or make the pod template comply",
+    Instruction.for_problem(
+        "The API server rejects pods of ${object.kind} ${object.name}; the error is in the evidence.",
+        "Create the missing object, or make the pod template comply",
         "kubectl describe replicaset -n ${object.namespace}",
     ),
     owner=_PLATFORM,
@@ -124,70 +124,90 @@ _ADMISSION = Advice(
 _AUTOSCALER = Advice(
     "autoscaler",
     "A broken autoscaler or blocked drain must be fixed by its owner.",
-    Instruction(
-        "${object.kind} ${object.name} is blocking scaling or eviction; see the evidence. Check its status",
+    Instruction.for_problem(
+        "${object.kind} ${object.name} is blocking scaling or eviction; see the evidence.",
+        "Check its status",
         "kubectl describe -n ${object.namespace} ${object.kind} ${object.name}",
     ),
 )
 _CRASH = Advice(
     "crash",
     "The application crashes, and a rollback does not apply or did not help.",
-    Instruction(
-        "Container ${facts.container} of ${object.kind} ${object.name} keeps exiting (code "
-        "${facts.exitCode}). Read the crash log",
+    Instruction.for_problem(
+        "Container ${facts.container} of ${object.kind} ${object.name} keeps exiting (code ${facts.exitCode}).",
+        "Read the crash log",
         "kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} --previous",
     ),
 )
 _DATABASE = Advice(
     "database",
     "Data is never modified automatically.",
-    "${object.kind} ${object.name}: the problem is in ${facts.dependency}. Contact the data store's "
-    "owners; its error is in the evidence.",
+    Instruction.for_problem(
+        "${object.kind} ${object.name}: the problem is in ${facts.dependency}.",
+        "Contact the data store's owners; its error is in the evidence.",
+    ),
     owner=_DEPENDENCY_OWNERS,
 )
 _FORBIDDEN = Advice(
     "forbidden",
     "Permissions are never granted automatically.",
-    "${object.kind} ${object.name}: access is denied; see the evidence. If access is intended, grant the "
-    "permission, renew the certificate or update the policy.",
+    Instruction.for_problem(
+        "${object.kind} ${object.name}: access is denied; see the evidence.",
+        "If access is intended, grant the permission, renew the certificate or update the policy.",
+    ),
 )
 _IMAGE = Advice(
     "image",
     "No earlier revision is known to work, or a rollback did not help. The registry, credentials or image name need "
     "a manual fix.",
-    "Image ${facts.image} of ${object.kind} ${object.name} cannot be pulled. Check that name and tag "
-    "exist, that imagePullSecrets are valid, and that the registry is reachable from the nodes.",
+    Instruction.for_problem(
+        "Image ${facts.image} of ${object.kind} ${object.name} cannot be pulled.",
+        "Check that name and tag exist, that imagePullSecrets are valid, and that the registry is reachable from the "
+        "nodes.",
+    ),
 )
 _MEMORY = Advice(
     "memory",
     "The required memory exceeds the policy's limit, or a restart did not contain a leak.",
-    "Container ${facts.container} of ${object.kind} ${object.name} runs out of memory (limit ${facts.memoryLimit}). "
-    "Check for a memory leak; if there is none, raise the limit.",
+    Instruction.for_problem(
+        "Container ${facts.container} of ${object.kind} ${object.name} runs out of memory (limit "
+        "${facts.memoryLimit}).",
+        "Check for a memory leak; if there is none, raise the limit.",
+    ),
 )
 _NODE_COMPONENT = Advice(
     "node-component",
     "Node and control plane services must be restarted by a cluster administrator.",
-    "A component on node ${object.name} is failing: ${facts.reason}. On the node, check the kubelet, the container "
-    "runtime and the static pods with systemctl status and journalctl.",
+    Instruction.for_problem(
+        "A component on node ${object.name} is failing: ${facts.reason}.",
+        "On the node, check the kubelet, the container runtime and the static pods with systemctl status and "
+        "journalctl.",
+    ),
     owner=_PLATFORM,
 )
 _ROUTING = Advice(
     "routing",
     "Addresses, DNS names and routes must be corrected by their owners.",
-    "Requests are misrouted because of ${object.kind} ${object.name}. Correct the "
-    "address, the route or the name that the evidence cites.",
+    Instruction.for_problem(
+        "Requests are misrouted because of ${object.kind} ${object.name}.",
+        "Correct the address, the route or the name that the evidence cites.",
+    ),
 )
 _SATURATION = Advice(
     "saturation",
     "The source of the load, latency or packet loss needs manual investigation.",
-    "${object.kind} ${object.name} is slow or saturated; the evidence shows which metrics changed first and by how "
-    "much. Find the source of the load or the underlying fault.",
+    Instruction.for_problem(
+        "${object.kind} ${object.name} is slow or saturated; the evidence shows which metrics changed first and by how"
+        " much.",
+        "Find the source of the load or the underlying fault.",
+    ),
 )
 _UNHEALTHY_NODE = Advice(
     "sick-node",
     "Repairing a node requires a cluster administrator.",
-    Instruction(
-        "Node ${object.name} is unhealthy: ${facts.reason}. Check its kubelet and host",
+    Instruction.for_problem(
+        "Node ${object.name} is unhealthy: ${facts.reason}.",
+        "Check its kubelet and host",
         "kubectl describe node ${object.name}",
     ),
     owner=_PLATFORM,
@@ -195,9 +215,9 @@ _UNHEALTHY_NODE = Advice(
 _START_UP = Advice(
     "start-up",
     "Volumes, sandboxes and ports are set up by the platform.",
-    Instruction(
-        "${object.kind} ${object.name} cannot start or use its volumes (container ${facts.container}). Check "
-        "the events",
+    Instruction.for_problem(
+        "${object.kind} ${object.name} cannot start or use its volumes (container ${facts.container}).",
+        "Check the events",
         "kubectl describe pod -n ${object.namespace} ${facts.pod}",
     ),
     owner=_PLATFORM,
@@ -229,8 +249,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "quota",
             "Quotas are never changed automatically.",
-            "ResourceQuota ${facts.quota} in ${incident.namespace} is exhausted: ${facts.resource} used "
-            "${facts.used} of ${facts.hard}, ${facts.requested} more requested. Raise the quota, or reduce usage.",
+            Instruction.for_problem(
+                "ResourceQuota ${facts.quota} in ${incident.namespace} is exhausted: ${facts.resource} used "
+                "${facts.used} of ${facts.hard}, ${facts.requested} more requested.",
+                "Raise the quota, or reduce usage.",
+            ),
             owner="the quota administrators of namespace ${object.namespace}",
         ),
         avoid=_NO_NEW_PODS,
@@ -300,8 +323,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "no-room",
             _CAPACITY_REASON,
-            "No node has capacity for the pods of ${object.kind} ${object.name}: ${facts.requested} of "
-            "${facts.resource} requested. Add nodes, or lower the request.",
+            Instruction.for_problem(
+                "No node has capacity for the pods of ${object.kind} ${object.name}: ${facts.requested} of "
+                "${facts.resource} requested.",
+                "Add nodes, or lower the request.",
+            ),
             owner=_PLATFORM,
         ),
         avoid=_NO_CAPACITY,
@@ -316,8 +342,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "taint",
             _CAPACITY_REASON,
-            "Every node with capacity excludes the pods of ${object.kind} ${object.name} (taint ${facts.taint}). "
-            "Add nodes, or a toleration if the taint reserves healthy nodes for such pods.",
+            Instruction.for_problem(
+                "Every node with capacity excludes the pods of ${object.kind} ${object.name} (taint ${facts.taint}).",
+                "Add nodes, or a toleration if the taint reserves healthy nodes for such pods.",
+            ),
             owner=_PLATFORM,
         ),
         avoid=_NO_CAPACITY,
@@ -336,7 +364,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "affinity",
             _CAPACITY_REASON,
-            "No node satisfies ${facts.constraint} of ${object.kind} ${object.name}. Relax it, or label or add nodes.",
+            Instruction.for_problem(
+                "No node satisfies ${facts.constraint} of ${object.kind} ${object.name}.",
+                "Relax it, or label or add nodes.",
+            ),
         ),
         avoid=_NO_CAPACITY,
     )
@@ -350,9 +381,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "unschedulable-volume",
             _CAPACITY_REASON,
-            Instruction(
-                "Pods of ${object.kind} ${object.name} are waiting for claim ${facts.claim}, whose volume no "
-                "available node can attach. Check the claim",
+            Instruction.for_problem(
+                "Pods of ${object.kind} ${object.name} are waiting for claim ${facts.claim}, whose volume no available"
+                " node can attach.",
+                "Check the claim",
                 "kubectl describe pvc -n ${object.namespace} ${facts.claim}",
             ),
             owner=_PLATFORM,
@@ -375,8 +407,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "pending-claim",
             "StorageClasses and provisioners are managed by cluster administrators.",
-            "PersistentVolumeClaim ${object.name} gets no volume from storage class ${facts.storageClass}: "
-            "${facts.reason}. Check the StorageClass and its provisioner.",
+            Instruction.for_problem(
+                "PersistentVolumeClaim ${object.name} gets no volume from storage class ${facts.storageClass}: "
+                "${facts.reason}.",
+                "Check the StorageClass and its provisioner.",
+            ),
             owner=_PLATFORM,
         ),
         avoid="replacing its pods: they wait for the same claim",
@@ -390,9 +425,9 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "cordoned-node",
             "The node may have been cordoned on purpose.",
-            Instruction(
-                "Pods are pending because node ${object.name} is cordoned. Confirm that the cordon is no longer "
-                "needed, then run",
+            Instruction.for_problem(
+                "Pods are pending because node ${object.name} is cordoned.",
+                "Confirm that the cordon is no longer needed, then run",
                 "kubectl uncordon ${object.name}",
             ),
             owner=_PLATFORM,
@@ -452,8 +487,8 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "missing-config",
             "The content of a missing ConfigMap or Secret cannot be inferred.",
-            Instruction(
-                "${object.kind} ${object.name} lacks a setting, or a ConfigMap, a Secret or a key that it refers to. "
+            Instruction.for_problem(
+                "${object.kind} ${object.name} lacks a setting, or a ConfigMap, a Secret or a key that it refers to.",
                 "Create it, or correct the reference",
                 "kubectl describe pod -n ${object.namespace} ${facts.pod}",
             ),
@@ -530,9 +565,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "changed-configuration",
             "An automatic revert needs the last applied configuration, or matching entries in both change journals.",
-            "${object.kind} ${object.name} has been failing since ${facts.changedBy} edited ConfigMap "
-            "${facts.changedConfigMap} (${facts.changedKeys}). Correct that edit, also in its source, and restart "
-            "the pods.",
+            Instruction.for_problem(
+                "${object.kind} ${object.name} has been failing since ${facts.changedBy} edited ConfigMap "
+                "${facts.changedConfigMap} (${facts.changedKeys}).",
+                "Correct that edit, also in its source, and restart the pods.",
+            ),
         ),
         avoid="a rollback of the workload: every revision reads the edited configuration",
         avoid_unless=("roll it back", "rollout undo"),
@@ -551,7 +588,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "harmful-change",
             "The change cannot be reverted automatically.",
-            "${object.kind} ${object.name} got worse after a change by ${facts.changedBy}. Correct its source too.",
+            Instruction.for_problem(
+                "${object.kind} ${object.name} got worse after a change by ${facts.changedBy}.",
+                "Correct its source too.",
+            ),
         ),
         avoid="a restart alone: new pods run with the same change",
         without_alert="its pods are ready: only an alert on the application's errors or latency shows it",
@@ -572,8 +612,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "rollout",
             "A blocked rollout needs manual action.",
-            "The rollout of ${object.kind} ${object.name} is stuck (${facts.reason}). If it waits for a pod of "
-            "an older revision, delete that pod so that the rollout can continue.",
+            Instruction.for_problem(
+                "The rollout of ${object.kind} ${object.name} is stuck (${facts.reason}).",
+                "If it waits for a pod of an older revision, delete that pod so that the rollout can continue.",
+            ),
         ),
         avoid="a restart: the new rollout would be blocked too",
     )
@@ -585,8 +627,8 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "work-in-progress",
             "Interrupting startup work would restart it or leave it incomplete.",
-            Instruction(
-                "Container ${facts.container} of ${object.kind} ${object.name} is making progress on startup work. "
+            Instruction.for_problem(
+                "Container ${facts.container} of ${object.kind} ${object.name} is making progress on startup work.",
                 "Let it finish, and follow its log",
                 "kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} -f",
             ),
@@ -647,8 +689,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "probe",
             "Correcting a probe requires knowledge of the application.",
-            "The ${facts.probe} probe of container ${facts.container} of ${object.kind} ${object.name} is wrong "
-            "(${facts.problem}, port ${facts.port}), but the application works. Correct the probe.",
+            Instruction.for_problem(
+                "The ${facts.probe} probe of container ${facts.container} of ${object.kind} ${object.name} is wrong "
+                "(${facts.problem}, port ${facts.port}), but the application works.",
+                "Correct the probe.",
+            ),
         ),
         avoid="adding memory or debugging the application: it is working",
     )
@@ -659,7 +704,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "degraded-replica",
             "Replacing the pod was not possible or did not help.",
-            "Pod ${facts.pod} of ${object.kind} ${object.name} serves worse than its peers. Check its log and node.",
+            Instruction.for_problem(
+                "Pod ${facts.pod} of ${object.kind} ${object.name} serves worse than its peers.",
+                "Check its log and node.",
+            ),
         ),
         avoid="a rollback: the other pods run the same revision and serve normally",
         without_alert="the pod is ready: only an alert on the application's errors or latency shows it",
@@ -679,9 +727,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "not-answering",
             "Replacing pods was not possible or did not help, so the application needs investigation.",
-            Instruction(
+            Instruction.for_problem(
                 "Container ${facts.container} of ${object.kind} ${object.name} is not responding on port "
-                "${facts.port}. Find what blocks it; a silent log points to a deadlock",
+                "${facts.port}.",
+                "Find what blocks it; a silent log points to a deadlock",
                 "kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container}",
             ),
         ),
@@ -699,7 +748,9 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "application-error",
             "Application errors must be fixed by the application's owners.",
-            "${object.kind} ${object.name} is running but reports errors. Fix the error cited in the evidence.",
+            Instruction.for_problem(
+                "${object.kind} ${object.name} is running but reports errors.", "Fix the error cited in the evidence."
+            ),
         ),
         avoid="a restart alone: new pods would hit the same error",
         without_alert="its pods may be ready: only its own metrics, or those of its callers, show it",
@@ -751,8 +802,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "volume-full",
             "Data is never deleted, and a volume grows only as far as a policy allows (spec.limits.maxVolume).",
-            "PersistentVolumeClaim ${object.name} is ${facts.usedPercent} % full (${facts.capacity}). Free "
-            "space, or expand it (storage class ${facts.storageClass}, expandable: ${facts.expandable}).",
+            Instruction.for_problem(
+                "PersistentVolumeClaim ${object.name} is ${facts.usedPercent} % full (${facts.capacity}).",
+                "Free space, or expand it (storage class ${facts.storageClass}, expandable: ${facts.expandable}).",
+            ),
         ),
         avoid="deleting database files manually, especially the write-ahead log",
     )
@@ -774,8 +827,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "limit",
             "The owners must determine whether the limit is too low or the resource is leaking.",
-            "${object.kind} ${object.name} has reached a limit (${facts.resource}). Check for a leak "
-            "(descriptors, threads, files on local storage), or raise the limit.",
+            Instruction.for_problem(
+                "${object.kind} ${object.name} has reached a limit (${facts.resource}).",
+                "Check for a leak (descriptors, threads, files on local storage), or raise the limit.",
+            ),
         ),
         avoid="more memory or CPU: a different limit was reached",
     )
@@ -801,8 +856,9 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "scaled-to-zero",
             "The workload may have been scaled to zero on purpose.",
-            Instruction(
-                "${object.kind} ${object.name} is scaled to zero. Scale it up if it is needed",
+            Instruction.for_problem(
+                "${object.kind} ${object.name} is scaled to zero.",
+                "Scale it up if it is needed",
                 "kubectl scale -n ${object.namespace} ${object.kind}/${object.name} --replicas=1",
             ),
         ),
@@ -818,9 +874,9 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "replicas-changed",
             "The replica count may have been changed on purpose.",
-            Instruction(
-                "${facts.missedBy} has been failing since ${object.kind} ${object.name} was scaled. Unless that is "
-                "needed, scale it back",
+            Instruction.for_problem(
+                "${facts.missedBy} has been failing since ${object.kind} ${object.name} was scaled.",
+                "Unless that is needed, scale it back",
                 "kubectl scale -n ${object.namespace} ${object.kind}/${object.name} --replicas=${facts.replicasBefore}",
             ),
         ),
@@ -842,8 +898,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "removed",
             "The rule that removed the workload may be intentional.",
-            "${object.kind} ${object.name} was removed by ${facts.remover} (${facts.reason}). Exclude it from that "
-            "controller's rule, and redeploy anything that was deleted.",
+            Instruction.for_problem(
+                "${object.kind} ${object.name} was removed by ${facts.remover} (${facts.reason}).",
+                "Exclude it from that controller's rule, and redeploy anything that was deleted.",
+            ),
         ),
         avoid="only redeploying it: the same rule would remove it again",
     )
@@ -856,8 +914,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "target-gone",
             "A missing object cannot be remediated. Its owners must decide whether it should exist.",
-            "${object.kind} ${object.name} ${facts.found}. If it should be there, deploy it again; if not, "
-            "correct the alert or request that names it.",
+            Instruction.for_problem(
+                "${object.kind} ${object.name} ${facts.found}.",
+                "If it should be there, deploy it again; if not, correct the alert or request that names it.",
+            ),
         ),
     )
 
@@ -871,8 +931,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "service-selector",
             _SERVICE_REASON,
-            "Service ${object.name} selects no pod (${facts.selector}). Correct its selector, or the labels of "
-            "the pods.",
+            Instruction.for_problem(
+                "Service ${object.name} selects no pod (${facts.selector}).",
+                "Correct its selector, or the labels of the pods.",
+            ),
         ),
         avoid="a restart of the pods: their labels would not change",
     )
@@ -887,8 +949,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "service-port",
             _SERVICE_REASON,
-            "Service ${object.name} sends port ${facts.port} to ${facts.targetPort}, but the containers listen "
-            "on ${facts.containerPorts}. Correct targetPort, or the containers.",
+            Instruction.for_problem(
+                "Service ${object.name} sends port ${facts.port} to ${facts.targetPort}, but the containers listen on "
+                "${facts.containerPorts}.",
+                "Correct targetPort, or the containers.",
+            ),
         ),
         avoid="a restart of the pods: they would listen on the same ports",
     )
@@ -998,8 +1063,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "dependency",
             "The cause is in a dependency, which has its own Incident.",
-            "${facts.dependent} gets errors or no response from ${facts.dependency}. Fix ${facts.dependency} "
-            "first; restarting ${facts.dependent} would not help.",
+            Instruction.for_problem(
+                "${facts.dependent} gets errors or no response from ${facts.dependency}.",
+                "Fix ${facts.dependency} first; restarting ${facts.dependent} would not help.",
+            ),
             owner=_DEPENDENCY_OWNERS,
         ),
         avoid="a restart of ${facts.dependent}: it waits for ${facts.dependency}",
@@ -1147,9 +1214,12 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "cpu",
             "The required CPU exceeds the policy's limit, or a higher limit did not help.",
-            "Container ${facts.container} of ${object.kind} ${object.name} is throttled (limit "
-            "${facts.cpuLimit}, throttled ${facts.throttledRatio}). Raise its CPU limit, add replicas or reduce the "
-            "load. Automatic increases stop at the policy's limits.maxCPU.",
+            Instruction.for_problem(
+                "Container ${facts.container} of ${object.kind} ${object.name} is throttled (limit ${facts.cpuLimit}, "
+                "throttled ${facts.throttledRatio}).",
+                "Raise its CPU limit, add replicas or reduce the load. Automatic increases stop at the policy's "
+                "limits.maxCPU.",
+            ),
         ),
         avoid="a restart: the limit would not change",
     )
@@ -1244,8 +1314,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "hpa-maximum",
             "The required replica count exceeds the policy's limit, or more replicas did not help.",
-            "HPA ${facts.hpa} is at its maximum of ${facts.maxReplicas} replicas and wants more. Raise it beyond"
-            " the bound of the policy (limits.maxReplicas), or find out where the load comes from.",
+            Instruction.for_problem(
+                "HPA ${facts.hpa} is at its maximum of ${facts.maxReplicas} replicas and wants more.",
+                "Raise it beyond the bound of the policy (limits.maxReplicas), or find out where the load comes from.",
+            ),
         ),
         avoid="scaling manually: the autoscaler would revert it",
     )
@@ -1276,7 +1348,9 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "job",
             _JOB_REASON,
-            "Job ${object.name} failed: ${facts.failure}. Read the log of its last pod; the Job is not retried.",
+            Instruction.for_problem(
+                "Job ${object.name} failed: ${facts.failure}.", "Read the log of its last pod; the Job is not retried."
+            ),
         ),
     )
     CRON_JOB_FAILING = Record(
@@ -1292,9 +1366,9 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "cron-job",
             _JOB_REASON,
-            Instruction(
-                "Job ${facts.job} failed (${facts.failure}); read its log. The next run starts on schedule. If a "
-                "rerun is safe",
+            Instruction.for_problem(
+                "Job ${facts.job} failed (${facts.failure}); read its log.",
+                "The next run starts on schedule. If a rerun is safe",
                 "kubectl create job -n ${object.namespace} --from=cronjob/${object.name} NAME",
             ),
         ),
@@ -1429,8 +1503,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "custom-resource",
             "Resources managed by another controller must be fixed through that controller.",
-            "${object.kind} ${object.name} reports: ${facts.reason}. Fix that error so that its controller can "
-            "continue; direct edits to the objects it manages would be reverted.",
+            Instruction.for_problem(
+                "${object.kind} ${object.name} reports: ${facts.reason}.",
+                "Fix that error so that its controller can continue; direct edits to the objects it manages would be "
+                "reverted.",
+            ),
         ),
         avoid="editing the objects that its controller manages: the edits would be reverted",
         by_words=True,
@@ -1447,8 +1524,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "paused",
             "The resource may have been paused on purpose.",
-            "${object.kind} ${object.name} is paused (${facts.reason}). Confirm that the pause is no longer needed, "
-            "and resume it.",
+            Instruction.for_problem(
+                "${object.kind} ${object.name} is paused (${facts.reason}).",
+                "Confirm that the pause is no longer needed, and resume it.",
+            ),
         ),
         avoid="making its changes manually: they would be reverted when it resumes",
     )
@@ -1465,7 +1544,7 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "predicted-exhaustion",
             "Acting on a forecast needs spec.prevention in the policy and a change that buys enough time.",
-            "Forecast: ${facts.forecast}. ${facts.nextStep}.",
+            Instruction.for_problem("Forecast: ${facts.forecast}.", "${facts.nextStep}."),
         ),
     )
     UNKNOWN = Record(
@@ -1477,7 +1556,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "unknown",
             "An unknown cause is escalated rather than guessed.",
-            "No cause was identified for ${object.kind} ${object.name}. Review the checks and missing evidence in "
-            "status.hypotheses and status.gaps of Incident ${incident.name}.",
+            Instruction.for_problem(
+                "No cause was identified for ${object.kind} ${object.name}.",
+                "Review the checks and missing evidence in status.hypotheses and status.gaps of Incident "
+                "${incident.name}.",
+            ),
         ),
     )
