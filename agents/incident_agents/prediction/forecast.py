@@ -65,8 +65,8 @@ def choose(evidence: Evidence, diagnosis: Diagnosis | None) -> Outlook | None:
     causes = {h.cause for h in diagnosis.hypotheses[:1]} if diagnosis is not None else set()
     outlooks = [project_usage(d) for d in list_usage_series(evidence)]
     if causes & (_MEMORY_CAUSES | _VOLUME_CAUSES):
-        kind = "Pod/" if causes & _MEMORY_CAUSES else "PersistentVolumeClaim/"
-        outlooks = [o for o in outlooks if o.usage.ref.startswith(kind)] or outlooks
+        is_memory = bool(causes & _MEMORY_CAUSES)
+        outlooks = [o for o in outlooks if bool(o.usage.container) == is_memory] or outlooks
     else:
         outlooks = [
             o

@@ -28,6 +28,8 @@ class UsageSeries:
     points: Sequence[Point]
     limit: float
     limit_reached: bool = False
+    container: str = ""
+    """The container whose memory is measured. Empty for a volume."""
 
     @property
     def current(self) -> float:
@@ -67,6 +69,7 @@ def _iter_memory_series(evidence: Evidence) -> Iterator[UsageSeries]:
                 merged[key],
                 float(limit),
                 killed,
+                container.name,
             )
 
 

@@ -118,7 +118,7 @@ def _check_memory_limits(plan: Plan, evidence: Evidence) -> Ballot | None:
             continue
         container, limit = raised
         for driving in list_usage_series(evidence):
-            if not driving.ref.startswith("Pod/") or (container and not driving.ref.endswith(f"/{container}")):
+            if not driving.container or (container and driving.container != container):
                 continue
             peak = max(value for _, value in driving.points)
             if peak >= limit:
