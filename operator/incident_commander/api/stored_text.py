@@ -60,3 +60,9 @@ def strip_incident_names(breaker_reason: str) -> str:
 def has_unread_logs_gap(diagnosis: Diagnosis) -> bool:
     """Return True if a diagnosis without the field ``logsUnread`` reports unread logs in its gaps."""
     return _LOGS_UNREAD in diagnosis.gaps
+
+
+def parse_sink_failure(message: str) -> tuple[str, str]:
+    """Return the audit sink and its error from an Event without annotations, or two empty strings."""
+    match = re.fullmatch(r"audit events wait for sink (.+?): (.*)", message, re.DOTALL)
+    return (match[1], match[2]) if match else ("", "")

@@ -6,13 +6,15 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
+from incident_commander.api.names import ANNOTATION_AUDIT_ERROR, ANNOTATION_AUDIT_SINK
 from incident_commander.api.reasons import Reason
+from incident_commander.api.stored_text import parse_sink_failure
 from incident_commander.doctor.facts import Facts, Sink, Unread
 from incident_commander.doctor.finding import Finding, ok, skipped, warn
 from incident_commander.doctor.inputs import find_env_value, read
 from incident_commander.errors import ConfigurationError
 from incident_commander.evidence.kube import fields
-from incident_commander.history.audit.pending import WAITING, get_cursor, list_pending_sinks
+from incident_commander.history.audit.pending import get_cursor, list_pending_sinks
 from incident_commander.ports import Cluster, Object
 from incident_commander.ports.cluster import iter_pages
 from incident_commander.runtime.event_sinks import CONFIG_MAP, FILE, parse_each_sink
@@ -39,12 +41,19 @@ async def read_sinks(cluster: Cluster, namespace: str, now: datetime) -> list[Si
                 _update_sink(sink, incident, now)
     events = await read(lambda: cluster.list(kinds.EVENT, fields=f"reason={Reason.NOT_RECORDED}"))
     for event in () if isinstance(events, Unread) else events:
-        at, message = fields.moment(event, "lastTimestamp"), fields.text(event, "message")
+        at = fields.moment(event, "lastTimestamp")
+        name, problem = _read_failure(event)
         for sink in sinks:
-            prefix = WAITING.format(sink.name)
-            if at is not None and message.startswith(prefix) and (sink.failed is None or at > sink.failed):
-                sink.failed, sink.problem = at, message.removeprefix(prefix)
+            if at is not None and sink.name == name and (sink.failed is None or at > sink.failed):
+                sink.failed, sink.problem = at, problem
     return sinks
+
+
+def _read_failure(event: Object) -> tuple[str, str]:
+    """Return the sink and the error that an Event reports."""
+    if name := fields.text(event, "metadata", "annotations", ANNOTATION_AUDIT_SINK):
+        return name, fields.text(event, "metadata", "annotations", ANNOTATION_AUDIT_ERROR)
+    return parse_sink_failure(fields.text(event, "message"))
 
 
 def _update_sink(sink: Sink, incident: Object, now: datetime) -> None:

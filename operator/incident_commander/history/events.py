@@ -7,7 +7,7 @@ from datetime import datetime
 
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import format_time
-from incident_commander.api.names import API_VERSION, EVENT_COMPONENT
+from incident_commander.api.names import ANNOTATION_AUDIT_ERROR, ANNOTATION_AUDIT_SINK, API_VERSION, EVENT_COMPONENT
 from incident_commander.api.reasons import Reason
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
@@ -51,3 +51,8 @@ def build_object_event(
         "lastTimestamp": at,
         "count": 1,
     }
+
+
+def build_sink_annotations(sink: str, error: str) -> dict[str, str]:
+    """Build the annotations from which ``doctor`` reads an Event about a failing audit sink."""
+    return {ANNOTATION_AUDIT_SINK: sink, ANNOTATION_AUDIT_ERROR: redact(error)[:1000]}

@@ -18,7 +18,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.errors import ClusterError, NotDelivered, NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.history.audit.pending import WAITING, get_cursor, has_pending_events, next_audit_step
-from incident_commander.history.events import build_event
+from incident_commander.history.events import build_event, build_sink_annotations
 from incident_commander.notifier.backoff import DeliveryBackoff
 from incident_commander.ports import Clock, Cluster, EventSink, Object, PatchType, Telemetry
 
@@ -139,6 +139,7 @@ class Recorder:
         body = build_event(
             subject, Reason.NOT_RECORDED, message, key=f"{self._name}/{now:%Y%m%d%H}", now=now, warning=True
         )
+        body["metadata"]["annotations"] = build_sink_annotations(self._name, problem)
         with contextlib.suppress(ClusterError):
             await self._cluster.create(
                 kinds.EVENT, fields.namespace(incident), body, field_manager=FIELD_MANAGER_COORDINATOR

@@ -9,6 +9,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.coordinator.unusable_settings import InvalidSettingsReporter
 from incident_commander.errors import NotDelivered
 from incident_commander.history.audit.pending import WAITING
+from incident_commander.history.events import build_sink_annotations
 from incident_commander.notifier.backoff import MAX_MESSAGE_AGE
 from incident_commander.notifier.recording import Recorder
 from incident_commander.ports import AuditEvent, Cluster, StoredEvent
@@ -44,7 +45,12 @@ def add_recording(process: Process, cluster: Cluster, lease: LeaseHold) -> tuple
     for name, error in errors.items():
         config_map = (process.settings.namespace, CONFIG_MAP)
         unusable = InvalidSettingsReporter(
-            cluster, process.clock, config_map, Reason.NOT_RECORDED, WAITING.format(name) + error
+            cluster,
+            process.clock,
+            config_map,
+            Reason.NOT_RECORDED,
+            WAITING.format(name) + error,
+            annotations=build_sink_annotations(name, error),
         )
         process.repeat(f"settings-of-audit-{name}", unusable.report, lease)
     return names

@@ -99,3 +99,22 @@ async def test_without_a_sink_nothing_is_said_and_what_cannot_be_read_is() -> No
     assert await read_sinks(World(1).cluster(), NAMESPACE, facts.now) == []
     (finding,) = check_audit_sinks(Facts(facts.now, NAMESPACE, "ann", sinks=Unread("forbidden")))
     assert finding.message == "forbidden"
+
+
+async def test_a_sink_failure_is_found_whatever_the_event_wording(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("incident_commander.notifier.recording.WAITING", "{} is down. ")
+    assert (await fail_delivery()).message.endswith("Incidents: S3: denied")
+
+
+async def test_a_sink_failure_is_read_from_an_event_without_annotations(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("incident_commander.notifier.recording.WAITING", "audit events wait for sink {}: ")
+    monkeypatch.setattr("incident_commander.notifier.recording.build_sink_annotations", lambda *_: {})
+    assert (await fail_delivery()).message.endswith("Incidents: S3: denied")
+
+
+async def fail_delivery() -> Finding:
+    stage = installed("web")
+    stage.shelf.problems = [NotDelivered("S3: denied", final=True)]
+    stage.tell("web", end=True)
+    await stage.recorder.reconcile("shop", "web")
+    return await said(stage)
