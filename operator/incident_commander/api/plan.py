@@ -26,6 +26,7 @@ MAX_STEPS = 28
 MAX_PROMQL_CHECKS = 8
 
 LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"
+"""Part of the signed format: it makes the diagnosis agent's vote mandatory, so it must never be reworded."""
 
 
 class ActionName(enum.StrEnum):

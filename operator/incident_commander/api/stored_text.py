@@ -66,3 +66,13 @@ def parse_sink_failure(message: str) -> tuple[str, str]:
     """Return the audit sink and its error from an Event without annotations, or two empty strings."""
     match = re.fullmatch(r"audit events wait for sink (.+?): (.*)", message, re.DOTALL)
     return (match[1], match[2]) if match else ("", "")
+
+
+def format_quarantine(agent: str, offence: str) -> str:
+    """Format an AgentQuarantined timeline message. A field for the agent would change the timeline's digests."""
+    return f"{agent}: {offence}"[:1024]
+
+
+def parse_quarantined_agent(message: str) -> str:
+    """Return the agent named by ``format_quarantine``."""
+    return message.partition(":")[0]

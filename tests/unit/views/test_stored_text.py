@@ -6,6 +6,7 @@ import pytest
 
 from incident_commander.api import stored_text
 from incident_commander.api.incident import Incident, IncidentStatus
+from incident_commander.api.plan import Plan
 from incident_commander.guards.undone_by_person import find_manual_reverter
 from incident_commander.views.blockers import list_blocking_reasons, list_rejected_plans
 
@@ -40,3 +41,14 @@ def test_the_claimant_is_parsed_from_a_stored_condition() -> None:
 def test_incident_names_are_removed_from_a_stored_breaker_reason() -> None:
     reason = "3 of the last 5 attempts failed or were undone"
     assert stored_text.strip_incident_names(f"{reason}: shop/web (Undone)") == reason
+
+
+def test_a_released_plan_that_rests_on_logs_is_recognised() -> None:
+    reason = "the plan rests on logs that only the diagnosis agent can read; it deletes emptyDir data"
+    assert Plan.model_construct(approval_reason=reason).rests_on_logs
+
+
+def test_quarantine_entries_keep_the_released_format() -> None:
+    stored = "prediction: false citation: Pod/shop/web"
+    assert stored_text.format_quarantine("prediction", "false citation: Pod/shop/web") == stored
+    assert stored_text.parse_quarantined_agent(stored) == "prediction"

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import PROPOSERS, Role
+from incident_commander.api.stored_text import format_quarantine
 from incident_commander.consensus.envelope import read_unverified
 from incident_commander.consensus.membership import list_members
 from incident_commander.consensus.suspicion import detect_catalogue_violation
@@ -33,7 +34,7 @@ def quarantine_forger(view: View, draft: Draft) -> str:
         return ""
     agent = read_unverified(view.proposal_envelope).agent
     draft.quarantines.append((agent, offence))
-    draft.record(Reason.AGENT_QUARANTINED, f"{agent}: {offence.message}", warning=True)
+    draft.record(Reason.AGENT_QUARANTINED, format_quarantine(agent, offence.message), warning=True)
     return offence.message
 
 

@@ -26,6 +26,7 @@ from incident_commander.api.policy import ConsensusPolicy, Mode
 from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Account, Assessment, Decision, Forecast
+from incident_commander.api.stored_text import format_quarantine
 from incident_commander.consensus import certificate
 from incident_commander.consensus.ballot import accept_vote
 from incident_commander.consensus.certificate import list_required_roles
@@ -161,7 +162,7 @@ def _collect_votes(view: View, draft: Draft) -> tuple[list[RecordedVote], list[t
         offence = detect_byzantine_vote(view, agent, envelope)
         if offence is not None:
             draft.quarantines.append((agent, offence))
-            message = f"{agent}: {offence.message}"[:1024]
+            message = format_quarantine(agent, offence.message)
             if all(entry.message != message for entry in view.incident.status.timeline):
                 draft.record(Reason.AGENT_QUARANTINED, message, warning=True)
             continue

@@ -6,6 +6,7 @@ from incident_commander.api.incident import Incident, Member, TimelineEntry
 from incident_commander.api.names import ROLES
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
+from incident_commander.api.stored_text import parse_quarantined_agent
 
 
 def list_members(incident: Incident) -> list[Member]:
@@ -28,6 +29,6 @@ def get_quarantined_agent(entry: TimelineEntry, incident: Incident) -> str | Non
     """
     if entry.reason != Reason.AGENT_QUARANTINED:
         return None
-    name = entry.message.partition(":")[0]
+    name = parse_quarantined_agent(entry.message)
     is_agent = name in ROLES or any(member.agent == name for member in incident.status.consensus.members)
     return name if is_agent else Role.RESOLUTION.value
