@@ -2,13 +2,15 @@
 
 from dataclasses import replace
 from datetime import timedelta
+from types import SimpleNamespace
 
 import pytest
 
 from incident_agents.investigation.scope import Sources
 from incident_agents.investigation.tools import TOOLS
-from incident_agents.investigation.tools.tool import MAX_RESULT_BYTES
+from incident_agents.investigation.tools.tool import MAX_RESULT_BYTES, list_unread
 from incident_commander.api import kinds
+from incident_commander.evidence.collect.gaps import Gap
 from incident_commander.evidence.collect.gatherer import BASELINE_LEAD
 from incident_commander.ports import Series
 from incident_commander.ports.investigator import Asker
@@ -90,3 +92,10 @@ async def test_the_diagnosis_gets_the_stored_lines_of_a_replaced_pod(may_read_lo
 async def test_a_line_is_read_once_whether_or_not_the_store_has_it_yet(age, text):
     scope = await open_scope(log_store=FixedStore([StoredLine(NOW - timedelta(minutes=age), "web", "app", text)]))
     assert len((await TOOLS["read_logs"].call(scope, "R1", {"contains": "checksum"})).rows) == 1
+
+
+def test_an_unread_kind_does_not_take_the_reason_of_another_source():
+    gaps = [Gap("3 services were not sampled", ["traces"]), Gap("timed out", ["pods in shop", "services in shop"])]
+    evidence = SimpleNamespace(gaps=gaps, was_collected=lambda kind: False)
+    scope = SimpleNamespace(case=SimpleNamespace(evidence=evidence))
+    assert list_unread(scope, kinds.SERVICE) == ["services: timed out"]

@@ -9,7 +9,7 @@ from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms import present
 from incident_agents.investigation.scope import Scope, format_moment
-from incident_agents.investigation.tools.tool import Moment, Name, Rows, has_name, list_unread, select_gaps
+from incident_agents.investigation.tools.tool import Moment, Name, Rows, has_name, list_source_gaps, list_unread
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import AlertStatus, Incident, IncidentSpec, IncidentStatus
@@ -145,7 +145,7 @@ async def list_recent_changes(
         and start <= min(change.at, scope.end) <= end
     ]
     note = "" if scope.case.evidence.versions else "no change journal entries, so edits and deletions may be missing"
-    gaps = select_gaps(scope, "change journal") + list_unread(scope, kinds.REPLICA_SET, kinds.EVENT)
+    gaps = list_source_gaps(scope, "change journal") + list_unread(scope, kinds.REPLICA_SET, kinds.EVENT)
     return Rows(rows, note, gaps, is_sample=True)
 
 

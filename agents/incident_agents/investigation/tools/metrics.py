@@ -15,7 +15,7 @@ from incident_agents.diagnosis.localise.shifts import MIN_BEFORE
 from incident_agents.diagnosis.metrics.measures import Measure, measure_of
 from incident_agents.diagnosis.metrics.subjects import NAMESPACE_LABELS
 from incident_agents.investigation.scope import UNIT_SECONDS, Scope, format_moment
-from incident_agents.investigation.tools.tool import Moment, Rows, Search, select_gaps
+from incident_agents.investigation.tools.tool import Moment, Rows, Search, list_source_gaps
 from incident_commander.api.meta import Model
 from incident_commander.errors import Forbidden, MetricsUnavailable, QueryRefused
 from incident_commander.evidence import queries
@@ -73,7 +73,7 @@ async def list_metrics(scope: Scope, contains: Search = "") -> Rows[SeriesRow]:
     titles = scope.scrubber.scrub([title for title, _ in candidates])
     matches = [entry for entry, title in zip(candidates, titles, strict=True) if contains.lower() in title.lower()]
     note = f"metrics: {', '.join(sorted(names))}" if names and not (contains and matches) else ""
-    return _summarise(scope, matches, note, [] if names else select_gaps(scope, "metrics", "query "))
+    return _summarise(scope, matches, note, [] if names else list_source_gaps(scope, "metrics", "query "))
 
 
 async def query_metrics(

@@ -9,7 +9,7 @@ from typing import Annotated, Any
 from pydantic import Field
 
 from incident_agents.investigation.scope import CLUSTER_KINDS, Scope, format_moment
-from incident_agents.investigation.tools.tool import Moment, Name, Rows, Search, has_name, list_unread, select_gaps
+from incident_agents.investigation.tools.tool import Moment, Name, Rows, Search, has_name, list_source_gaps, list_unread
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import Model
@@ -100,7 +100,7 @@ async def list_workloads(scope: Scope, name: Name = "") -> Rows[WorkloadRow]:
             )
     wanted = (kinds.POD, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
     unread = [kind.resource for kind in wanted if kind.resource in scope.case.evidence.partial]
-    return Rows(sorted(rows, key=lambda row: row.healthy is True), gaps=select_gaps(scope, *unread))
+    return Rows(sorted(rows, key=lambda row: row.healthy is True), gaps=list_source_gaps(scope, *unread))
 
 
 def _describe_pod(pod: Object) -> str:
@@ -157,7 +157,7 @@ def _list_inventory(scope: Scope, name: str) -> Rows[FieldRow]:
         visible = [obj for obj in objects if scope.includes(reference(obj)) and has_name(reference(obj), name)]
         if visible and resource not in (kinds.SECRET.resource, kinds.EVENT.resource):
             rows.append(FieldRow(object=visible[0]["kind"], field="names", value=", ".join(map(fields.name, visible))))
-    return Rows(rows, gaps=select_gaps(scope, *scope.case.evidence.partial))
+    return Rows(rows, gaps=list_source_gaps(scope, *scope.case.evidence.partial))
 
 
 async def _resolve_kind(scope: Scope, name: str) -> Kind:

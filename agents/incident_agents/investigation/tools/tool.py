@@ -93,9 +93,17 @@ def describe_invalid(error: ValidationError) -> str:
     return "; ".join(f"{'.'.join(map(str, item['loc']))}: {item['msg']}" for item in error.errors()[:5])
 
 
-def select_gaps(scope: Scope, *subjects: str) -> list[str]:
-    """Return the evidence gaps that mention any of the subjects."""
-    return [gap for gap in scope.case.evidence.gaps if any(subject in gap for subject in subjects)]
+def list_source_gaps(scope: Scope, *prefixes: str) -> list[str]:
+    """Return the gaps of the sources with any of the prefixes. A gap without fields, as in a bundle, is searched."""
+    return [
+        gap
+        for gap in scope.case.evidence.gaps
+        if (
+            any(source.startswith(prefixes) for source in gap.sources)
+            if isinstance(gap, Gap)
+            else any(prefix in gap for prefix in prefixes)
+        )
+    ]
 
 
 def list_unread(scope: Scope, *wanted: Kind) -> list[str]:
@@ -105,7 +113,7 @@ def list_unread(scope: Scope, *wanted: Kind) -> list[str]:
     for kind in wanted:
         if not evidence.was_collected(kind) or kind.resource in evidence.partial:
             # An evidence gap lists every request that failed for the same reason.
-            causes = [*map(Gap.of, select_gaps(scope, kind.resource))] or [Gap("not collected")]
+            causes = [*map(Gap.of, list_source_gaps(scope, kind.resource))] or [Gap("not collected")]
             gaps += [Gap(gap.reason, [kind.resource], is_forbidden=gap.is_forbidden) for gap in causes]
     return gaps
 

@@ -10,7 +10,7 @@ from incident_agents.diagnosis.case import group_by
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.investigation.scope import Scope, format_moment
 from incident_agents.investigation.tools.metrics import compare_at_alert
-from incident_agents.investigation.tools.tool import Moment, Name, Rows, has_name, select_gaps
+from incident_agents.investigation.tools.tool import Moment, Name, Rows, has_name, list_source_gaps
 from incident_commander.api.meta import Model
 from incident_commander.ports.traces import Span
 
@@ -41,7 +41,7 @@ async def summarise_traces(
     start, end = (at.timestamp() for at in scope.clamp(since, until))
     visible = [span for span in scope.case.evidence.spans if span.namespace in ("", scope.namespace)]
     if not visible:
-        return Rows([], gaps=select_gaps(scope, "trace") or ["no traces were collected"])
+        return Rows([], gaps=list_source_gaps(scope, "trace") or ["no traces were collected"])
     servers = {(span.trace_id, span.parent_id): span for span in visible if span.kind == "server"}
     served = {s: servers[key] for s in visible if s.kind == "client" and (key := (s.trace_id, s.span_id)) in servers}
     operations = group_by(
