@@ -13,6 +13,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.runtime.watcher import OPEN
 from tests.controlplane import ApiError
 from tests.functional.installed import INCIDENTS, MERGE_PATCH, Installed
+from tests.unit.actions.test_job_template import build_template, plan_fix
 
 pytestmark = pytest.mark.apiserver
 
@@ -141,6 +142,12 @@ class TestColumns:
         sandbox.tell(phase="Resolved", outcome="Remediated", cause="ImageNotFound", action="RollbackRollout")
         _, row = self.table(sandbox)
         assert row[:-1] == ["example", "Resolved", "ImageNotFound", "RollbackRollout", "Remediated"]
+
+    @pytest.mark.parametrize(("target", "about"), [("api", "api"), ("", "web")])
+    def test_about_falls_back_to_the_plans_object(self, sandbox: Sandbox, target: str, about: str) -> None:
+        sandbox.create(**{"targetRef": sandbox.target(target)} if target else {})
+        sandbox.tell(plan=plan_fix(build_template()).to_json())
+        assert self.table(sandbox)[1][:-1] == ["example", "Pending", about]
 
     def test_tell_more_when_asked_for_more(self, sandbox: Sandbox) -> None:
         sandbox.create(severity="Critical")
