@@ -56,6 +56,7 @@ class FaultyReleases:
             NAMESPACE,
             NAMESPACE,
             actions=_ACTIONS,
+            approval={"expiresAfterSeconds": 60},  # An unexpected request ends as a missing fix.
             limits={"maxPerHour": 1000, "maxConcurrent": 100},
             verification={"windowSeconds": 6, "settleSeconds": 3, "pollSeconds": 3},
         )
