@@ -134,6 +134,7 @@ EVERY_FIELD = RemediationPolicySpec(
         kinds=["Deployment"],
     ),
     actions=[ActionName.RESTART_ROLLOUT],
+    auto_runbooks=["defragment-etcd@" + "0" * 32],
     min_confidence=80,
     prevention=Mode.APPROVE,
     limits=Limits(
