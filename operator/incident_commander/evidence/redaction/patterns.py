@@ -9,7 +9,6 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.redaction.commands import COMMANDS, STATEMENTS
 from incident_commander.evidence.redaction.files import FILE_FORMATS
 from incident_commander.evidence.redaction.forms import ENCODED, LABELLED_SECRETS, MARKUP
@@ -41,10 +40,25 @@ class Pattern:
     outline: re.Pattern[str] | None = None
 
 
+class _DeferredPattern(Pattern):
+    """Compiles ``regex`` and ``outline`` when they are first read."""
+
+    def __getattr__(self, name: str) -> re.Pattern[str] | None:
+        if name not in ("regex", "outline"):
+            raise AttributeError(name)
+        source, flags = vars(self)["sources"][name]
+        compiled = re.compile(source, flags) if source else None
+        object.__setattr__(self, name, compiled)
+        return compiled
+
+
 def _pattern(kind: str, regex: str, hints: str = "", flags: int = 0, outline: str = "") -> Pattern:
-    """Compile a pattern for one kind of secret. ``hints`` holds pipe-separated substrings for prefiltering."""
-    substrings = tuple(hints.split("|")) if hints else ()
-    return Pattern(kind, compile_lazily(regex, flags), substrings, compile_lazily(outline) if outline else None)
+    """Define a pattern for one kind of secret. ``hints`` holds pipe-separated substrings for prefiltering."""
+    pattern = object.__new__(_DeferredPattern)
+    object.__setattr__(pattern, "kind", kind)
+    object.__setattr__(pattern, "hints", tuple(hints.split("|")) if hints else ())
+    vars(pattern)["sources"] = {"regex": (regex, flags), "outline": (outline, 0)}
+    return pattern
 
 
 _SCHEMES = "bearer|basic|token|digest|negotiate|api-?key|sharedkey|key"
