@@ -26,7 +26,8 @@ def serve_empty_logs() -> Iterator[int]:
         pair = Authority(Path(folder)).pair
         context.load_cert_chain(pair.certificate, pair.key)
     with ThreadingHTTPServer(("127.0.0.1", 0), _Handler) as server:
-        server.socket = context.wrap_socket(server.socket, server_side=True)
+        server.socket.listen(1024)  # the default backlog of 5 drops connections during a wave
+        server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
         threading.Thread(target=server.serve_forever, name="empty-logs", daemon=True).start()
         try:
             yield server.server_port

@@ -69,6 +69,7 @@ class StubPrometheus:
                 """Quiet."""
 
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self._server.socket.listen(1024)  # the default backlog of 5 drops connections during a wave
         self._server.daemon_threads = True
         self._thread = threading.Thread(target=self._server.serve_forever, name="stub-prometheus", daemon=True)
 
