@@ -14,7 +14,7 @@ from incident_commander.api import kinds
 from incident_commander.evidence._workloads.possible_calls import PossibleCalls, extract_hosts
 from incident_commander.evidence._workloads.rollouts import is_fully_rolled_out
 from incident_commander.evidence.collect._peer_sample import iter_symptoms, select_surplus
-from incident_commander.evidence.collect._retention import DEFAULT_RETENTION, Retention
+from incident_commander.evidence.collect._retention import Retention
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube._cache import cached_per_version
@@ -63,11 +63,6 @@ def is_rollout_failing(workload: Object, topology: Topology) -> bool:
 def is_settled(workload: Object, topology: Topology) -> bool:
     """Return True if a Deployment has finished its rollout and all desired pods are available."""
     return len(topology.list_active_replica_sets(workload)) == 1 and is_fully_rolled_out(workload)
-
-
-def select_unrelated(workload: Object, objects: Objects, topology: Topology) -> list[Object]:
-    """Return the ReplicaSets whose pods need not be read to diagnose the workload."""
-    return Peers(workload, objects, topology, DEFAULT_RETENTION).skipped
 
 
 class Peers:
