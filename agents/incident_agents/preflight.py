@@ -15,6 +15,7 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any, TypeVar
+from weakref import WeakValueDictionary
 
 import structlog
 
@@ -85,7 +86,8 @@ class RulebookReader:
         self._history: list[PastAttempt] = []
         self._history_expires_at: datetime | None = None
         self._history_stamp = 0
-        self._lock = asyncio.Lock()
+        # A contended lock binds to its event loop, and a simulation may continue in another.
+        self._locks: WeakValueDictionary[asyncio.AbstractEventLoop, asyncio.Lock] = WeakValueDictionary()
         self._reads: OrderedDict[int, dict[str, asyncio.Future[Any]]] = OrderedDict()
 
     def _read_once(self, incident: Incident, key: str, read: Callable[[], Coroutine[Any, Any, T]]) -> Awaitable[T]:
@@ -249,7 +251,7 @@ class RulebookReader:
 
         Those of other Incidents are cached briefly. This Incident's come from the given object, so they are current.
         """
-        async with self._lock:
+        async with self._locks.setdefault(asyncio.get_running_loop(), asyncio.Lock()):
             expired = self._history_expires_at is None or now >= self._history_expires_at
             if not may_reuse(self._history_stamp, expired=expired):
                 with stamp_new_reads() as stamp:
