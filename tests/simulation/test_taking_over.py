@@ -32,14 +32,14 @@ def moments() -> list[tuple[str, int]]:
 
 
 class Person:
-    """Takes over right before the executor's request of that number, and hands back."""
+    """Takes over right before the executor's nth request since the Incident opened, and hands back."""
 
     def __init__(self, system: RehearsedSystem, request: int) -> None:
         self.system, self.mark = system, -1
         counted, strike = itertools.count(), system.world.faults.trigger
 
         def watched(call: Call) -> BaseException | None:
-            if call.user == EXECUTOR_USER and next(counted) == request:
+            if call.user == EXECUTOR_USER and self.mark < 0 and system.incidents() and next(counted) == request:
                 self.write({"by": "ann", "at": kube_time(system.world.clock.now())})
                 self.mark = len(system.world.audit.entries)
             return strike(call)
