@@ -38,10 +38,11 @@ def create_guarded_deployment(plane, policy):
 
     def is_enforced():
         changed = json.loads(json.dumps(live).replace("128Mi", "1Gi"))
+        del changed["metadata"]["resourceVersion"]  # the Deployment controller has written since
         try:
             return not plane.request("PUT", kinds.DEPLOYMENT.path("shop", name) + "?dryRun=All", changed)
-        except ApiError:
-            return True
+        except ApiError as error:
+            return "denied request" in str(error)
 
     wait("the policy is not enforced", is_enforced)
     return live
