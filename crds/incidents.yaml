@@ -2815,7 +2815,7 @@ spec:
                                 type: string
                                 maxLength: 1024
                               waiting:
-                                description: What the GitOps tool must finish before the pause can end.
+                                description: Pending GitOps operation that delays the end of the pause.
                                 type: string
                                 maxLength: 1024
                           requestProblem:

@@ -1,4 +1,4 @@
-"""What a repository layout and its GitOps tool provide to a scenario, and the files that layouts share."""
+"""The interface between scenarios and repository layouts, and the files that layouts share."""
 
 from __future__ import annotations
 

@@ -143,4 +143,4 @@ class Pause(Model):
     problem: Text = ""
     """Why the pause needs attention. On-call is paged while this is set."""
     waiting: Text | None = None
-    """What the GitOps tool must finish before the pause can end."""
+    """Pending GitOps operation that delays the end of the pause."""

@@ -1,4 +1,4 @@
-"""What the status of Flux and Argo CD shows about a revision."""
+"""Reconciliation progress, read from the status of Flux and Argo CD."""
 
 import pytest
 

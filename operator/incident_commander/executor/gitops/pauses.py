@@ -56,7 +56,7 @@ class Review:
     is_behind: bool = False
     """Whether the branch has commits that the GitOps tool has not fetched."""
     waiting: str = ""
-    """What the GitOps tool must finish first."""
+    """The pending GitOps operation, if any."""
 
 
 async def explain_refusal(git: GitContext, source: Source, plan: Plan) -> str:
