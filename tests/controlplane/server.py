@@ -35,7 +35,7 @@ _WATCHDOG = """
 read -r _
 for file in "$1"/*.pid; do [ -e "$file" ] && kill -9 "$(cat "$file")" 2>/dev/null; done
 sleep 0.1
-rm -rf "$1"
+for _ in 1 2 3 4 5; do rm -rf "$1" && break; sleep 1; done
 """
 
 

@@ -155,10 +155,12 @@ def test_nothing_is_left_when_the_process_that_started_it_is_killed(control_plan
         process.send_signal(signal.SIGKILL)
 
     assert eventually(lambda: not folder.exists())
-    assert not any(_alive(pid) for pid in pids)
+    assert eventually(lambda: not any(map(_alive, pids)))  # a killed process needs CPU time to exit
 
 
 def _alive(pid: int) -> bool:
     """Running, not merely waiting for its parent to take note of its end."""
-    stat = Path(f"/proc/{pid}/stat")
-    return stat.exists() and stat.read_text().rsplit(")", 1)[1].split()[0] != "Z"
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] != "Z"
+    except (FileNotFoundError, ProcessLookupError):
+        return False
