@@ -283,3 +283,12 @@ def test_a_set_up_error_is_over_once_an_init_container_starts(reason, cause, sta
     pod["spec"]["initContainers"] = [{"name": "migrate", "image": "orders:1"}]
     pod["status"]["initContainerStatuses"] = [{"name": "migrate", "state": {state: {"startedAt": ago(seconds=age)}}}]
     assert (cause in [hypothesis.cause for hypothesis in made.diagnose().hypotheses]) == is_cause
+
+
+@pytest.mark.parametrize("progress", ["Pulling", "Pulled", "Created", "Started"])
+@pytest.mark.parametrize(("age", "is_reported"), [(30, False), (90, True)])
+def test_a_mount_error_ends_when_the_kubelet_proceeds_even_if_the_pod_status_lags(progress, age, is_reported):
+    made = meets("FailedMount", f'{MOUNT}failed to fetch token: serviceaccounts "default" is forbidden')
+    made.more.append(event(made.pods["orders"], progress, "container orders", kind="Normal", age=age))
+    causes = [hypothesis.cause for hypothesis in made.diagnose().hypotheses]
+    assert (Cause.VOLUME_PERMISSION_DENIED in causes) is is_reported

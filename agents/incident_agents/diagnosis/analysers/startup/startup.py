@@ -34,6 +34,8 @@ _OOM = re.compile(r"OOM-killed|memory limit too low", re.IGNORECASE)
 _MIN_MEMORY_BYTES = 6 * 1024 * 1024
 """Docker's minimum memory limit; CRI-O's is twice this. runc's init process alone needs several megabytes."""
 _CREATION_TIMEOUT = timedelta(seconds=60)
+_AFTER_SET_UP = ("Pulling", "Pulled", "Created", "Started")
+"""The kubelet emits these Events only once the volumes are mounted and the sandbox exists."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -53,9 +55,13 @@ def waits_for_start(pod: Object) -> bool:
 
 
 def list_setup_errors(case: Case, pod: Object, *reasons: str) -> list[Object]:
-    """Return the pod's Events with these reasons, except those after which a container has started."""
+    """Return the pod's Events with these reasons, except those after which the set-up has succeeded.
+
+    A busy kubelet reports its progress in Events long before it updates the pod's status.
+    """
+    progress = [at for e in case.events(pod, *_AFTER_SET_UP) if (at := fields.parse_moment(event_time(e)))]
     dated = ((event, fields.parse_moment(event_time(event))) for event in case.events(pod, *reasons))
-    return [event for event, at in dated if at is None or not has_started_since(pod, at)]
+    return [e for e, at in dated if at is None or not (has_started_since(pod, at) or at < max(progress, default=at))]
 
 
 def _check_sandbox(case: Case, workload: Workload, pod: Object) -> Finding | None:
