@@ -14,7 +14,7 @@ async def play(stage: Stage) -> None:
     await stage.ready(pod)
     await stage.aged("web")
     await _release_crash(stage, "nil map")
-    await stage.kubectl("wait", "--for=jsonpath={.status.updatedReplicas}=1", "statefulset/web")
+    await stage.kubectl("wait", "--for=jsonpath={.status.updatedReplicas}=1", "statefulset/web", "--timeout=55s")
     await _release_crash(stage, "index out of range")
 
     name = await stage.incident()

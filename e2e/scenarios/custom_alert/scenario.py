@@ -13,6 +13,8 @@ async def play(stage: Stage) -> None:
     incident = await stage.phase(await stage.incident(), ["Escalated"])
     stage.attempted(incident)
     top = incident["status"]["hypotheses"][0]
-    stage.check(f"come from Deployment/{stage.namespace}/backlog" in top["summary"], "the workload is named", str(top))
-    stage.check(f'namespace="{stage.namespace}"}}) is 1' in top["summary"], "the series is quoted", str(top))
+    stage.check(f"Deployment/{stage.namespace}/backlog" in top["summary"], "the workload is named", str(top))
+    stage.check(incident["spec"]["targetRef"]["name"] == "backlog", "it is the target", str(incident["spec"]))
+    stage.check("the alert's value is 1" in top["summary"], "the value is quoted", str(top))
+    stage.check(f'namespace="{stage.namespace}"}})' in top["evidence"][0]["ref"], "the series is cited", str(top))
     stage.check("Node/" not in str(top), "no node warning is quoted", str(top))

@@ -16,8 +16,8 @@ async def play(stage: Stage) -> None:
     profile = {"type": "Localhost", "localhostProfile": "profiles/missing.json"}
     await stage.roll_out("web", securityContext={"seccompProfile": profile})
     name = await stage.incident()
+    stage.attempted(await stage.ended(name, "Resolved", "Remediated"), "RollbackRollout")
     labels = f'namespace="{stage.namespace}",reason="CreateContainerError"'
     query = f"last_over_time(kube_pod_container_status_waiting_reason{{{labels}}}[5m])"
     stage.check(await stage.monitoring.has_series(query), "Prometheus recorded CreateContainerError", query)
-    stage.attempted(await stage.ended(name, "Resolved", "Remediated"), "RollbackRollout")
     await stage.as_before("web", before, "the rollout")
