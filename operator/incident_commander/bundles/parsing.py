@@ -7,11 +7,11 @@ import json
 import re
 from typing import Any
 
-from incident_commander.adapters.prometheus.alertmanager import read_alerts
-from incident_commander.adapters.prometheus.answers import parse_result
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind
 from incident_commander.bundles.folder import BundleFileError
+from incident_commander.evidence._query_results import parse_result
+from incident_commander.intake._alert_list import read_alerts
 from incident_commander.ports import Object, Series
 
 MAX_VALUES = 2_000_000

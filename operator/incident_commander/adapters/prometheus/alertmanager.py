@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Any
 
-from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import ConfigurationError
 from incident_commander.evidence.kube import fields
-from incident_commander.intake.bounds import bounded_maps, sanitize_text
-from incident_commander.intake.fingerprint import compute_fingerprint
-from incident_commander.intake.target import TARGET_LABELS
+from incident_commander.intake._alert_list import read_alerts as read_alerts
 
 
 async def active_alerts(url: str, sigv4_region: str | None = None) -> list[dict[str, Any]]:
@@ -49,27 +45,3 @@ async def _get_list(url: str, sigv4_region: str | None, resource: str, query: di
     async with open_session() as session:
         entries = (await request(session, base, sigv4_region, resource, list(query.items()))).parse_list()
     return [entry for entry in entries if isinstance(entry, dict)]
-
-
-def read_alerts(entries: Sequence[Any]) -> list[Alert]:
-    """Convert API entries to Alerts, skipping those without labels or a start time."""
-    alerts = []
-    for entry in entries:
-        labels, starts_at = fields.strings(entry, "labels"), fields.moment(entry, "startsAt")
-        if not labels or starts_at is None:
-            continue
-        bounded_labels, annotations = bounded_maps(
-            labels, fields.strings(entry, "annotations"), first=("alertname", "severity", *TARGET_LABELS)
-        )
-        alerts.append(
-            Alert(
-                fingerprint=sanitize_text(fields.text(entry, "fingerprint"), 64) or compute_fingerprint(labels),
-                status=AlertStatus.FIRING,
-                labels=bounded_labels,
-                annotations=annotations,
-                starts_at=starts_at,
-                ends_at=fields.moment(entry, "endsAt"),
-                generator_url=sanitize_text(fields.text(entry, "generatorURL")),
-            )
-        )
-    return alerts

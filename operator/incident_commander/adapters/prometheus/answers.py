@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import json
-import math
 import re
 from collections.abc import Mapping
 from typing import Any
 
 from incident_commander.errors import MetricsUnavailable, QueryRefused
-from incident_commander.ports import Series
+from incident_commander.evidence._query_results import parse_result as parse_result
 from incident_commander.ports.metrics import Rule
 
 _INVALID_QUERY = ("bad_data", "400")
@@ -53,24 +52,6 @@ def parse_response(base: str, name: str, status: int, body: bytes) -> dict[str, 
     return response
 
 
-def parse_result(data: Mapping[str, Any]) -> list[Series]:
-    """Parse a response's ``data``, dropping NaN points, native histograms and empty series.
-
-    Raises KeyError, TypeError or ValueError if it is malformed.
-    """
-    kind, result = data["resultType"], data["result"]
-    if kind == "scalar":
-        rows: list[tuple[Mapping[str, str], list[Any]]] = [({}, [result])]
-    elif kind == "vector":
-        rows = [(row["metric"], [row["value"]] if "value" in row else []) for row in result]
-    elif kind == "matrix":
-        rows = [(row["metric"], row.get("values") or []) for row in result]
-    else:
-        raise ValueError(f"resultType {kind!r}")
-    series = (Series(labels=labels, points=tuple(_points(points))) for labels, points in rows)
-    return [item for item in series if item.points]
-
-
 def parse_rules(data: Mapping[str, Any]) -> list[Rule]:
     """Parse the ``data`` of the rules API. Raises KeyError, TypeError or ValueError if it is malformed."""
     return [
@@ -78,9 +59,3 @@ def parse_rules(data: Mapping[str, Any]) -> list[Rule]:
         for group in data["groups"] or ()
         for rule in group["rules"] or ()
     ]
-
-
-def _points(points: list[Any]) -> list[tuple[float, float]]:
-    """Convert Prometheus samples to pairs of timestamp and value, dropping NaN values."""
-    parsed = [(float(at), float(value)) for at, value in points]
-    return [point for point in parsed if not math.isnan(point[1])]
