@@ -12,6 +12,7 @@ from incident_agents.agent import Case
 from incident_agents.diagnosis.case import Case as DiagnosisCase
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_status_or_scrape_alert
 from incident_commander.api import kinds
+from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import LOG_APPROVAL_REASON, Plan
@@ -95,5 +96,5 @@ def has_application_alert(case: DiagnosisCase, ref: TargetRef) -> bool:
 
 def require_log_approval(plan: Plan) -> Plan:
     """Return the plan with ``LOG_APPROVAL_REASON`` as its first reason for approval."""
-    reason = "; ".join(filter(None, (LOG_APPROVAL_REASON, plan.approval_reason)))
-    return with_digest(plan.model_copy(update={"approval_reason": reason[:1024]}))
+    reason = format_approval_reason(LOG_APPROVAL_REASON, plan.approval_reason)
+    return with_digest(plan.model_copy(update={"approval_reason": reason}))

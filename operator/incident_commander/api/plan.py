@@ -13,6 +13,8 @@ from typing import Annotated
 
 from pydantic import Field
 
+from incident_commander.api._approval_reason import LOG_APPROVAL_REASON as LOG_APPROVAL_REASON
+from incident_commander.api._approval_reason import parse_approval_markers
 from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
@@ -24,9 +26,6 @@ MAX_STEPS = 28
 """Maximum steps in a plan: four from the Runbook, plus one per pod of a drained node."""
 
 MAX_PROMQL_CHECKS = 8
-
-LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"
-"""Part of the signed format: it makes the diagnosis agent's vote mandatory, so it must never be reworded."""
 
 
 class ActionName(enum.StrEnum):
@@ -346,7 +345,7 @@ class Plan(Model):
     @property
     def rests_on_logs(self) -> bool:
         """Whether the plan needs approval because only the diagnosis agent can check its evidence."""
-        return (self.approval_reason or "").startswith(LOG_APPROVAL_REASON)
+        return LOG_APPROVAL_REASON in parse_approval_markers(self.approval_reason or "")
 
     @property
     def is_symptom_only(self) -> bool:

@@ -18,12 +18,6 @@ NO_PROMETHEUS = "no Prometheus is configured"
 COMMAND_SEPARATOR = ": kubectl "
 """Separates advice from its command in signed facts, which hold only text."""
 
-# Parts of ``Plan.approval_reason``. A new field would change the digest that earlier versions compute.
-MUTABLE_IMAGE = "which has no digest"
-DATA_ON_VOLUME = "the data on its volume"
-DELETES_LOCAL_DATA = "deletes emptyDir data"
-MIN_HEALTHY_SETTING = "spec.limits.minHealthyPercent"
-
 _LOGS_UNREAD = "the workload's logs could not be read after the fix; check the kubelet and the pods/log permission"
 _REJECTED_PLAN = re.compile(r"([a-z0-9.-]{1,253}): ([A-Z]\w{1,255}) \((.*?)(?:\); (?=[a-z0-9.-]+: [A-Z]\w+ \()|\)?$)")
 

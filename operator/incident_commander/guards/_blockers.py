@@ -5,7 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from incident_commander.actions.ownership import OwnershipKind, find_declared_owner
-from incident_commander.api.stored_text import DATA_ON_VOLUME, DELETES_LOCAL_DATA, MIN_HEALTHY_SETTING, MUTABLE_IMAGE
+from incident_commander.api._approval_reason import (
+    DATA_ON_VOLUME,
+    DELETES_LOCAL_DATA,
+    MIN_HEALTHY_SETTING,
+    MUTABLE_IMAGE,
+    parse_approval_markers,
+)
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.ports import Object
@@ -61,7 +67,6 @@ _APPROVAL_REASONS = {
     DELETES_LOCAL_DATA: ("LocalData", "if the data is disposable, set spec.limits.deleteEmptyDirData"),
     MIN_HEALTHY_SETTING: ("BelowHealthyFloor", "add replicas, or use a rolling update with surge pods"),
 }
-"""A plan stores its approval reasons only as text, which its digest covers."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +96,7 @@ def describe_owning_operator(target: Object, related: Objects) -> Blocker | None
 
 def describe_approval(approval_reason: str) -> Blocker:
     """Describe why a plan needs approval even in mode Auto."""
-    known = (entry for fragment, entry in _APPROVAL_REASONS.items() if fragment in approval_reason)
+    markers = parse_approval_markers(approval_reason)
+    known = (entry for marker, entry in _APPROVAL_REASONS.items() if marker in markers)
     reason, advice = next(known, ("ApprovalRequired", ""))
     return Blocker(reason, f"needs approval: {approval_reason}", advice)

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 from incident_commander.actions.action import Situation
+from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.consensus.digest import with_digest
@@ -52,8 +53,8 @@ def apply_rejections(
     for step in plan.steps:
         situation = situations.get(str(step.target))
         if situation is not None and (rejection := explain_rejection(plan, step, situation, history, now)):
-            reason = "; ".join(filter(None, (plan.approval_reason, rejection)))
-            return with_digest(plan.model_copy(update={"approval_reason": reason[:1024]}))
+            reason = format_approval_reason(plan.approval_reason, rejection)
+            return with_digest(plan.model_copy(update={"approval_reason": reason}))
     return plan
 
 

@@ -6,11 +6,11 @@ import re
 from collections.abc import Mapping
 
 from incident_commander.actions.action import Situation
+from incident_commander.api._approval_reason import DELETES_LOCAL_DATA
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
-from incident_commander.api.stored_text import DELETES_LOCAL_DATA
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube.revisions import ends_with_restart, list_revisions

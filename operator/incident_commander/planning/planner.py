@@ -11,6 +11,7 @@ from incident_commander.actions.action import Situation
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.drain_node import pods_to_evict
 from incident_commander.actions.ownership import find_declared_owner
+from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.meta import TargetRef
@@ -378,7 +379,7 @@ def derive(
         find_dependency_conflict(plan, hypothesis),
         find_intent_conflict(plan, hypothesis, situations, policy),
     ]
-    return with_digest(plan.model_copy(update={"approval_reason": "; ".join(filter(None, reasons))[:1024] or None}))
+    return with_digest(plan.model_copy(update={"approval_reason": format_approval_reason(*reasons)}))
 
 
 def _build_step(

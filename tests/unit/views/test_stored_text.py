@@ -5,8 +5,10 @@ from __future__ import annotations
 import pytest
 
 from incident_commander.api import stored_text
+from incident_commander.api._approval_reason import LOG_APPROVAL_REASON, format_approval_reason
 from incident_commander.api.incident import Incident, IncidentStatus
 from incident_commander.api.plan import Plan
+from incident_commander.guards._blockers import describe_approval
 from incident_commander.guards.undone_by_person import find_manual_reverter
 from incident_commander.views.blockers import list_blocking_reasons, list_rejected_plans
 
@@ -52,3 +54,21 @@ def test_quarantine_entries_keep_the_released_format() -> None:
     stored = "prediction: false citation: Pod/shop/web"
     assert stored_text.format_quarantine("prediction", "false citation: Pod/shop/web") == stored
     assert stored_text.parse_quarantined_agent(stored) == "prediction"
+
+
+@pytest.mark.parametrize(
+    ("stored", "reason"),
+    [
+        ("web runs app:latest, which has no digest", "MutableImage"),
+        ("db may have migrated the data on its volume", "DataOnVolume"),
+        ("the restart deletes emptyDir data", "LocalData"),
+        ("0 pods remain, below spec.limits.minHealthyPercent", "BelowHealthyFloor"),
+        ("ann rejected this fix", "ApprovalRequired"),
+    ],
+)
+def test_approval_reasons_round_trip(stored: str, reason: str) -> None:
+    first = format_approval_reason(None, LOG_APPROVAL_REASON, stored)
+    last = format_approval_reason(stored, LOG_APPROVAL_REASON)
+    assert first == f"{LOG_APPROVAL_REASON}; {stored}"
+    assert describe_approval(first).reason == reason
+    assert [Plan.model_construct(approval_reason=text).rests_on_logs for text in (first, last)] == [True, False]

@@ -8,9 +8,9 @@ from datetime import datetime
 
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
+from incident_commander.api._approval_reason import MIN_HEALTHY_SETTING
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.policy import RemediationPolicy
-from incident_commander.api.stored_text import MIN_HEALTHY_SETTING
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.planning.policy import get_bounds

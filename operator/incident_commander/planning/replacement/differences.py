@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 
 from incident_commander.actions import rollouts
 from incident_commander.actions.action import Situation
+from incident_commander.api._approval_reason import DATA_ON_VOLUME, MUTABLE_IMAGE
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Step
-from incident_commander.api.stored_text import DATA_ON_VOLUME, MUTABLE_IMAGE
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.image_tags import has_floating_tag, has_mutable_image

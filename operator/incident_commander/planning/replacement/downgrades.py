@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from incident_commander.actions.action import Situation
+from incident_commander.api._approval_reason import DATA_ON_VOLUME
 from incident_commander.api.plan import Step
-from incident_commander.api.stored_text import DATA_ON_VOLUME
 from incident_commander.evidence.kube.revisions import (
     list_skipped_upgrades,
     list_upgraded_containers,

@@ -1,0 +1,24 @@
+"""The writer and reader of ``Plan.approval_reason``.
+
+It holds only text, because a new field would change the digest that earlier versions compute. Never reword the markers.
+"""
+
+from __future__ import annotations
+
+LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"
+"""Makes the diagnosis agent's vote mandatory, but only as the first reason."""
+MUTABLE_IMAGE = "which has no digest"
+DATA_ON_VOLUME = "the data on its volume"
+DELETES_LOCAL_DATA = "deletes emptyDir data"
+MIN_HEALTHY_SETTING = "spec.limits.minHealthyPercent"
+
+
+def format_approval_reason(*reasons: str | None) -> str | None:
+    """Join the non-empty reasons, or return None if there are none."""
+    return "; ".join(filter(None, reasons))[:1024] or None
+
+
+def parse_approval_markers(text: str) -> set[str]:
+    """Return the markers in an approval reason."""
+    markers = {m for m in (MUTABLE_IMAGE, DATA_ON_VOLUME, DELETES_LOCAL_DATA, MIN_HEALTHY_SETTING) if m in text}
+    return markers | {LOG_APPROVAL_REASON} if text.startswith(LOG_APPROVAL_REASON) else markers
