@@ -49,7 +49,7 @@ from incident_commander.bundles.parsing import (
 )
 from incident_commander.bundles.usage import MEMORY, USAGE, parse_memory_usage
 from incident_commander.errors import BundleError, LogsUnavailable
-from incident_commander.evidence.collect.gaps import CAPTURE_PREFIX
+from incident_commander.evidence.collect.gaps import CAPTURE_PREFIX, Gap
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.versions import from_json
@@ -186,7 +186,7 @@ class Bundle:
         if "partial" in self._manifest:
             return fields.get_strings(self._manifest, "partial")
         gaps = fields.get_strings(self._manifest, "gaps")
-        sources = (source.partition(" in ") for gap in gaps for source in gap.partition(": ")[0].split(", "))
+        sources = (source.partition(" in ") for gap in gaps for source in Gap.of(gap).sources)
         namespaces = {"", *self.captured_namespaces}
         named = {resource for resource, _, namespace in sources if namespace in namespaces}
         return [kind.resource for kind in kinds.ALL if kind.resource in named]

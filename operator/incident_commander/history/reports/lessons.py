@@ -10,6 +10,7 @@ from incident_commander.api.plan import ACTION_TRAITS, ActionName, Verb
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import NO_PROMETHEUS
+from incident_commander.evidence.collect.gaps import Gap
 from incident_commander.evidence.kube import fields
 from incident_commander.history._attempts import is_undone_by_user
 from incident_commander.history._current import describe_correction
@@ -27,8 +28,6 @@ from incident_commander.history.words.text import format_duration
 from incident_commander.ports import Object
 
 _SERVING = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
-_FIXABLE_GAP_MARKERS = ("Forbidden", NO_PROMETHEUS)
-"""Markers of the evidence gaps that an administrator can fix."""
 _LONG_WAIT = timedelta(minutes=5)
 
 
@@ -158,4 +157,4 @@ def _find_first_time(incident: Incident, *reasons: Reason) -> datetime | None:
 
 def _list_fixable_gaps(incident: Incident) -> list[str]:
     """Return the evidence gaps caused by permissions or configuration, ignoring transient failures."""
-    return [gap for gap in incident.status.gaps if any(marker in gap for marker in _FIXABLE_GAP_MARKERS)]
+    return [text for text in incident.status.gaps if (gap := Gap.of(text)).is_forbidden or gap.reason == NO_PROMETHEUS]
