@@ -1,4 +1,4 @@
-"""Fallback parsers for objects stored before their facts had typed fields.
+"""Writers and readers of facts that a released format stores only as text.
 
 The strings here are frozen: they match stored text, whatever the current wording is.
 """
@@ -6,7 +6,9 @@ The strings here are frozen: they match stored text, whatever the current wordin
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable, Mapping
 
+from incident_commander.api.incident import Check
 from incident_commander.api.statement import Diagnosis, RejectedPlan
 
 ATTEMPTS_FAILED = "attempts failed or were undone"
@@ -70,3 +72,27 @@ def format_quarantine(agent: str, offence: str) -> str:
 def parse_quarantined_agent(message: str) -> str:
     """Return the agent named by ``format_quarantine``."""
     return message.partition(":")[0]
+
+
+def format_checks(checks: Iterable[Check]) -> str:
+    """Format verification checks for a status or timeline message."""
+    return "; ".join(f"{check.name}: {check.message}" for check in checks)
+
+
+def strip_check_names(message: str, checks: Iterable[Check]) -> str:
+    """Remove the names that ``format_checks`` wrote from a message."""
+    for check in checks:
+        message = message.replace(f"{check.name}: ", "")
+    return message
+
+
+def format_series_ref(name: str, labels: Mapping[str, str]) -> str:
+    """Format the ``ref`` of a signed citation of a recorded series. Label values are not escaped."""
+    pairs = ",".join(f'{key}="{text}"' for key, text in sorted(labels.items()) if key != "__name__")
+    return f"{name}{{{pairs}}}"
+
+
+def parse_series_ref(ref: str) -> tuple[str, dict[str, str]]:
+    """Return the name and labels that ``format_series_ref`` wrote."""
+    name, _, pairs = ref.partition("{")
+    return name, dict(re.findall(r'(\w+)="([^"]*)"', pairs))

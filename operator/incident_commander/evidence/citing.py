@@ -13,6 +13,7 @@ from typing import Any
 
 from incident_commander.api.incident import Alert
 from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.api.stored_text import format_series_ref
 from incident_commander.evidence.evidence import Log, Note, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.lines import clean_line
@@ -136,8 +137,7 @@ def cite_note(note: Note, line: str) -> Citation:
 
 def cite_series(name: str, series: Series, value: str) -> Citation:
     """Cite a recorded series by name and labels. ``value`` includes the unit."""
-    labels = ",".join(f'{key}="{text}"' for key, text in sorted(series.labels.items()) if key != "__name__")
-    ref = clean_line(f"{name}{{{labels}}}")[:1024]
+    ref = clean_line(format_series_ref(name, series.labels))[:1024]
     return Citation(kind=CitationKind.METRIC, ref=ref, path=clean_line(name)[:256], value=value[:MAX_VALUE])
 
 

@@ -84,9 +84,10 @@ def _iter_related_objects(incident: Incident) -> Iterator[str]:
     """Yield the objects that the top hypothesis cites, except the target and short-lived Pods and ReplicaSets."""
     target = str(incident.spec.target_ref)
     for hypothesis in incident.status.hypotheses[:1]:
-        cited = [citation.ref for citation in hypothesis.evidence if citation.kind in _OBJECTS]
-        for ref in (str(hypothesis.object or target), *cited):
-            if ref != target and not ref.startswith(("Pod/", "ReplicaSet/")):
+        refs = [(hypothesis.object.kind, str(hypothesis.object))] if hypothesis.object is not None else []
+        refs += [(citation.source.kind, citation.ref) for citation in hypothesis.evidence if citation.kind in _OBJECTS]
+        for kind, ref in refs:
+            if ref != target and kind not in ("Pod", "ReplicaSet"):
                 yield ref[:_MAX_TEXT_LENGTH]
 
 

@@ -11,6 +11,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.api.incident import CheckResult
 from incident_commander.api.plan import VerificationPlan
+from incident_commander.api.stored_text import format_checks
 from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.evidence.health.custom import CANARY_RETAINED
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
@@ -109,4 +110,4 @@ def _may_recover(observation: Observation, helped: bool) -> bool:
 
 
 def _format_checks(observation: Observation, result: CheckResult) -> str:
-    return "; ".join(f"{check.name}: {check.message}" for check in observation.checks if check.result is result)
+    return format_checks(check for check in observation.checks if check.result is result)

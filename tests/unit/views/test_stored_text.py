@@ -6,10 +6,12 @@ import pytest
 
 from incident_commander.api import stored_text
 from incident_commander.api._approval_reason import LOG_APPROVAL_REASON, format_approval_reason
-from incident_commander.api.incident import Incident, IncidentStatus
+from incident_commander.api.incident import Check, Incident, IncidentStatus
 from incident_commander.api.plan import Plan
+from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.guards._blockers import describe_approval
 from incident_commander.guards.undone_by_person import find_manual_reverter
+from incident_commander.history.words.citations import describe_source
 from incident_commander.views.blockers import list_blocking_reasons, list_rejected_plans
 
 OLD = (
@@ -72,3 +74,28 @@ def test_approval_reasons_round_trip(stored: str, reason: str) -> None:
     assert first == f"{LOG_APPROVAL_REASON}; {stored}"
     assert describe_approval(first).reason == reason
     assert [Plan.model_construct(approval_reason=text).rests_on_logs for text in (first, last)] == [True, False]
+
+
+def test_check_names_round_trip() -> None:
+    checks = [Check.model_construct(name=name, message="web: failing") for name in ("pods-ready", "errors")]
+    stored = "pods-ready: web: failing; errors: web: failing"
+    assert stored_text.format_checks(checks) == stored
+    assert stored_text.strip_check_names(stored, checks) == "web: failing; web: failing"
+
+
+def test_series_references_round_trip() -> None:
+    labels, stored = {"route": "/a/{id},b", "pod": "web-1"}, 'errors{pod="web-1",route="/a/{id},b"}'
+    assert stored_text.format_series_ref("errors", {"__name__": "errors_total", **labels}) == stored
+    assert stored_text.parse_series_ref(stored) == ("errors", labels)
+
+
+@pytest.mark.parametrize(
+    ("ref", "expected"),
+    [
+        ("Pod/shop/unnamed/web", "log"),
+        ("Pod/shop/web-1/unnamed:previous", "log"),
+        ("Pod/shop/unnamed-users-1/web", "log of Pod/shop/unnamed-users-1/web"),
+    ],
+)
+def test_only_a_placeholder_name_is_omitted_from_a_source(ref: str, expected: str) -> None:
+    assert describe_source(Citation(kind=CitationKind.LOG, ref=ref)) == expected

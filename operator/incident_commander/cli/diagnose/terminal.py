@@ -15,6 +15,7 @@ from incident_agents.diagnosis.report.report import Report
 from incident_agents.diagnosis.report.ruled_out import METRICS_PREFIX
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
+from incident_commander.api.stored_text import parse_series_ref
 from incident_commander.cli.diagnose.requested_target import NOT_PASTED
 from incident_commander.cli.diagnose.sections import Line, format_hypothesis, format_time, iter_sections
 from incident_commander.cli.diagnose.words import VERDICTS, format_consequences
@@ -43,7 +44,6 @@ _QUOTE_PREFIX_LENGTH = 60
 _SUCCESSFUL_REQUEST = re.compile(r'HTTP/\d(\.\d)?" [23]\d\d\b')
 """A successful request in an access log, which does not indicate a cause."""
 _STATUS = re.compile(r"status\.containerStatuses\[\d+\]\.(?:state\.|lastState\.)?")
-_LABELS = re.compile(r'\{.*\bpod="([^"]*)".*\}')
 
 
 def render_page(report: Report) -> RenderableType:
@@ -145,7 +145,7 @@ def _render_evidence(report: Report) -> Iterator[Text]:
     for citation in citations:
         distinct.setdefault(citation.ref if citation.kind is CitationKind.LOG else citation.value, citation)
     for citation in [*distinct.values()][:_MAX_CITATIONS]:
-        source = _strip_namespace(_LABELS.sub(r" of \1", _STATUS.sub("", describe_source(citation))), report)
+        source = _strip_namespace(_describe_source_briefly(citation), report)
         value = (
             extract_message(citation.value)
             if citation.kind is CitationKind.LOG
@@ -155,6 +155,13 @@ def _render_evidence(report: Report) -> Iterator[Text]:
         yield styled(source, "dim") if quoted else _render_citation(source, value)
     if report.roots and (change := _find_last_rollout(report)) is not None:
         yield _render_citation(f"{format_datetime(change.at)} {_strip_namespace(change.ref, report)}", change.text)
+
+
+def _describe_source_briefly(citation: Citation) -> str:
+    name, labels = parse_series_ref(citation.ref)
+    if citation.kind is CitationKind.METRIC and citation.path in (name, "") and "pod" in labels:
+        return f"metric {name} of {labels['pod']}"
+    return describe_source(citation.model_copy(update={"path": _STATUS.sub("", citation.path)}))
 
 
 def _render_citation(source: str, value: str) -> Text:

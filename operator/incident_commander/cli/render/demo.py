@@ -132,7 +132,11 @@ def _format_source(fact: Citation) -> str:
     """Format a citation's source briefly, as in ``web-1 reason``."""
     if fact.path == SYMPTOM_QUERY:
         return "alert"
-    return f"{fact.ref.rpartition('/')[2]} {fact.path.rpartition('.')[2]}".strip()
+    source = fact.source
+    if not source.name:
+        return fact.path or fact.ref
+    previous = ":previous" if source.is_previous else ""
+    return f"{source.container or source.name}{previous} {fact.path.rpartition('.')[2]}".strip()
 
 
 def _render_diagnosis(incident: Incident) -> Section:

@@ -23,8 +23,9 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.api.plan import Plan
+from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind, Hypothesis, Severity
-from incident_commander.api.stored_text import strip_rejected_plans
+from incident_commander.api.stored_text import strip_check_names, strip_rejected_plans
 from incident_commander.cli.render.changes import summarize_edit
 from incident_commander.cli.render.details import iter_details
 from incident_commander.cli.render.text import format_age, format_datetime, styled, to_printable, wrap_text
@@ -312,12 +313,11 @@ def _find_waiting_attempt(incident: Incident) -> Attempt | None:
 def without_repeats(message: str, incident: Incident) -> str:
     """Remove check names, rejected plans and text shown in other rows from a status message."""
     plan, hypotheses, measured = incident.status.plan, incident.status.hypotheses, incident.status.verification
-    message = strip_rejected_plans(message)
-    for check in measured.checks if measured is not None else ():
-        message = message.replace(f"{check.name}: ", "")
-    summaries = [plan.summary, *(step.summary for step in plan.steps if step.undo.possible)] if plan is not None else []
-    if plan is not None and plan.proposal_only and message.startswith(f"{plan.proposal_reason}; proposed"[:1024]):
+    proposals = (entry.message for entry in incident.status.timeline if entry.reason == Reason.GITOPS_PROPOSAL)
+    if plan is not None and plan.proposal_only and message in proposals:
         return ""
+    message = strip_check_names(strip_rejected_plans(message), measured.checks if measured is not None else ())
+    summaries = [plan.summary, *(step.summary for step in plan.steps if step.undo.possible)] if plan is not None else []
     if hypotheses:
         message = message.replace(f": {hypotheses[0].summary}. ", ". ")
     for sentence in (*summaries, *(hypothesis.summary for hypothesis in hypotheses[:1])):

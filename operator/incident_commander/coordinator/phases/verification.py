@@ -10,6 +10,7 @@ from incident_commander.api.incident import Check, CheckResult, Outcome, Phase, 
 from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Diagnosis
+from incident_commander.api.stored_text import format_checks
 from incident_commander.coordinator.phases.execution import finish_verified, is_reversible, roll_back
 from incident_commander.coordinator.phases.outcome import escalate
 from incident_commander.coordinator.transition import Draft, Transition
@@ -234,7 +235,7 @@ def _handle_external_change(
     _record_verdict(draft, verification, list(observation.checks), verdict)
     draft.condition(ConditionType.VERIFIED, None, Reason.CHANGED_SINCE, verdict.message)
     if failing:
-        failures = "; ".join(f"{check.name}: {check.message}" for check in failing)
+        failures = format_checks(failing)
         message = (
             f"the target is still unhealthy ({failures}). The fix was not undone because {verdict.message}. Review "
             "that change"

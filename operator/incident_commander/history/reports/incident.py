@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
@@ -82,6 +81,7 @@ from incident_commander.history.words.story import (
     began_at,
     build_readable_timeline,
     describe_status,
+    iter_alert_entries,
 )
 from incident_commander.history.words.text import (
     format_age,
@@ -366,12 +366,13 @@ def _build_timeline(incident: Incident, context: ReportContext) -> Iterator[Tabl
     began = began_at(incident)
     entries = [*build_readable_timeline(incident), *(_as_entry(edit) for edit in context.changes[:_MAX_CHANGES])]
     entries.sort(key=lambda entry: entry.at)
+    alert_names = {entry.message: alert.name or alert.fingerprint for alert, entry in iter_alert_entries(incident)}
     cause_prefixes = [f"{hypothesis.summary} → " for hypothesis in incident.status.hypotheses[:1]]
     rows: list[tuple[str, str, str, str, str]] = []
     for alerts, group in groupby(entries, key=lambda e: e.reason if e.reason in (FIRED, RESOLVED) else id(e)):
         first, *others = group
         if alerts in (FIRED, RESOLVED):
-            details = _summarise_alerts([first, *others])
+            details = _summarise_alerts([first, *others], alert_names)
         else:
             details = first.message
             for repeated in (*cause_prefixes, *(row[-1] for row in rows[-1:])):
@@ -393,9 +394,9 @@ def _build_timeline(incident: Incident, context: ReportContext) -> Iterator[Tabl
         yield Table(("Time", "Offset", "Actor", "Event", "Details"), rows)
 
 
-def _summarise_alerts(entries: Sequence[TimelineEntry]) -> str:
+def _summarise_alerts(entries: Sequence[TimelineEntry], alert_names: dict[str, str]) -> str:
     """Summarise alert entries, for example ``KubePodCrashLooping (5), KubePodNotReady, until 12:04:05Z``."""
-    names = Counter(re.split(r" \(|, which fired since", entry.message, maxsplit=1)[0] for entry in entries)
+    names = Counter(alert_names.get(entry.message, entry.message) for entry in entries)
     labels = [f"{name} ({count})" if count > 1 else name for name, count in names.items()]
     is_spread_out = entries[-1].at - entries[0].at >= _SIMULTANEOUS_WINDOW
     return ", ".join([*labels, f"until {format_time_of_day(entries[-1].at)}"] if is_spread_out else labels)

@@ -18,6 +18,7 @@ from incident_commander.api.kinds import find_kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.api.stored_text import parse_series_ref
 from incident_commander.errors import ClusterError, MetricsUnavailable
 from incident_commander.evidence import namespace_queries, queries
 from incident_commander.evidence._requests.discovery import read_objects
@@ -169,7 +170,7 @@ def select_plot_queries(incident: Incident) -> Iterator[tuple[Query, bool]]:
     # Some citations refer to a series as name{labels}, where the name is that of a built-in query.
     by_name = {query.name: promql for promql, query in known.items()}
     cited = dict.fromkeys(
-        by_name.get(citation.ref.partition("{")[0], citation.ref)
+        by_name.get(parse_series_ref(citation.ref)[0], citation.ref)
         for citation in _iter_metric_citations(incident)
         if len(citation.ref) < _MAX_QUERY_LENGTH
     )

@@ -10,7 +10,7 @@ from incident_commander.api.incident import Alert, AlertStatus, CheckResult, Inc
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_RESTORED
 from incident_commander.api.reasons import Reason
-from incident_commander.api.stored_text import strip_rejected_plans
+from incident_commander.api.stored_text import strip_check_names, strip_rejected_plans
 
 FIRED, RESOLVED = "AlertFiring", "AlertResolved"
 _DISTINGUISHING_LABELS = ("pod", "container", "node", "instance", "job_name", "service")
@@ -19,7 +19,7 @@ _DISTINGUISHING_LABELS = ("pod", "container", "node", "instance", "job_name", "s
 
 def merge_timeline(incident: Incident) -> list[TimelineEntry]:
     """Return timeline entries and alert transitions by time. Simultaneous entries keep their recorded order."""
-    entries = [*incident.status.timeline, *_iter_alert_entries(incident)]
+    entries = [*incident.status.timeline, *(entry for _, entry in iter_alert_entries(incident))]
     return sorted(entries, key=lambda entry: entry.at)
 
 
@@ -47,9 +47,7 @@ def _strip_checks(message: str, incident: Incident) -> str:
         return message
     if verification.result is CheckResult.PASS and verification.message and message.startswith(verification.message):
         message = f"recovery is verified{message.removeprefix(verification.message)}"[:1024]
-    for check in verification.checks:
-        message = message.replace(f"{check.name}: ", "")
-    return message
+    return strip_check_names(message, verification.checks)
 
 
 def opened_at(incident: Incident) -> datetime | None:
@@ -69,16 +67,17 @@ def began_at(incident: Incident) -> datetime | None:
     return min([*([opened] if opened is not None else []), *(a.starts_at for a in incident.spec.alerts)], default=None)
 
 
-def _iter_alert_entries(incident: Incident) -> Iterator[TimelineEntry]:
+def iter_alert_entries(incident: Incident) -> Iterator[tuple[Alert, TimelineEntry]]:
+    """Yield a timeline entry for each time an alert fired or resolved, with that alert."""
     alerts = incident.spec.alerts
     for alert in alerts:
         others = [other for other in alerts if other.name == alert.name and other is not alert]
         label = _format_alert(alert, others)
         actor = "detector" if is_detected(alert) else "alertmanager"
-        yield TimelineEntry(at=alert.starts_at, actor=actor, reason=FIRED, message=label)
+        yield alert, TimelineEntry(at=alert.starts_at, actor=actor, reason=FIRED, message=label)
         if alert.status is AlertStatus.RESOLVED and alert.ends_at is not None:
             message = f"{label}, which fired since {format_time(alert.starts_at)}"
-            yield TimelineEntry(at=alert.ends_at, actor=actor, reason=RESOLVED, message=message[:1024])
+            yield alert, TimelineEntry(at=alert.ends_at, actor=actor, reason=RESOLVED, message=message[:1024])
 
 
 def _format_alert(alert: Alert, others: list[Alert]) -> str:
