@@ -38,7 +38,16 @@ from incident_commander.api.names import API_VERSION, LABEL_RESTORED
 from incident_commander.api.notes import MAX_NOTES, Closure, Note
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.pattern import MemorySearch
-from incident_commander.api.plan import ACTION_TRAITS, MAX_STEPS, ActionName, FieldValue, Operation, Plan, Verb
+from incident_commander.api.plan import (
+    ACTION_TRAITS,
+    MAX_STEPS,
+    ActionName,
+    FieldValue,
+    Operation,
+    Plan,
+    Verb,
+    is_custom_action,
+)
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
@@ -451,7 +460,7 @@ class StepRecord(Model):
     @property
     def is_custom_fix(self) -> bool:
         """Whether the step is a team's own fix."""
-        return self.job is not None or self.action is ActionName.SET_FIELD
+        return is_custom_action(self.action, runs_template=self.job is not None)
 
     @property
     def is_trigger(self) -> bool:

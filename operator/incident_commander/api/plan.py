@@ -183,6 +183,11 @@ class Undo(Model):
     """JSON Patch that restores the pre-image."""
 
 
+def is_custom_action(action: ActionName, *, runs_template: bool) -> bool:
+    """Return True for a team's own fix, whose effects the operator cannot know."""
+    return runs_template or action is ActionName.SET_FIELD
+
+
 class Step(Model):
     """A fully specified write to one object."""
 
@@ -210,8 +215,8 @@ class Step(Model):
 
     @property
     def is_custom_fix(self) -> bool:
-        """Whether the step is a team's own fix, whose effects the operator cannot know."""
-        return self.job is not None or self.action is ActionName.SET_FIELD
+        """Whether the step is a team's own fix."""
+        return is_custom_action(self.action, runs_template=self.job is not None)
 
     @property
     def changes_pod_template(self) -> bool:

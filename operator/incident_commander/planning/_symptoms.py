@@ -11,7 +11,14 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident
 from incident_commander.api.kinds import find_kind, find_kind_by_name
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import ActionName, MatchedSymptom, Plan, PromQLCheck, VerificationPlan
+from incident_commander.api.plan import (
+    ActionName,
+    MatchedSymptom,
+    Plan,
+    PromQLCheck,
+    VerificationPlan,
+    is_custom_action,
+)
 from incident_commander.api.runbook import Runbook, RunbookStep
 from incident_commander.errors import QueryRefused, Refusal
 from incident_commander.evidence.health import assess_workload_health
@@ -153,7 +160,7 @@ def iter_match_errors(runbook: Runbook) -> Iterator[tuple[str, str]]:
 
 
 def _is_custom_fix(step: RunbookStep) -> bool:
-    return step.action is ActionName.SET_FIELD or step.runs_template
+    return is_custom_action(step.action, runs_template=step.runs_template)
 
 
 def _find_query_error(query: str) -> str:
