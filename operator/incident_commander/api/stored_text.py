@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterable, Mapping
 
 from incident_commander.api.incident import Check
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Diagnosis, RejectedPlan
 
 ATTEMPTS_FAILED = "attempts failed or were undone"
@@ -96,3 +97,26 @@ def parse_series_ref(ref: str) -> tuple[str, dict[str, str]]:
     """Return the name and labels that ``format_series_ref`` wrote."""
     name, _, pairs = ref.partition("{")
     return name, dict(re.findall(r'(\w+)="([^"]*)"', pairs))
+
+
+def has_appended_command(advice: str) -> bool:
+    """Return True if a signed remedy has the form ``action: kubectl ...``."""
+    return COMMAND_SEPARATOR in advice
+
+
+def mentions_command(advice: str) -> bool:
+    """Return True if a signed remedy has a kubectl or Helm command anywhere."""
+    return not {"kubectl", "helm"}.isdisjoint(advice.replace("`", " ").split())
+
+
+def strip_commands(advice: str, commands: Iterable[tuple[str, TargetRef]]) -> str:
+    """Remove a signed remedy's instructions that run one of the kubectl subcommands on its object."""
+    pattern = "|".join(
+        rf"kubectl {subcommand} (?:{re.escape(target.kind)}[/ ])?{re.escape(target.name)}(?![\w-]|\.\w)"
+        for subcommand, target in commands
+    )
+    if not pattern or not re.search(pattern, advice, re.IGNORECASE):
+        return advice
+    instructions = re.split(r"(?<=[.;]) (?:[Tt]hen )?", advice)
+    rest = " ".join(part for part in instructions if not re.search(pattern, part, re.IGNORECASE))
+    return rest[:1].upper() + rest[1:]

@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-import re
-
 from incident_commander.api.feedback import Feedback, FeedbackVerdict
 from incident_commander.api.incident import Incident, StepOutcome
 from incident_commander.api.plan import ACTION_TRAITS
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision, Hypothesis, RejectedPlan
-from incident_commander.api.stored_text import parse_rejected_plans
+from incident_commander.api.stored_text import parse_rejected_plans, strip_commands
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.reports.verdicts import get_applied_attempt, get_root_incident, has_shared_fix
-
-_NEXT_INSTRUCTION = re.compile(r"(?<=[.;]) (?:[Tt]hen )?")
 
 
 def get_current_feedback(incident: Incident) -> Feedback | None:
@@ -45,15 +41,9 @@ def get_remaining_advice(incident: Incident, hypothesis: Hypothesis) -> str:
     if advice and (root or has_shared_fix(incident)):
         return f"See Incident {root}." if root else ""
     attempt = get_applied_attempt(incident)
-    done = "|".join(
-        rf"kubectl {subcommand} (?:{re.escape(step.target.kind)}[/ ])?{re.escape(step.target.name)}(?![\w-]|\.\w)"
-        for step in (attempt.steps if attempt else ())
-        if (subcommand := ACTION_TRAITS[step.action].subcommand)
-    )
-    if not done or not re.search(done, advice, re.IGNORECASE):
-        return advice
-    rest = " ".join(part for part in _NEXT_INSTRUCTION.split(advice) if not re.search(done, part, re.IGNORECASE))
-    return rest[:1].upper() + rest[1:]
+    steps = attempt.steps if attempt else ()
+    done = [(subcommand, step.target) for step in steps if (subcommand := ACTION_TRAITS[step.action].subcommand)]
+    return strip_commands(advice, done)
 
 
 def list_rejected_plans(incident: Incident) -> list[RejectedPlan]:

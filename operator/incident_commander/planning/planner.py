@@ -30,7 +30,7 @@ from incident_commander.api.policy import GitOps, Mode, RemediationPolicy
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.runbook import Runbook, RunbookStep
 from incident_commander.api.statement import LOCALISER, Hypothesis
-from incident_commander.api.stored_text import COMMAND_SEPARATOR
+from incident_commander.api.stored_text import has_appended_command
 from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
@@ -416,7 +416,7 @@ def _build_step(
 def _prepend_remedy(step: RunbookStep, hypothesis: Hypothesis, *, acted: bool) -> RunbookStep:
     """Prepend the remedy to an Escalate step, unless it is a manual command that an earlier step has replaced."""
     remedy = hypothesis.facts.get("remedy", "")
-    if step.action is not ActionName.ESCALATE or not remedy or (acted and COMMAND_SEPARATOR in remedy):
+    if step.action is not ActionName.ESCALATE or not remedy or (acted and has_appended_command(remedy)):
         return step
     prefix = "${facts.remedy} " if remedy.endswith(".") else "${facts.remedy}. "
     return step.model_copy(update={"parameters": {name: prefix + text for name, text in step.parameters.items()}})

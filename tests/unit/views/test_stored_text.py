@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api import stored_text
 from incident_commander.api._approval_reason import LOG_APPROVAL_REASON, format_approval_reason
 from incident_commander.api.incident import Check, Incident, IncidentStatus
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.guards._blockers import describe_approval
@@ -99,3 +101,11 @@ def test_series_references_round_trip() -> None:
 )
 def test_only_a_placeholder_name_is_omitted_from_a_source(ref: str, expected: str) -> None:
     assert describe_source(Citation(kind=CitationKind.LOG, ref=ref)) == expected
+
+
+@pytest.mark.parametrize("command", ["kubectl rollout undo deployment/web -n shop", ""])
+def test_commands_in_advice_round_trip(command: str) -> None:
+    stored = str(Remedy("Roll back", explanation="The image is missing.", command=command))
+    done = [("rollout undo", TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web"))]
+    assert stored_text.has_appended_command(stored) is stored_text.mentions_command(stored) is bool(command)
+    assert stored_text.strip_commands(stored, done) == ("The image is missing." if command else stored)

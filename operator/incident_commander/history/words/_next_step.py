@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
+from incident_commander.api.stored_text import mentions_command
 
 _MIN_SUSPECT_CONFIDENCE = 41
 """Findings that are unrelated to the target rank lower."""
@@ -18,7 +19,7 @@ def suggest_next_step(hypotheses: Sequence[Hypothesis]) -> str:
     if best is None:
         return ""
     advice, ref = best.facts.get("remedy", "").rstrip("."), best.object
-    if ref is not None and not {"kubectl", "helm"}.intersection(advice.replace("`", " ").split()):
+    if ref is not None and not mentions_command(advice):
         scope = ("-n", ref.namespace) if ref.namespace else ()
         command = shlex.join(("kubectl", "describe", f"{ref.kind.lower()}/{ref.name}", *scope))
         advice = f"{advice}{advice and '. '}Start with: {command}"

@@ -231,3 +231,9 @@ def test_what_was_avoided_stands_beside_the_cost_with_its_formula() -> None:
     assert "1 h typical manual recovery time, minus 6 min for this Incident" in shown
     assert "our pager, 2025" in shown
     assert "Avoided" not in render_markdown(incident_report(fixed, ReportContext(START, END), END)), "nothing is known"
+
+
+def test_the_timeline_keeps_parentheses_in_alert_names() -> None:
+    report = render_markdown(told(everywhere(ended(Outcome.REMEDIATED), "High latency (eu)")))
+    (row,) = (line for line in report.splitlines() if "| Alert firing |" in line)
+    assert "High latency (eu)" in row
