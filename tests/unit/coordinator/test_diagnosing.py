@@ -13,6 +13,7 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
+from incident_commander.cli.render.incident import without_repeats
 from incident_commander.consensus.digest import with_digest
 from tests.unit.coordinator.board import Board, a_plan, a_step, later
 
@@ -159,6 +160,8 @@ class TestDiagnosing:
         board.step(board.diagnosed(), board.proposed(plan))
         assert (board.status.phase, board.status.outcome) == (Phase.CLOSED, Outcome.RECOMMENDED)
         assert "Argo CD" in board.status.message
+        assert without_repeats(board.status.message, board.incident) == ""
+        assert without_repeats("closed by ann", board.incident) == "closed by ann"
 
     def test_fewer_than_four_agents_never_decide(self) -> None:
         board = Board()
