@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Sequence
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
@@ -17,15 +17,19 @@ from incident_commander.api.statement import MAX_FACTS, CitationKind, Hypothesis
 from incident_commander.evidence import queries
 from incident_commander.evidence.changes import build_timeline
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.healthy_runs import HealthyRun, crashes_at_fixed_age, estimate_healthy_run
-from incident_commander.evidence.kube.revisions import is_in_newest_revision, merge_restart_revisions
+from incident_commander.evidence.kube.healthy_runs import (
+    HealthyRun,
+    crashes_at_fixed_age,
+    estimate_healthy_run,
+    list_healthy_runs,
+)
+from incident_commander.evidence.kube.revisions import is_in_newest_revision
 from incident_commander.ports import Object
 
 LONG_HEALTHY_RUN = timedelta(seconds=queries.SERVED_SECONDS)
 MAX_ALERT_DELAY = timedelta(minutes=15)
 """How long a failure is assumed to precede its alert, because of the rule's ``for``."""
 _MAX_NAMED_CHANGES = 3
-_MAX_SAMPLE_GAP_SECONDS = 120
 _MAX_DETECTION_LAG = timedelta(minutes=3)
 """Time for a rollout, a rate window and a scrape, before the ``for`` of an alert about a bad change begins."""
 
@@ -117,8 +121,8 @@ def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datet
     The workload either ran healthily after the change or was already failing before it. Return None if neither is
     shown, or if only new pods fail while old ones are ready: the change then remains the suspect.
     """
-    history, edit = merge_restart_revisions(workload.revisions), find_config_edit(workload)
-    released_at = history[0].since
+    history, edit = workload.history.releases, find_config_edit(workload)
+    released_at = workload.history.released_at
     old_pods_serve = any(
         is_in_newest_revision(pod, workload.object, workload.revisions) is False for pod in workload.ready
     )
@@ -175,10 +179,6 @@ def _read_healthy_runs(workload: Workload) -> Iterator[HealthyRun]:
     suffix = "" if str(workload.evidence.target) == workload.ref else f":{workload.name}"
     unready = workload.evidence.metrics.get(f"pods_not_ready{suffix}")
     for series in unready.series if unready is not None else ():
-        healthy: list[float] = []
-        for at, count in series.points:
-            if healthy and (count or at - healthy[-1] > _MAX_SAMPLE_GAP_SECONDS):
-                yield HealthyRun(datetime.fromtimestamp(healthy[0], UTC), datetime.fromtimestamp(healthy[-1], UTC))
-                healthy = []
-            if not count:
-                healthy.append(at)
+        runs = list_healthy_runs(series.points)
+        is_ongoing = bool(runs) and not series.points[-1][1]
+        yield from runs[:-1] if is_ongoing else runs

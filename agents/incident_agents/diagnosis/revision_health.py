@@ -12,11 +12,9 @@ from collections.abc import Sequence
 from incident_commander.evidence import queries
 from incident_commander.evidence.evidence import QueryResult
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.healthy_runs import list_healthy_runs
 from incident_commander.evidence.kube.revisions import Revision
 from incident_commander.ports import Object
-
-_MAX_SAMPLE_GAP_SECONDS = 120
-"""A longer gap between samples interrupts a healthy period."""
 
 
 def was_revision_healthy(
@@ -34,16 +32,5 @@ def was_revision_healthy(
     if fields.integer(strategy, "rollingUpdate", "partition"):
         return False
     since, until = revision.since.timestamp(), successor.since.timestamp()
-    return any(_has_healthy_period([p for p in series.points if since <= p[0] <= until]) for series in unready.series)
-
-
-def _has_healthy_period(points: Sequence[tuple[float, float]]) -> bool:
-    """Return True if the samples contain a long enough, uninterrupted period without unready pods."""
-    began = before = None
-    for at, count in points:
-        if count or began is None or before is None or at - before > _MAX_SAMPLE_GAP_SECONDS:
-            began = None if count else at
-        before = at
-        if began is not None and at - began >= queries.SERVED_SECONDS:
-            return True
-    return False
+    runs = (run for s in unready.series for run in list_healthy_runs(p for p in s.points if since <= p[0] <= until))
+    return any((run.end - run.start).total_seconds() >= queries.SERVED_SECONDS for run in runs)

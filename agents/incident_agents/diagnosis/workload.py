@@ -14,7 +14,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import queries
-from incident_commander.evidence._workloads.revisions import RevisionHistory
+from incident_commander.evidence._workloads.revisions import RevisionHistory, date_last_update
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
 from incident_commander.evidence.kube import fields, pods
@@ -23,7 +23,6 @@ from incident_commander.evidence.kube.revisions import (
     Revision,
     has_same_template,
     is_in_newest_revision,
-    merge_restart_revisions,
 )
 from incident_commander.ports import Object, Series
 
@@ -177,11 +176,11 @@ class Workload:
     @cached_property
     def recent_release(self) -> bool:
         """Whether there was a recent rollout other than a plain restart."""
-        return self._has_recent_change(merge_restart_revisions(self.revisions))
+        return self._has_recent_change(self.history.releases)
 
     def _has_recent_change(self, history: Sequence[Revision]) -> bool:
         """Return True if the newest of several revisions is from the last hour or the hour before the first alert."""
-        since = history[0].since if len(history) > 1 else None
+        since = date_last_update(history)
         if since is None:
             return False
         if self.now - since <= RECENT_ROLLOUT:

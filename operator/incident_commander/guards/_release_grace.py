@@ -11,7 +11,6 @@ from incident_commander.api.reasons import Reason
 from incident_commander.evidence._workloads.revisions import RevisionHistory
 from incident_commander.evidence.kube import pods
 from incident_commander.evidence.kube.pod_history import has_crashed_recently
-from incident_commander.evidence.kube.revisions import merge_restart_revisions
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.planning._rollbacks import has_measured_harm
 from incident_commander.planning.policy import needs_approval
@@ -26,8 +25,7 @@ def check_release_grace(inputs: GuardInput) -> GuardVerdict:
     if not inputs.step.restores_revision or policy is None or needs_approval(policy.spec.mode, inputs.plan):
         return allow("NoAutomaticRollback")
     history, seconds = RevisionHistory(inputs.target, inputs.related), policy.spec.release_grace_seconds
-    released_at = next((revision.since for revision in merge_restart_revisions(history.revisions)), None)
-    if not seconds or released_at is None:
+    if not seconds or (released_at := history.released_at) is None:
         return allow("NoGracePeriod")
     has_resumed = _has_resumed(history, inputs)
     until = released_at + timedelta(seconds=seconds) + (_RECOVERY_TIME if has_resumed else timedelta())

@@ -103,7 +103,7 @@ def _find_edited_variable(name: str, situation: Situation) -> str | None:
     values = [
         {read_container_settings(container).get(name) for container in _index_containers(revision.template).values()}
         - {None}
-        for revision in merge_restart_revisions(list_revisions(situation.target, situation.related))[:2]
+        for revision in situation.revision_history.releases[:2]
     ]
     return f"an edit of variable {name}" if values and values[0] != values[-1] else None
 

@@ -8,10 +8,10 @@ from datetime import datetime, timedelta
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import AffectedWorkload, Dependency
 from incident_commander.api.incident import Check, CheckResult
+from incident_commander.evidence._workloads.revisions import RevisionHistory
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects
-from incident_commander.evidence.kube.revisions import list_revisions, merge_restart_revisions
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.history.words.text import format_count
 from incident_commander.ports import Object
@@ -56,10 +56,7 @@ def check_bystanders(
         # The owners of a drained node's pods belong to other teams.
         name = "the owner of a replaced pod" if bystander.dependency is Dependency.OWNER else str(bystander)
         degraded.append(f"{name} has {format_count(len(failing), 'pod')} failing since the change")
-        released = any(
-            release.since and release.since >= since
-            for release in merge_restart_revisions(list_revisions(workload, objects))
-        )
+        released = any(r.since and r.since >= since for r in RevisionHistory(workload, objects).releases)
         attributable = bystander.dependency is Dependency.READER and bystander.healthy and not released
         if attributable and any(_is_persistently_failing(pod, since, now) for pod in after_write):
             result = CheckResult.FAIL

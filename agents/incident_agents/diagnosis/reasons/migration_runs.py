@@ -15,7 +15,6 @@ from incident_commander.evidence.kube.pod_history import has_run
 from incident_commander.evidence.kube.revisions import (
     Revision,
     list_skipped_upgrades,
-    merge_restart_revisions,
     pods_of_revision,
 )
 from incident_commander.evidence.logs.lexicon import get_phrases
@@ -33,7 +32,7 @@ _MAX_POD_CREATION_DELAY = timedelta(minutes=1)
 
 def get_release_time(workload: Workload) -> datetime:
     """Return when the first release that a rollback would discard was rolled out, ignoring later restarts."""
-    discarded = [merge_restart_revisions(workload.revisions)[0], *list_skipped_releases(workload)]
+    discarded = [workload.history.releases[0], *list_skipped_releases(workload)]
     return discarded[-1].since or workload.now
 
 

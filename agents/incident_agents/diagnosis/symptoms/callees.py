@@ -15,10 +15,10 @@ from incident_agents.diagnosis.topology.calls import build_call_graph, transitiv
 from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
+from incident_commander.evidence._workloads.revisions import date_last_update
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import Edit
 from incident_commander.evidence.kube.mounts import read_by
-from incident_commander.evidence.kube.revisions import merge_restart_revisions
 from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.ports import Object
 
@@ -114,8 +114,7 @@ def _find_last_change(workload: Workload) -> Change | None:
     """Return the workload's last configuration edit or release. A plain restart is not a change."""
     if (edit := find_config_edit(workload)) is not None:
         return Change(edit.at, edit)
-    released, secret = merge_restart_revisions(workload.revisions), find_secret_edit(workload)
-    since = released[0].since if len(released) > 1 else None
+    since, secret = date_last_update(workload.history.releases), find_secret_edit(workload)
     if secret is not None and (since is None or since < secret[1].at):
         return Change(secret[1].at, secret=secret)
     return Change(since) if since is not None else None

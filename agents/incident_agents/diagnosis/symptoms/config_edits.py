@@ -16,7 +16,7 @@ from incident_commander.evidence.helm_upgrade import find_upgraded_release
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.authors import CREATION_WINDOW, Edit, get_tool_name, last_alteration
 from incident_commander.evidence.kube.mounts import read_by
-from incident_commander.evidence.kube.revisions import ends_with_restart, has_same_template, merge_restart_revisions
+from incident_commander.evidence.kube.revisions import ends_with_restart, has_same_template
 from incident_commander.evidence.trim import applied_data
 from incident_commander.evidence.versions import list_versions
 from incident_commander.ports import Object
@@ -48,7 +48,7 @@ class ConfigEdit:
 
 def find_config_edit(workload: Workload) -> ConfigEdit | None:
     """Return the last recent ConfigMap edit, unless a release followed it or no pod can have loaded it."""
-    released = merge_restart_revisions(workload.revisions)
+    released = workload.history.releases
     # A rollout that only changes a checksum annotation delivers the edit; it is not a separate release.
     since = next((new.since for new, old in pairwise(released) if not has_same_template(new, old)), None)
     began = workload.symptom_at or workload.now

@@ -36,6 +36,7 @@ from incident_commander.evidence.kube.revisions import (
     has_served_traffic,
     is_in_newest_revision,
     list_revisions,
+    merge_restart_revisions,
     pods_of_revision,
 )
 from incident_commander.ports import Object
@@ -59,6 +60,16 @@ class RevisionHistory:
     def revisions(self) -> Sequence[Revision]:
         """The revisions, newest first."""
         return list_revisions(self.workload, self.objects)
+
+    @cached_property
+    def releases(self) -> Sequence[Revision]:
+        """The revisions without plain restarts, newest first."""
+        return merge_restart_revisions(self.revisions)
+
+    @property
+    def released_at(self) -> datetime | None:
+        """When the current release was rolled out. It may be the first installation."""
+        return self.releases[0].since if self.releases else None
 
     @cached_property
     def pods(self) -> Sequence[Object]:
@@ -200,6 +211,11 @@ class RevisionHistory:
         if not self.records:
             return Observed.NOTHING
         return self.records.get(identify_template(template).digest, Observed.NOTHING)
+
+
+def date_last_update(known: Sequence[Revision]) -> datetime | None:
+    """Return when the newest of these revisions or releases replaced another; None for a first installation."""
+    return known[0].since if len(known) > 1 else None
 
 
 def _has_error(pod: Object) -> bool:

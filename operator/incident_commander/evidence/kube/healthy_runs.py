@@ -1,16 +1,17 @@
-"""Estimate from pod status how long a failing pod was healthy."""
+"""Find the periods in which pods were healthy, from their status or from readiness metrics."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 
 from incident_commander.api.onset import MIN_HEALTHY_RUN, sum_backoff_seconds
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.ports import Object
 
 _MAX_RUN_DEVIATION_SECONDS = 15
+_MAX_SAMPLE_GAP_SECONDS = 120
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,6 +24,17 @@ class HealthyRun:
     def measure_after(self, changed_at: datetime) -> timedelta:
         """Return how long the healthy period lasted after the change. Negative if it ended before the change."""
         return self.end - max(self.start, changed_at)
+
+
+def list_healthy_runs(unready: Iterable[tuple[float, float]]) -> list[HealthyRun]:
+    """Return the periods in which a count of unready pods was zero, oldest first. A gap in the samples ends one."""
+    runs: list[list[float]] = [[]]
+    for at, count in unready:
+        if runs[-1] and (count or at - runs[-1][-1] > _MAX_SAMPLE_GAP_SECONDS):
+            runs.append([])
+        if not count:
+            runs[-1].append(at)
+    return [HealthyRun(datetime.fromtimestamp(r[0], UTC), datetime.fromtimestamp(r[-1], UTC)) for r in runs if r]
 
 
 def estimate_healthy_run(pod: Object, *, immediate_restart: bool = False) -> HealthyRun | None:

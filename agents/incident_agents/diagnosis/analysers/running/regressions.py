@@ -34,6 +34,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.revisions import date_last_update
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.times import find_time
@@ -117,7 +118,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _check_latency(workload: Workload, latencies: Sequence[Movement]) -> _Regression | None:
     """Return a regression if latency rose at the time of the newest rollout, however long ago that was."""
-    since = workload.revisions[0].since if len(workload.revisions) > 1 else None
+    since = date_last_update(workload.revisions)
     if since is None:
         return None
     for m in latencies:

@@ -26,7 +26,6 @@ from incident_commander.evidence.addresses import Address
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import selects
-from incident_commander.evidence.kube.revisions import merge_restart_revisions
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
@@ -82,10 +81,7 @@ def _find_new_service(case: Case, workload: Workload, container: pods.Container)
         if _link_value(candidate) and fields.created(candidate)
     ]
     service = max(linked, key=lambda candidate: fields.created(candidate) or case.now, default=None)
-    created_at, released = (
-        fields.created(service),
-        next((revision.since for revision in merge_restart_revisions(workload.revisions)), None),
-    )
+    created_at, released = fields.created(service), workload.history.released_at
     terminated = (container.termination() or ("", {}))[1]
     if (
         service is None
