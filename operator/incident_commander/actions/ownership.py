@@ -9,6 +9,7 @@ from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.names import ANNOTATION_PAUSED_BY
 from incident_commander.api.plan import ActionName, Step
+from incident_commander.evidence._workloads.ownership import get_helm_release
 from incident_commander.evidence.dependants import find_dependants
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import Objects, find_controller
@@ -53,7 +54,6 @@ _INSTANCE = "app.kubernetes.io/instance"
 _FLUX_KUSTOMIZE = "kustomize.toolkit.fluxcd.io"
 _FLUX_HELM = "helm.toolkit.fluxcd.io"
 _NO_RECONCILE = f"{_FLUX_KUSTOMIZE}/reconcile"
-_HELM_RELEASE = "meta.helm.sh/release-name"
 _POD_REPLACEMENTS = (ActionName.RESTART_ROLLOUT, ActionName.DELETE_POD, ActionName.EVICT_POD)
 _GENERATED_KINDS = frozenset({"Pod", "ReplicaSet", "Job"})
 """Kinds that controllers generate, and that are therefore not declared in git."""
@@ -143,5 +143,5 @@ def _detect_operator(obj: Object) -> Ownership | None:
 
 
 def _detect_helm(obj: Object) -> Ownership | None:
-    release = fields.strings(obj, "metadata", "annotations").get(_HELM_RELEASE)
+    release = get_helm_release(obj)
     return Ownership(OwnershipKind.HELM, "Helm release", release) if release else None

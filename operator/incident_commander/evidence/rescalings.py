@@ -6,6 +6,7 @@ from datetime import datetime, timedelta
 from typing import NamedTuple
 
 from incident_commander.api import kinds
+from incident_commander.evidence._workloads.writes import find_scaling
 from incident_commander.evidence.edited import list_edits
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.kube import fields
@@ -36,10 +37,10 @@ def find_recent_scaling(evidence: Evidence, workload: Object) -> Rescaling | Non
     history = list_versions(evidence.versions, kind, fields.namespace(workload), fields.name(workload)) if kind else []
     if len(history) < 2 or evidence.captured_at - history[0].at > ACCIDENTAL_SCALE_WINDOW:
         return None
-    after, before = (fields.integer(version.content, "spec", "replicas") for version in history[:2])
-    replicas_only = [difference.path for difference in list_edits(history[:2])[0].differences] == ["spec.replicas"]
-    if replicas_only and before and after and after == fields.integer(workload, "spec", "replicas"):
-        return Rescaling(history[0].at, before, after)
+    entry, replicas = list_edits(history[:2])[0], fields.integer(workload, "spec", "replicas")
+    scaled = find_scaling(entry) if len(entry.differences) == 1 else None
+    if scaled and isinstance(scaled.before, int) and scaled.before and replicas and scaled.after == replicas:
+        return Rescaling(entry.version.at, scaled.before, replicas)
     return None
 
 

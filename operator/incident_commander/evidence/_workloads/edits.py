@@ -15,8 +15,10 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence._workloads.writes import Write, list_writes
+from incident_commander.evidence._workloads.ownership import get_helm_release
+from incident_commander.evidence._workloads.writes import Write, find_scaling, list_writes
 from incident_commander.evidence.changes import describe_differences, summarise_differences
+from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods
@@ -184,7 +186,7 @@ class EditReader:
         for pod in sorted(members, key=lambda pod: fields.created(pod) or start):
             if (created := fields.created(pod) or start) > end + _MAX_ROLLOUT_PAUSE:
                 break
-            ready_at = fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime") or created
+            ready_at = readiness_changed_at(pod) or created
             ready_at = ready_at if pods.is_ready(pod) else self._evidence.captured_at
             end = max(end, ready_at if ready_at - created <= _MAX_ROLLOUT else created)
         return end if members else start + _MAX_ROLLOUT_PAUSE
@@ -193,7 +195,7 @@ class EditReader:
         """Yield replica changes, except an autoscaler's: those follow the load."""
         is_current = True
         for entry in self._journal.get(reference(workload), ()):
-            version, scaled = entry.version, next((d for d in entry.differences if d.path == "spec.replicas"), None)
+            version, scaled = entry.version, find_scaling(entry)
             if scaled is None:
                 continue
             if scaled.after == 0 or not (version.by == _CONTROLLER_MANAGER or self._topology.autoscalers(workload)):
@@ -327,4 +329,4 @@ def _build_stub(entry: ObjectChange) -> Object:
 
 
 def _get_helm_release(obj: Object, author: str) -> str:
-    return fields.text(obj, "metadata", "annotations", "meta.helm.sh/release-name") if "helm" in author else ""
+    return get_helm_release(obj) if "helm" in author else ""

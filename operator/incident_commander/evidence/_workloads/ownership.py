@@ -22,6 +22,7 @@ MAX_OWNER_DEPTH = 6
 
 ROLLOUT_HASH = "rollouts-pod-template-hash"
 """The label with which Argo Rollouts identifies the revision of a ReplicaSet or pod."""
+HELM_RELEASE = "meta.helm.sh/release-name"
 _HASH_LABELS = {"Deployment": "pod-template-hash", "Rollout": ROLLOUT_HASH}
 _INTERMEDIATE_KINDS = {"Deployment": kinds.REPLICA_SET, "Rollout": kinds.REPLICA_SET, "CronJob": kinds.JOB}
 
@@ -55,6 +56,11 @@ def owns(owner: Object, obj: Object) -> bool:
         return False
     uid = fields.text(owner, "metadata", "uid")
     return not uid or not ref.uid or uid == ref.uid
+
+
+def get_helm_release(obj: Object) -> str:
+    """Return the name of the Helm release that installed the object, or an empty string."""
+    return fields.text(obj, "metadata", "annotations", HELM_RELEASE)
 
 
 def list_claims(pod: Object) -> list[str]:

@@ -9,6 +9,7 @@ from itertools import pairwise
 
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.evidence.differences import Difference
 from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import CREATION_WINDOW, index_managed_edits
@@ -80,6 +81,11 @@ def _alters_behaviour(entry: ObjectChange) -> bool | None:
     if any(not difference.path.startswith(ignored) for difference in entry.differences):
         return True
     return None if new.redacted else False
+
+
+def find_scaling(entry: ObjectChange) -> Difference | None:
+    """Return the change of the replica count in a journal entry, or None."""
+    return next((difference for difference in entry.differences if difference.path == "spec.replicas"), None)
 
 
 def list_edit_times(config_map: Object, reader: Object, versions: Sequence[Version]) -> list[datetime]:

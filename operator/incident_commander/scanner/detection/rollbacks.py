@@ -6,10 +6,11 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
+from incident_commander.evidence._workloads.ownership import get_helm_release
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import Objects, find_controller
 from incident_commander.ports import Object
-from incident_commander.scanner.detection.store import HELM_MANAGER, HELM_RELEASE, WORKLOAD_KINDS
+from incident_commander.scanner.detection.store import HELM_MANAGER, WORKLOAD_KINDS
 from incident_commander.scanner.detection.workloads import Workload
 
 HELM_RECORDS = "owner=helm,status!=superseded"
@@ -27,12 +28,12 @@ def is_helm_upgrading(target: Object, objects: Objects, helm_timeout: timedelta,
 
     Without the release's record, every upgrade is assumed to wait for ``helm_timeout`` and then roll back.
     """
-    if not (release := _get_release(target)):
+    if not (release := get_helm_release(target)):
         return False
     records = (obj for obj in objects.get(kinds.SECRET.resource, ()) if _get_label(obj, "name") == release)
     record = max(records, key=lambda obj: _get_label(obj, "version").zfill(10), default={})
     members = (obj for kind in (*WORKLOAD_KINDS, kinds.SERVICE) for obj in objects.get(kind.resource, ()))
-    written_at = _find_helm_write([record, *(obj for obj in members if _get_release(obj) == release)])
+    written_at = _find_helm_write([record, *(obj for obj in members if get_helm_release(obj) == release)])
     status = _get_label(record, "status")
     if written_at is None or status == "deployed":
         return False
@@ -80,10 +81,6 @@ def _find_helm_write(objects: Sequence[Object]) -> datetime | None:
         if entry["manager"] == HELM_MANAGER or obj["kind"] == kinds.SECRET.kind
     )
     return max(filter(None, times), default=None)
-
-
-def _get_release(obj: Object) -> str:
-    return fields.text(obj, "metadata", "annotations", HELM_RELEASE)
 
 
 def _get_label(obj: Object, name: str) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping
 from typing import Any
 
 from incident_commander.api import kinds
+from incident_commander.evidence._workloads.ownership import HELM_RELEASE
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import last_alteration
 from incident_commander.evidence.kube.mounts import read_by
@@ -15,7 +16,7 @@ from incident_commander.ports import Object
 WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT)
 NAMESPACED_KINDS = (*WORKLOAD_KINDS, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.POD, kinds.SERVICE)
 WATCHED_KINDS = (*NAMESPACED_KINDS, kinds.REMEDIATION_POLICY)
-HELM_RELEASE, HELM_MANAGER = "meta.helm.sh/release-name", "helm"
+HELM_MANAGER = "helm"
 _METADATA = ("name", "namespace", "uid", "labels", "ownerReferences", "creationTimestamp", "deletionTimestamp")
 _CONTAINER_STATUS = ("name", "ready", "started", "restartCount", "state", "lastState")
 
