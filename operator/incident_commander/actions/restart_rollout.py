@@ -10,6 +10,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 
@@ -31,7 +32,7 @@ class RestartRollout(Action):
         if target["kind"] == "Rollout":
             if fields.mapping(target, "spec", "workloadRef"):
                 raise Refusal("KindNotSupported", f"{reference(target)} uses workloadRef; restart it manually")
-            if rollouts.ready_pods(target) < rollouts.desired_pods(target):
+            if ready_pods(target) < desired_pods(target):
                 raise Refusal("RestartWouldStall", f"{reference(target)} restarts pods only while the others are ready")
             path = pointer("spec", "restartAt")
         return build_patch_step(

@@ -6,12 +6,12 @@ from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.authorship import last_writer
 from incident_commander.actions.edits import find_previous_version, reverts_working_edit
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.rollouts import desired_pods
 from incident_commander.actions.steps import build_patch_step, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import Risk, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.differences import diff_values
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube.content import get_content

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from incident_commander.api.plan import Risk
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
@@ -24,20 +25,6 @@ def require_rolling(workload: Object) -> None:
             "OnDeleteStrategy",
             f"{reference(workload)} replaces pods only when they are deleted (updateStrategy OnDelete)",
         )
-
-
-def desired_pods(workload: Object) -> int:
-    """Return the workload's desired number of pods."""
-    if fields.text(workload, "kind") == "DaemonSet":
-        return fields.integer(workload, "status", "desiredNumberScheduled") or 0
-    replicas = fields.integer(workload, "spec", "replicas")
-    return 1 if replicas is None else replicas
-
-
-def ready_pods(workload: Object) -> int:
-    """Return the number of ready pods in the workload's status."""
-    counter = "numberReady" if fields.text(workload, "kind") == "DaemonSet" else "readyReplicas"
-    return fields.integer(workload, "status", counter) or 0
 
 
 def max_unavailable(workload: Object) -> int:

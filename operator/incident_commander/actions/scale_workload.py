@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.rollouts import desired_pods
 from incident_commander.actions.steps import build_patch_step, check, parse_whole_number, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 

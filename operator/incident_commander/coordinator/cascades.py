@@ -7,7 +7,6 @@ from functools import partial
 
 from pydantic import ValidationError
 
-from incident_commander.actions.rollouts import ready_pods
 from incident_commander.api import kinds
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import Cascade, Incident, Outcome, Phase
@@ -28,6 +27,7 @@ from incident_commander.coordinator.roots import (
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import ClusterError
+from incident_commander.evidence._workloads.rollouts import ready_pods
 from incident_commander.evidence.dependencies import Link, list_links
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Collection, Sequence
 from datetime import datetime
 
-from incident_commander.actions.rollouts import desired_pods, ready_pods
 from incident_commander.api import kinds
 from incident_commander.api.onset import MIN_HEALTHY_RUN, FailureMode
+from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.reasons import Reason
 from incident_commander.evidence._workloads.revisions import RevisionHistory
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.kube import pods
 from incident_commander.evidence.kube.pod_history import has_crashed_recently
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny

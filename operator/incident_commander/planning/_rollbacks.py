@@ -8,10 +8,10 @@ from datetime import datetime
 
 from incident_commander.actions.action import Situation
 from incident_commander.actions.rollback_rollout import select_revisions
-from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import ROLLOUT_HASH
 from incident_commander.evidence.kube.revisions import Revision, list_skipped_revisions

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
-from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api._effect import FixEffect, WorkloadState
 from incident_commander.api.incident import Attempt, Check
 from incident_commander.api.plan import ActionName
 from incident_commander.evidence._symptoms.recovery import Course
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields, pods

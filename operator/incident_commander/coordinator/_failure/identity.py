@@ -10,9 +10,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from incident_commander.actions.rollouts import desired_pods, ready_pods
 from incident_commander.api._failure import MAX_ALERT_NAMES, FailureIdentity, OutageMode
 from incident_commander.api.incident import Alert, AlertStatus, Incident
+from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.health.crashing import describe_blocked_rollout
 from incident_commander.evidence.kube import fields, pods

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from incident_commander.actions.rollouts import desired_pods, ready_pods
 from incident_commander.api import kinds
 from incident_commander.api._failure import CurrentFailure, OutageMode
 from incident_commander.api.causes import Cause
@@ -23,6 +22,7 @@ from incident_commander.coordinator._failure.identity import (
 from incident_commander.coordinator._failure.rule import find_unchecked_fix, follow_failure
 from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import TargetState, View
+from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import Objects

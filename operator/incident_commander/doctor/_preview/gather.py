@@ -11,7 +11,6 @@ from typing import Any, cast
 
 from incident_agents._rulebook import Rulebook
 from incident_commander.actions.action import Situation
-from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds
 from incident_commander.api.detection import DetectedFailure
 from incident_commander.api.incident import Incident, IncidentSpec
@@ -32,6 +31,7 @@ from incident_commander.doctor.inputs import find_env_value, read
 from incident_commander.errors import Forbidden, NotFound
 from incident_commander.evidence._requests.discovery import read_objects
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.collect.gaps import format_names
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields

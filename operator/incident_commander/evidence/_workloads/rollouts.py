@@ -20,10 +20,11 @@ class ReplicaCounts(NamedTuple):
 
 
 def count_replicas(workload: Object) -> ReplicaCounts:
-    """Return the counts of a workload that has ``spec.replicas``."""
-    desired = fields.integer(workload, "spec", "replicas")
+    """Return a workload's pod counts."""
+    if workload.get("kind") == "DaemonSet":
+        return count_daemons(workload)
     return ReplicaCounts(
-        desired=1 if desired is None else desired,
+        desired=desired_pods(workload),
         total=count(workload, "replicas", "updatedReplicas", "readyReplicas", "availableReplicas"),
         updated=count(workload, "updatedReplicas", "replicas", "readyReplicas", "availableReplicas"),
         ready=count(workload, "readyReplicas", "availableReplicas"),
@@ -42,6 +43,20 @@ def count_daemons(daemon_set: Object) -> ReplicaCounts:
     )
 
 
+def desired_pods(workload: Object) -> int:
+    """Return the workload's desired number of pods."""
+    if fields.text(workload, "kind") == "DaemonSet":
+        return fields.integer(workload, "status", "desiredNumberScheduled") or 0
+    replicas = fields.integer(workload, "spec", "replicas")
+    return 1 if replicas is None else replicas
+
+
+def ready_pods(workload: Object) -> int:
+    """Return the number of ready pods in the workload's status."""
+    counter = "numberReady" if fields.text(workload, "kind") == "DaemonSet" else "readyReplicas"
+    return fields.integer(workload, "status", counter) or 0
+
+
 @cached_per_version
 def is_fully_rolled_out(workload: Object) -> bool:
     """Return True only if the status shows exactly the desired pods, all available and with the current template.
@@ -50,7 +65,7 @@ def is_fully_rolled_out(workload: Object) -> bool:
     """
     if is_status_abridged(workload) or not is_generation_observed(workload):
         return False
-    counts = count_daemons(workload) if workload.get("kind") == "DaemonSet" else count_replicas(workload)
+    counts = count_replicas(workload)
     return counts.desired == counts.total == counts.updated == counts.available
 
 

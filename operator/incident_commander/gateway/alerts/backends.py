@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from functools import partial
 
 from incident_commander import errors
-from incident_commander.actions.rollouts import desired_pods, ready_pods
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
+from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.intake._subjects.index import get_pod_labels

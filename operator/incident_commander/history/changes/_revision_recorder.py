@@ -12,12 +12,17 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import Enum, auto
 
-from incident_commander.actions.rollouts import desired_pods, ready_pods
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.errors import ClusterError
 from incident_commander.evidence._workloads.revisions import RevisionHistory
 from incident_commander.evidence._workloads.revisions_order import find_user_template_edit, identify_template
+from incident_commander.evidence._workloads.rollouts import (
+    count_replicas,
+    desired_pods,
+    is_generation_observed,
+    is_status_abridged,
+)
 from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import last_edit
@@ -181,12 +186,9 @@ def _select_newest(texts: Mapping[str, str]) -> dict[str, str]:
 
 
 def _assess_readiness(workload: Object) -> _Readiness:
-    status = fields.mapping(workload, "status")
-    total = fields.integer(status, "replicas") or fields.integer(status, "currentNumberScheduled") or 0
-    updated = fields.integer(status, "updatedReplicas") or fields.integer(status, "updatedNumberScheduled") or 0
-    if not updated or status.get("observedGeneration") != fields.integer(workload, "metadata", "generation"):
+    desired, total, updated, ready, _ = count_replicas(workload)
+    if not updated or is_status_abridged(workload) or not is_generation_observed(workload):
         return _Readiness.UNKNOWN
-    ready = ready_pods(workload)
     if total - ready >= updated:
         return _Readiness.POSSIBLY_NONE
-    return _Readiness.ALL if ready == updated == total >= desired_pods(workload) else _Readiness.SOME
+    return _Readiness.ALL if ready == updated == total >= desired else _Readiness.SOME

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from incident_commander.actions import rollouts
 from incident_commander.actions.action import Situation
 from incident_commander.api._approval_reason import DATA_ON_VOLUME, MUTABLE_IMAGE
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Step
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.image_tags import has_floating_tag, has_mutable_image
@@ -75,7 +75,7 @@ def _find_mutable_images(step: Step, situation: Situation, working: Sequence[Obj
     current = pods.all_containers(pod_spec(target))
     future = current if restored is None else pods.all_containers(pod_spec(restored.template))
     retained = () if restored is None else pods_of_revision(restored, list_active_pods(situation))
-    if len(retained) >= rollouts.desired_pods(target):
+    if len(retained) >= desired_pods(target):
         return
     for container in future:
         is_restored = all(other.get("image") != container.get("image") for other in current)
@@ -89,5 +89,5 @@ def _find_staged_template(situation: Situation) -> Iterator[str]:
     if owner is None or fields.text(owner, "spec", "updateStrategy", "type") != "OnDelete":
         return
     updated = fields.integer(owner, "status", "updatedNumberScheduled")
-    if not is_in_newest_revision(situation.target, owner, ()) and updated != rollouts.desired_pods(owner):
+    if not is_in_newest_revision(situation.target, owner, ()) and updated != desired_pods(owner):
         yield f"the new pod would use a template of {reference(owner)} that has not been rolled out (OnDelete)"

@@ -17,6 +17,7 @@ from incident_commander.actions.rollback_rollout import select_revisions
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import find_owner
@@ -61,9 +62,9 @@ def predict_disruption(plan: Plan, step: Step, situation: Situation, now: dateti
         return None
     if fields.value(target, "status", "observedGeneration") is None:
         return Unknown(f"{reference(target)} has no status yet")
-    desired = rollouts.desired_pods(target)
+    desired = desired_pods(target)
     if not active:
-        ready = rollouts.ready_pods(target)
+        ready = ready_pods(target)
         down = count_scaled_down(step, target) or rollouts.max_unavailable(target)
         return Disruption(ready, desired, min(ready, max(0, desired - down)))
     ready = sum(map(pods.is_ready, active))
@@ -88,7 +89,7 @@ def list_replaced_pods(step: Step, situation: Situation) -> list[Object]:
         return sorted(replaced, key=pods.is_ready)
     lowest = fields.integer(target, "spec", "ordinals", "start") or 0
     if removed := count_scaled_down(step, target):
-        lowest += rollouts.desired_pods(target) - removed
+        lowest += desired_pods(target) - removed
     else:
         lowest += fields.integer(target, "spec", "updateStrategy", "rollingUpdate", "partition") or 0
     return sorted((pod for pod in replaced if _get_ordinal(pod) >= lowest), key=_get_ordinal, reverse=True)
@@ -108,7 +109,7 @@ def removes_pods(step: Step, target: Object) -> bool:
 def count_scaled_down(step: Step, target: Object) -> int:
     """Return the number of replicas that the step removes by lowering ``spec.replicas``."""
     wanted = next((op.value for op in step.operations if op.path == "/spec/replicas"), None)
-    return max(0, rollouts.desired_pods(target) - int(wanted)) if wanted and wanted.isdigit() else 0
+    return max(0, desired_pods(target) - int(wanted)) if wanted and wanted.isdigit() else 0
 
 
 def find_restored_revision(step: Step, situation: Situation) -> Revision | None:
@@ -132,7 +133,7 @@ def _count_ready_at_each_stop(plan: Plan, step: Step, situation: Situation, now:
     target, active = situation.target, list_active_pods(situation)
     replaced, removed = list_replaced_pods(step, situation), count_scaled_down(step, target)
     if step.target.kind != "StatefulSet":
-        floor = rollouts.desired_pods(target) - (removed or rollouts.max_unavailable(target))
+        floor = desired_pods(target) - (removed or rollouts.max_unavailable(target))
     elif removed:
         floor = 0
     else:
@@ -149,7 +150,7 @@ def _roll_stateful_set(plan: Plan, situation: Situation, replaced: Sequence[Obje
     ``OrderedReady`` waits for all members, but proceeds while a crash-looping one is briefly ready.
     """
     target, active = situation.target, list_active_pods(situation)
-    desired, first = rollouts.desired_pods(target), fields.integer(target, "spec", "ordinals", "start") or 0
+    desired, first = desired_pods(target), fields.integer(target, "spec", "ordinals", "start") or 0
     deleted = {step.target.name for step in plan.steps if step.verb is Verb.DELETE}
     down = {
         _get_ordinal(pod)
@@ -174,5 +175,5 @@ def _predict_pod_removal(situation: Situation) -> Disruption | Unknown:
         return Unknown(f"the other pods of the controller of {reference(pod)} could not be read")
     ready = {fields.name(sibling) for sibling in active if pods.is_ready(sibling)}
     owner = find_owner(pod, situation.related)
-    desired = rollouts.desired_pods(owner) if owner is not None else len(active)
+    desired = desired_pods(owner) if owner is not None else len(active)
     return Disruption(len(ready), max(desired, 1), len(ready - {fields.name(pod)}))

@@ -13,7 +13,6 @@ from incident_commander._releases.gather import analyse_release, keep_request_so
 from incident_commander._releases.judge import MIN_STEP_SECONDS
 from incident_commander._releases.release import MAX_ANALYSIS, Release, list_releases
 from incident_commander._releases.verdict import Analysis, Reason, Verdict
-from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds
 from incident_commander.api.detection import REQUEST_SOURCE_LABEL, is_regression
 from incident_commander.api.incident import AlertStatus
@@ -22,6 +21,7 @@ from incident_commander.errors import AlreadyExists, ClusterError, MetricsUnavai
 from incident_commander.evidence._requests.counts import read_counts
 from incident_commander.evidence._requests.discovery import read_objects
 from incident_commander.evidence._requests.sources import find_source
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.evidence import Evidence, build_target_ref
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import CREATION_WINDOW

@@ -6,9 +6,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 
-from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds
 from incident_commander.api.detection import DetectedFailure
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, selects

@@ -11,11 +11,10 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import partial
 
-from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds
 from incident_commander.api.detection import DetectedFailure
 from incident_commander.api.onset import MIN_HEALTHY_RUN, sum_backoff_seconds
-from incident_commander.evidence._workloads.rollouts import is_generation_observed
+from incident_commander.evidence._workloads.rollouts import desired_pods, is_generation_observed
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.healthy_runs import estimate_healthy_run

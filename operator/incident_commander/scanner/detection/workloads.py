@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
 
-from incident_commander.actions.rollouts import desired_pods
 from incident_commander.api import kinds
 from incident_commander.evidence._workloads.ownership import Ownership
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, selects
 from incident_commander.evidence.kube.pod_history import has_crashed_recently
