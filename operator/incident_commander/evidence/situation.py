@@ -16,6 +16,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_OFFER, GROUP
 from incident_commander.errors import Forbidden, NotFound, NotRecorded
+from incident_commander.evidence._workloads.ownership import list_claims
 from incident_commander.evidence._workloads.possible_calls import list_mentioned_hosts
 from incident_commander.evidence._workloads.situation import Situation
 from incident_commander.evidence.collect.listing import format_selector
@@ -231,8 +232,7 @@ async def _read_config_maps(
 
 async def _read_missing_claims(cluster: Cluster, namespace: str | None, specs: Sequence[Object]) -> list[str]:
     """Return the claims that a new pod cannot mount. A deleted claim remains only until its pods stop."""
-    volumes = (volume for spec in specs for volume in fields.items(spec, "volumes"))
-    names = {fields.text(volume, "persistentVolumeClaim", "claimName") for volume in volumes} - {""}
+    names = {name for spec in specs for name in list_claims({"spec": spec})}
     try:
         claims = await cluster.list(kinds.PERSISTENT_VOLUME_CLAIM, namespace) if names else []
     except Forbidden:

@@ -16,6 +16,7 @@ from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
+from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import list_claims
@@ -308,8 +309,5 @@ def _find_used_objects(case: Case, workload: Workload) -> frozenset[str]:
     """Return references to the workload's Services and to the Secrets, ConfigMaps and claims of its pods."""
     template = fields.mapping(workload.object, "spec", "template") or workload.object
     refs = set(_iter_spec_references({"spec": template}, workload.namespace))
-    for service in case.services(workload.namespace):
-        selector = fields.strings(service, "spec", "selector")
-        if selector and selector.items() <= workload.labels.items():
-            refs.add(reference(service))
+    refs.update(reference(s) for s in case.services(workload.namespace) if selects_template(s, workload.object))
     return frozenset(refs)

@@ -15,7 +15,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence._workloads.ownership import get_helm_release
+from incident_commander.evidence._workloads.ownership import get_helm_release, selects_template
 from incident_commander.evidence._workloads.writes import Write, find_scaling, list_writes
 from incident_commander.evidence.changes import describe_differences, summarise_differences
 from incident_commander.evidence.config_state import readiness_changed_at
@@ -24,7 +24,6 @@ from incident_commander.evidence.evidence import Evidence, build_target_ref, ref
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.authors import CREATION_WINDOW, last_alteration
 from incident_commander.evidence.kube.mounts import Source, is_updated_in_place, keys_read, pod_spec, read_by
-from incident_commander.evidence.kube.owners import selects
 from incident_commander.evidence.kube.revisions import Revision, has_same_template, list_revisions, pods_of_revision
 from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.evidence.kube.topology import Topology
@@ -262,15 +261,14 @@ class EditReader:
         if kind == kinds.HORIZONTAL_POD_AUTOSCALER:
             return list(filter(None, [self._topology.scale_target(obj)]))
         states = [v.content for v in (entry.before, entry.version) if v and v.content] if entry else [obj]
-        labelled = [(w, fields.strings(w, "spec", "template", "metadata", "labels")) for w in local]
         if kind == kinds.NETWORK_POLICY:
+            labelled = [(w, fields.strings(w, "spec", "template", "metadata", "labels")) for w in local]
             selectors = [fields.mapping(state, "spec", "podSelector") for state in states]
             return [w for w, labels in labelled if any(matches_selector(labels, s) for s in selectors)]
         if kind != kinds.SERVICE:
             names = {name for state in states for name in list_backend_names(state)}
             states = list(filter(None, (self._topology.find(kinds.SERVICE, namespace, name) for name in names)))
-        selectors = [fields.strings(state, "spec", "selector") for state in states]
-        return [w for w, labels in labelled if any(selects(selector, labels) for selector in selectors)]
+        return [w for w in local if any(selects_template(state, w) for state in states)]
 
     def _list_loads(self, workload: Object, source: Source, at: datetime) -> Iterator[Interval]:
         """Yield the periods in which the workload's pods may have loaded an edit: a volume refresh, then a start."""

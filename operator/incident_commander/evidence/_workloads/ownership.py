@@ -74,6 +74,12 @@ def selects(selector: Mapping[str, str], labels: Mapping[str, str]) -> bool:
     return bool(selector) and all(labels.get(key) == value for key, value in selector.items())
 
 
+def selects_template(service: Object, workload: Object) -> bool:
+    """Return True if a Service's selector matches the workload's pod template. Namespaces are not compared."""
+    labels = fields.mapping(workload, "spec", "template", "metadata", "labels")
+    return selects(fields.strings(service, "spec", "selector"), labels)
+
+
 @cached_per_version
 def identify_siblings(obj: Object) -> tuple[str, ...]:
     """Return everything that determines an object's controllers, so that one lookup serves all replicas."""

@@ -8,10 +8,11 @@ from datetime import timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.detection import DetectedFailure
+from incident_commander.evidence._workloads.ownership import Ownership
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.owners import Objects, selects
+from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.pod_history import may_have_served
 from incident_commander.ports import Object
 from incident_commander.scanner.detection.symptoms import (
@@ -38,16 +39,12 @@ class Serving:
 def list_serving(objects: Objects, workloads: Sequence[Workload]) -> dict[str, Serving]:
     """Return the Services that have a ready pod, by UID."""
     owners = {fields.name(pod): fields.name(workload.object) for workload in workloads for pod in workload.pods}
-    ready = {
-        frozenset(_get_labels(pod).items()): owners.get(fields.name(pod), "")
-        for pod in filter(pods.is_ready, objects.get(kinds.POD.resource, ()))
-    }
-    serving = {}
+    ownership, serving = Ownership(objects), {}
+    namespace = next(map(fields.namespace, ownership.list_objects(kinds.POD)), "")
     for service in objects.get(kinds.SERVICE.resource, ()):
         selector = _get_selector(service)
-        owner = next((name for labels, name in ready.items() if labels.issuperset(selector.items())), None)
-        if selector and owner is not None:
-            serving[fields.text(service, "metadata", "uid")] = Serving(selector, owner)
+        if pod := next(filter(pods.is_ready, ownership.selected(namespace, selector)), None):
+            serving[fields.text(service, "metadata", "uid")] = Serving(selector, owners.get(fields.name(pod), ""))
     return serving
 
 
@@ -67,7 +64,7 @@ def find_endpoint_loss(
     backend = next((workload for workload in workloads if fields.name(workload.object) == before.workload), None)
     if not selector or backend is None:
         return None
-    selected = [pod for pod in objects.get(kinds.POD.resource, ()) if selects(selector, _get_labels(pod))]
+    selected = Ownership(objects).selected(fields.namespace(backend.object), selector)
     selected = [pod for pod in selected if not pods.is_finished(pod)]
     if not selected and not (backend.is_refused and backend.is_behind(service)):
         if not backend.serving or not backend.is_healthy or any(workload.is_behind(service) for workload in workloads):
@@ -128,7 +125,3 @@ def _has_stopped_serving(pod: Object) -> bool:
 def _get_selector(service: Object) -> Mapping[str, str]:
     is_alias = fields.text(service, "spec", "type") == "ExternalName"
     return {} if is_alias else fields.strings(service, "spec", "selector")
-
-
-def _get_labels(obj: Object) -> Mapping[str, str]:
-    return fields.strings(obj, "metadata", "labels")

@@ -8,10 +8,10 @@ from datetime import datetime
 from functools import cached_property
 
 from incident_commander.api import kinds
-from incident_commander.evidence._workloads.ownership import Ownership
+from incident_commander.evidence._workloads.ownership import Ownership, selects_template
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.owners import Objects, selects
+from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.pod_history import has_crashed_recently
 from incident_commander.evidence.kube.revisions import Revision, is_in_newest_revision, list_revisions, pods_of_revision
 from incident_commander.ports import Object
@@ -80,10 +80,7 @@ class Workload:
 
     def is_behind(self, service: Object) -> bool:
         """Return True if the Service selects the pod template."""
-        selector = fields.strings(service, "spec", "selector")
-        return bool(selector) and selects(
-            selector, fields.strings(self.object, "spec", "template", "metadata", "labels")
-        )
+        return selects_template(service, self.object)
 
     def find_revision(self, members: Sequence[Object]) -> str:
         """Return the name of the newest revision that one of the pods belongs to, or the empty string."""
