@@ -14,7 +14,7 @@ from incident_commander.api import kinds
 from incident_commander.api.plan import Risk, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
-from incident_commander.evidence._workloads.edits import list_backend_names
+from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.content import get_content

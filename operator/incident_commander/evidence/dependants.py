@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
+from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence._workloads.calls import find_configured_calls
-from incident_commander.evidence._workloads.edits import list_backend_names
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import pod_spec, read_by

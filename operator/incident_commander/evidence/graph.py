@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.backends import iter_route_backends
 from incident_commander.evidence._workloads.calls import find_calls
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube import fields, pods
@@ -154,22 +155,11 @@ def _build_config_edges(pod: Object, top: str, relation: Relation, at: str, uses
 
 
 def _build_route_edges(evidence: Evidence) -> Iterator[Edge]:
-    for ingress in evidence.list_objects(kinds.INGRESS):
-        namespace = fields.namespace(ingress)
-        backends = [fields.mapping(ingress, "spec", "defaultBackend")]
-        for rule in fields.items(ingress, "spec", "rules"):
-            backends += [fields.mapping(path, "backend") for path in fields.items(rule, "http", "paths")]
-        for backend in backends:
-            if name := fields.text(backend, "service", "name"):
-                citation = citing.cite_object(ingress, "spec.rules")
-                yield Edge(reference(ingress), Relation.ROUTES, f"Service/{namespace}/{name}", citation)
-    for route in evidence.list_objects(kinds.HTTP_ROUTE):
-        for rule in fields.items(route, "spec", "rules"):
-            for backend in fields.items(rule, "backendRefs"):
-                if name := fields.text(backend, "name"):
-                    namespace = fields.text(backend, "namespace") or fields.namespace(route)
-                    citation = citing.cite_object(route, "spec.rules")
-                    yield Edge(reference(route), Relation.ROUTES, f"Service/{namespace}/{name}", citation)
+    for route in (*evidence.list_objects(kinds.INGRESS), *evidence.list_objects(kinds.HTTP_ROUTE)):
+        for backend in iter_route_backends(route):
+            if backend.is_service and backend.name:
+                citation = citing.cite_object(route, backend.path.partition("[")[0])
+                yield Edge(reference(route), Relation.ROUTES, f"Service/{backend.namespace}/{backend.name}", citation)
 
 
 def iter_calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:

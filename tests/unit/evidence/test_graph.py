@@ -236,3 +236,16 @@ def test_hostile_names_are_strings_in_dot(hostile: Graph) -> None:
     for line in lines:
         assert '"' not in re.sub(r'"(?:[^"\\]|\\.)*"', "", line)
         assert line.isprintable()
+
+
+def test_route_edges_lead_only_to_services_and_cite_an_existing_field() -> None:
+    metadata = {"name": "public", "namespace": NS}
+    ingress = kinds.INGRESS.body(metadata=metadata, spec={"defaultBackend": {"service": {"name": "web"}}})
+    refs = [{"name": "store", "namespace": "other"}, {"name": "assets", "kind": "Backend"}]
+    route = kinds.HTTP_ROUTE.body(metadata=metadata, spec={"rules": [{"backendRefs": refs}]})
+    objects = {kinds.INGRESS.resource: (ingress,), kinds.HTTP_ROUTE.resource: (route,)}
+    edges = build_graph(Evidence(target=None, captured_at=NOW, objects=objects)).edges
+    assert {edge.target: edge.evidence.path for edge in edges} == {
+        f"Service/{NS}/web": "spec.defaultBackend",
+        "Service/other/store": "spec.rules",
+    }

@@ -15,6 +15,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence._workloads.ownership import get_helm_release, selects_template
 from incident_commander.evidence._workloads.writes import Write, find_scaling, list_writes
 from incident_commander.evidence.changes import describe_differences, summarise_differences
@@ -288,17 +289,6 @@ class EditReader:
         if starts:
             first = min(start for start, _ in starts)
             yield Interval(first, self._find_rollout_end(first, [pod for _, pod in starts]))
-
-
-def list_backend_names(route: Object) -> set[str]:
-    """Return the names of the Services behind an Ingress or HTTPRoute."""
-    rules = fields.items(route, "spec", "rules")
-    paths = (path for rule in rules for path in fields.items(rule, "http", "paths"))
-    return {
-        fields.text(route, "spec", "defaultBackend", "service", "name"),
-        *(fields.text(path, "backend", "service", "name") for path in paths),
-        *(fields.text(backend, "name") for rule in rules for backend in fields.items(rule, "backendRefs")),
-    } - {""}
 
 
 def _select_writes(live: Object | None, entries: Sequence[ObjectChange]) -> Iterator[Write]:

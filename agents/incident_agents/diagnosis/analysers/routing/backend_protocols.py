@@ -20,6 +20,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.backends import iter_route_backends
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
@@ -89,16 +90,9 @@ def find_backend_protocol_mismatches(case: Case) -> Iterator[Finding]:
                     service_port,
                 )
     for route in case.evidence.list_objects(kinds.HTTP_ROUTE):
-        refs = (ref for rule in fields.items(route, "spec", "rules") for ref in fields.items(rule, "backendRefs"))
-        backend_ports = {
-            (fields.text(ref, "namespace") or fields.namespace(route), fields.text(ref, "name")): fields.integer(
-                ref, "port"
-            )
-            for ref in refs
-            if fields.text(ref, "kind") in ("", "Service") and ref.get("weight") != 0
-        }
-        for (namespace, name), number in backend_ports.items():
-            if number is not None and (service := case.find(kinds.SERVICE, namespace, name)) is not None:
+        numbers = {(b.namespace, b.name): b.port for b in iter_route_backends(route) if b.is_service and b.has_traffic}
+        for (namespace, name), number in numbers.items():
+            if isinstance(number, int) and (service := case.find(kinds.SERVICE, namespace, name)) is not None:
                 yield from _check_backend(
                     case, route, _read_route_upstream(case, route, service, number), service, number
                 )
