@@ -14,6 +14,7 @@ from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import Alert, Incident
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
+from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence.addresses import (
     CONNECTION_FAILURES,
     Address,
@@ -410,12 +411,8 @@ class Case:
         """Resolve a host name, cluster IP or pod IP to a Service, as seen from a namespace."""
         if is_ip(address.host):
             return self._services_by_ip.get(address.host)
-        labels = address.host.split(".")
-        # SERVICE[.NAMESPACE[.svc...]], or a stateful pod's own name: POD.SERVICE[.NAMESPACE[.svc...]]
-        for offset in (0, 1):
-            name, host_namespace, tail = (*labels[offset : offset + 3], "", "", "")[:3]
-            service = self.find(kinds.SERVICE, host_namespace or namespace, name) if tail in ("", "svc") else None
-            if service is not None:
+        for host in (address.host, address.host.partition(".")[2]):  # SERVICE or POD.SERVICE
+            if (service := self.find(kinds.SERVICE, *parse_service_host(host, namespace))) is not None:
                 return service
         return None
 

@@ -9,6 +9,7 @@ from difflib import SequenceMatcher
 
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.workload import Workload
+from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 
@@ -74,8 +75,7 @@ def _similarity(name: str, other: str) -> float:
 
 def is_cluster_host(host: str, namespace: str) -> bool:
     """Return True if the host is a short name or is qualified with the namespace ``namespace``."""
-    labels = host.split(".")
-    return len(labels) == 1 or (labels[1] == namespace and (len(labels) == 2 or labels[2] == "svc"))
+    return parse_service_host(host, namespace) == (namespace, host.partition(".")[0])
 
 
 _GATEWAYS = (

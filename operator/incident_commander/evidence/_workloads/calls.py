@@ -76,22 +76,22 @@ def _list_distinct_pods(topology: Topology) -> list[Object]:
 
 def _find_container_calls(members: Sequence[Object], topology: Topology, services: _Services) -> Iterator[Call]:
     for pod in members:
-        for path, host, domain in _list_container_hosts(pod):
-            if service := _resolve_host(host, domain, fields.namespace(pod), services):
+        for path, host in _list_container_hosts(pod):
+            if service := _resolve_host(host, fields.namespace(pod), services):
                 yield Call(reference(topology.top(pod)), service, partial(citing.cite_object, pod, path))
 
 
 @cached_per_version
-def _list_container_hosts(pod: Object) -> tuple[tuple[str, str, str], ...]:
-    """Return (field path, host, domain) for each address in a pod's environment and arguments."""
-    hosts: list[tuple[str, str, str]] = []
+def _list_container_hosts(pod: Object) -> tuple[tuple[str, str], ...]:
+    """Return (field path, host) for each address in a pod's environment and arguments."""
+    hosts: list[tuple[str, str]] = []
     for n, container in enumerate(fields.items(pod, "spec", "containers")):
         for m, variable in enumerate(fields.items(container, "env")):
             parsed = _parse_setting(fields.text(variable, "name"), fields.text(variable, "value"))
-            hosts += ((f"spec.containers[{n}].env[{m}].value", *host) for host in parsed)
+            hosts += ((f"spec.containers[{n}].env[{m}].value", host) for host in parsed)
         for part in ("command", "args"):
             for m, word in enumerate(fields.get_strings(container, part)):
-                hosts += ((f"spec.containers[{n}].{part}[{m}]", *host) for host in _parse_setting("", word))
+                hosts += ((f"spec.containers[{n}].{part}[{m}]", host) for host in _parse_setting("", word))
     return tuple(hosts)
 
 
@@ -121,7 +121,7 @@ def _find_logged_services(log: Log, services: _Services) -> list[tuple[str, tupl
         while at >= 0 and wanted:
             match = _ADDRESS.match(text, at)
             if match is not None and match[1] == name:
-                key = _service_key(name, match[2].lstrip("."), log.namespace)
+                key = parse_service_host(name + match[2], log.namespace)
                 if key in wanted:
                     wanted.remove(key)
                     offsets[key] = at
@@ -158,8 +158,8 @@ def _list_config_maps(pod: Object) -> tuple[str, ...]:
 
 def _resolve_entry(key: str, text: str, namespace: str, services: _Services) -> Iterator[tuple[Object, str]]:
     """Yield the Services in a raw or trimmed ConfigMap entry, each with the line that names it."""
-    for host, domain in _parse_setting(key, text) if "\n" not in text else ():
-        if service := _resolve_host(host, domain, namespace, services):
+    for host in _parse_setting(key, text) if "\n" not in text else ():
+        if service := _resolve_host(host, namespace, services):
             yield service, text
     for match in filter(None, map(_TRIMMED_ADDRESS.match, text.splitlines())):
         if service := services.get(((match["domain"] or namespace).lstrip(".").split(".")[0], match["name"])):
@@ -178,28 +178,26 @@ def _find_metric_calls(evidence: Evidence, services: _Services) -> Iterator[Call
                     yield Call(f"Deployment/{fields.namespace(service)}/{source}", service, cite)
 
 
-def _parse_setting(name: str, value: str) -> Iterator[tuple[str, str]]:
-    """Yield (host, domain) for each address, URL or bare hostname (such as DATABASE_HOST) in a setting."""
+def _parse_setting(name: str, value: str) -> Iterator[str]:
+    """Yield the host of each address, URL or bare hostname (such as DATABASE_HOST) in a setting."""
     if ALLOWED_CLIENT_SETTINGS.search(name):
         return
     text = value[:_MAX_LINE].lower()
     if ":" in value:
-        yield from ((match[1], match[2].lstrip(".")) for form in (_ADDRESS, _URL) for match in form.finditer(text))
+        yield from (match[1] + match[2] for form in (_ADDRESS, _URL) for match in form.finditer(text))
         return
-    for item in text.split(","):
-        host, _, domain = item.strip().partition(".")
-        if is_host_key(name) or "svc" in domain.split("."):
-            yield host, domain
+    hosts = map(str.strip, text.split(","))
+    yield from (host for host in hosts if is_host_key(name) or "svc" in host.split(".")[1:])
 
 
-def _resolve_host(host: str, domain: str, namespace: str, services: _Services) -> Object | None:
-    """Return the Service that a hostname resolves to, including StatefulSet pod names such as kv-0.kv."""
-    service, _, rest = domain.partition(".")
-    member = services.get(_service_key(service, rest, namespace)) if host.rpartition("-")[2].isdigit() else None
-    return services.get(_service_key(host, domain, namespace)) or member
+def _resolve_host(host: str, namespace: str, services: _Services) -> Object | None:
+    """Return the Service behind a hostname. A pod's name must be numbered, like kv-0.kv: shop.app may be external."""
+    is_numbered = host.partition(".")[0].rpartition("-")[2].isdigit()
+    member = services.get(parse_service_host(host.partition(".")[2], namespace)) if is_numbered else None
+    return services.get(parse_service_host(host, namespace)) or member
 
 
-def _service_key(host: str, domain: str, namespace: str) -> tuple[str, str]:
+def parse_service_host(host: str, namespace: str) -> tuple[str, str]:
     """Return (namespace, name) for web, web.shop or web.shop.svc; empty strings for an external domain."""
-    subdomain, _, rest = domain.partition(".")
-    return (subdomain or namespace, host) if not rest or rest.split(".")[0] == "svc" else ("", "")
+    name, qualifier, zone, *_ = *host.split("."), "", ""
+    return (qualifier or namespace, name) if zone in ("", "svc") else ("", "")

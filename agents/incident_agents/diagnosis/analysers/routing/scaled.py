@@ -26,9 +26,9 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.owners import selects
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object
 
@@ -55,8 +55,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _build_finding(case: Case, workload: Workload) -> Finding:
     """Build the finding for a workload scaled to zero, scored by whether anything needs it."""
     # If another version is running, the problem is the Service's outdated selector.
-    namespace_services = case.services(workload.namespace)
-    selecting = [s for s in namespace_services if selects(fields.strings(s, "spec", "selector"), workload.labels)]
+    selecting = [s for s in case.services(workload.namespace) if selects_template(s, workload.object)]
     services = [
         s for s in selecting if not endpoints.count_ready_endpoints(case, s) and not find_active_version(case, s)
     ]

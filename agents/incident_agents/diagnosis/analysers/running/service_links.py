@@ -22,10 +22,10 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.addresses import Address
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.owners import selects
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
@@ -120,7 +120,7 @@ def _link_variable(service: Object) -> str:
 def _intended_port(workload: Workload, container: pods.Container, service: Object) -> str:
     """Return the target port if the Service selects the workload, otherwise the Service port."""
     port = fields.mapping(service, "spec", "ports", 0)
-    if not selects(fields.strings(service, "spec", "selector"), workload.labels):
+    if not selects_template(service, workload.object):
         return str(port["port"])
     target = port.get("targetPort", port["port"])
     ports_by_name = {
