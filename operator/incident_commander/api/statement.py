@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import enum
+import re
 from typing import Annotated, Literal, NamedTuple
 
 from pydantic import ConfigDict, Field
 
+from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.meta import LongText, Message, Model, Percent, ShortText, TargetRef, Text, Timestamp
@@ -75,6 +77,16 @@ class Citation(Model):
         kind, *parts = self.ref.split("/")
         namespace, name, log, *_ = ("", *parts, "") if len(parts) == 1 else (*parts, "", "", "")
         return CitedSource(kind, namespace, name, log.removesuffix(":previous"), log.endswith(":previous"))
+
+    @property
+    def data_key(self) -> str:
+        """The key of a cited ``data`` entry, or an empty string."""
+        parent, _, key = self.path.partition(".")
+        return key if self.kind is CitationKind.OBJECT and parent == "data" else ""
+
+    def has_field(self, field: CitedField) -> bool:
+        """Return True if the citation is of an object's field of this class."""
+        return self.kind is CitationKind.OBJECT and re.search(field.value, self.path) is not None
 
 
 MIN_CONFIDENCE = 60

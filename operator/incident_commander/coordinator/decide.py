@@ -5,6 +5,7 @@ The handlers for each phase are in ``phases/``.
 
 from __future__ import annotations
 
+from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import AlertStatus, CheckResult, Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.plan import Verb
@@ -59,7 +60,7 @@ def _can_affect_ready_pods(transition: Transition) -> bool:
     if top is None:
         return False
     reported = any(
-        citation.kind is CitationKind.EVENT or citation.path.startswith("status") for citation in top.evidence
+        citation.kind is CitationKind.EVENT or citation.has_field(CitedField.STATUS) for citation in top.evidence
     )
     return top.cause in (Cause.MEMORY_LEAK, Cause.VOLUME_FULL) or not reported
 

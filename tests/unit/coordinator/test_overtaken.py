@@ -107,6 +107,7 @@ class TestOvertaken:
         ("kind", "path", "doubted"),
         [
             (CitationKind.METRIC, "throttled", False),
+            (CitationKind.METRIC, "status_codes_total", False),
             (CitationKind.OBJECT, "spec.containers[0].resources.limits.cpu", False),
             (CitationKind.OBJECT, "status.containerStatuses[0].restartCount", True),
             (CitationKind.EVENT, "message", True),

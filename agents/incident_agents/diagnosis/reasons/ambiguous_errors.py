@@ -12,6 +12,7 @@ from incident_agents.diagnosis.confidence import MAX_UNCONFIRMED_CONFIDENCE
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.symptoms.known_errors import ROUTINE_ERRORS, match_known_error, match_product_error
 from incident_commander.api import kinds
+from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence.kube import pods
 from incident_commander.evidence.logs.system_errors import parse_system_error
@@ -30,7 +31,9 @@ def add_possible_causes(case: Case, finding: Finding) -> Finding:
         or "dependency" in finding.facts
     ):
         return finding
-    quotes = (c for c in finding.evidence[:3] if c.kind is CitationKind.LOG or c.path.endswith("terminated.message"))
+    quotes = (
+        c for c in finding.evidence[:3] if c.kind is CitationKind.LOG or c.has_field(CitedField.TERMINATION_MESSAGE)
+    )
     quote = next(quotes, None)
     if quote is None or match_product_error(quote.value):
         return finding

@@ -38,7 +38,7 @@ def explain_known_pod_error(case: Case, finding: Finding) -> Reason | None:
     stuck = finding.cause is Cause.ROLLOUT_STUCK and "remedy" in finding.facts  # already explained
     if (finding.cause not in _SYMPTOM_CAUSES and not slow_start) or stuck:
         return None
-    refs = dict.fromkeys((*(item.ref for item in finding.evidence), *sorted(finding.affected)))
+    refs = dict.fromkeys((*(item.source.object_ref for item in finding.evidence), *sorted(finding.affected)))
     candidates = (case.find(kinds.POD, *ref.split("/")[1:3]) for ref in refs if ref.startswith("Pod/"))
     is_node_finding = finding.object is not None and finding.object.kind == "Node"
     for pod in (pod for pod in candidates if pod is not None and case.is_unhealthy(pod)):

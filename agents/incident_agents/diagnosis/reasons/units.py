@@ -8,6 +8,7 @@ from decimal import Decimal
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.reasons.reason import Reason
+from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence import citing
@@ -59,7 +60,9 @@ def _collect_resource_mentions(finding: Finding) -> str:
     """Return the facts and Kubernetes messages that name the resources a finding is about, in lower case."""
     if finding.cause is Cause.MEMORY_LIMIT_TOO_LOW:
         return "memory"
-    messages = (c.value for c in finding.evidence if c.kind is not CitationKind.OBJECT or c.path.endswith("message"))
+    messages = (
+        c.value for c in finding.evidence if c.kind is not CitationKind.OBJECT or c.has_field(CitedField.MESSAGE)
+    )
     text = " ".join((finding.facts.get("resource", ""), finding.facts.get("reason", ""), *messages))
     return _EPHEMERAL.sub("ephemeral-storage", text.lower())
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from incident_agents.diagnosis.complaints.lead import quote_message
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.remedy import Remedy
+from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.instruction import Instruction
 from incident_commander.api.incident import Incident
@@ -106,7 +107,7 @@ def _iter_templates(hypothesis: Hypothesis) -> Iterator[str]:
 def _describe_near_match(hypothesis: Hypothesis) -> dict[str, str]:
     """Return the ``facts.near`` value: the cited object whose labels almost match the Service selector."""
     for citation in hypothesis.evidence:
-        if citation.path.endswith("metadata.labels"):
+        if citation.has_field(CitedField.LABELS):
             try:
                 pairs = sorted(json.loads(citation.value).items())
             except (ValueError, AttributeError):

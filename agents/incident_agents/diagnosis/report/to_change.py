@@ -15,6 +15,7 @@ from incident_agents.diagnosis.report.next_step import NextStep
 from incident_agents.diagnosis.stored_advice import parse_targets
 from incident_agents.diagnosis.topology.inputs import Input, list_inputs
 from incident_commander.api import kinds
+from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
@@ -61,7 +62,7 @@ def to_change(case: Case, cause: Hypothesis, step: NextStep | None) -> ToChange 
         return None
     result = _select_unique(_resolve_target(case, cause, remedies))
     if result is None and "kubectl rollout" not in f"{step.text} {step.command}":
-        secrets = _find_secrets(case, cause) if any(remedy.target == WORKLOAD_SECRET for remedy in remedies) else ()
+        secrets = _find_secrets(case, cause, step) if any(r.target == WORKLOAD_SECRET for r in remedies) else ()
         result = (
             _select_unique(_find_address_sources(case, cause))
             or _select_unique(_find_mentioned_inputs(case, cause))
@@ -133,11 +134,11 @@ def _find_address_sources(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
         if kind is None or not source.namespace:
             continue
         name, key = "", ""
-        if kind is kinds.CONFIG_MAP and citation.path.startswith("data."):
-            name, key = source.name, citation.path.removeprefix("data.")
-        elif citation.path.endswith(".configMapRef.name"):
+        if kind is kinds.CONFIG_MAP and citation.data_key:
+            name, key = source.name, citation.data_key
+        elif citation.has_field(CitedField.ENV_CONFIG_MAP):
             name = citation.value
-        elif citation.path.endswith(".valueFrom"):
+        elif citation.has_field(CitedField.ENV_SOURCE):
             key_ref = citing.value_at(
                 case.find(kind, source.namespace, source.name) or {}, f"{citation.path}.configMapKeyRef"
             )
@@ -153,7 +154,7 @@ def _find_mentioned_inputs(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
         yield from (_convert_input(pod, source) for source in sources if any(map(source.is_called, tokens)))
 
 
-def _find_secrets(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
+def _find_secrets(case: Case, cause: Hypothesis, step: NextStep) -> Iterator[ToChange]:
     """Yield the Secrets that the container reads, or that a failed CSI mount uses.
 
     For a failed login, only keys that can hold a password qualify.
@@ -168,7 +169,8 @@ def _find_secrets(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
             for source in secrets
             if not login or not source.key or _CREDENTIAL_NAME.search(source.read_as)
         )
-    text = " ".join((cause.summary, *(citation.value for citation in cause.evidence)))
+    subject = cause.summary if step.remedy is None else cause.facts.get("volume", "")  # stored text has no fields
+    text = " ".join((subject, *(citation.value for citation in cause.evidence)))
     tokens = _WORD.findall(text) if cause.cause is Cause.VOLUME_MOUNT_FAILED else ()
     for volume in (obj for obj in case.evidence.list_objects(kinds.PERSISTENT_VOLUME) if fields.name(obj) in tokens):
         for field in ("nodeStageSecretRef", "nodePublishSecretRef"):

@@ -13,6 +13,7 @@ from incident_agents.diagnosis.symptoms.log_errors import assess_lines
 from incident_agents.diagnosis.symptoms.pod_refusals import has_uncreated_pods
 from incident_agents.diagnosis.symptoms.restarts import is_pod_failing, is_stable
 from incident_commander.api import kinds
+from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence.evidence import Evidence, reference
@@ -46,7 +47,7 @@ def check_still_true(case: Case, finding: Finding, _: Sequence[Finding]) -> Outc
     if _have_containers_recovered(case, finding):
         return False, "the containers have been ready since their last restart"
     workloads = finding.list_workloads(case)
-    cited = [c for c in finding.evidence if c.kind is not CitationKind.OBJECT or c.path.startswith("status.conditions")]
+    cited = [c for c in finding.evidence if c.kind is not CitationKind.OBJECT or c.has_field(CitedField.CONDITION)]
     is_blocked = any(w.kind != "Job" and has_uncreated_pods(w) for w in workloads)
     if cited and not is_blocked and all(cites_resolved_event(case, citation) for citation in cited):
         return False, "the operation has since succeeded or stopped failing"
@@ -141,7 +142,7 @@ def cites_resolved_event(case: Case, citation: Citation) -> bool:
 
 def _have_containers_recovered(case: Case, finding: Finding) -> bool:
     """Return True if the finding rests on past exits of containers that are stable now."""
-    if finding.cause is Cause.MEMORY_LEAK or not any(".lastState." in c.path for c in finding.evidence):
+    if finding.cause is Cause.MEMORY_LEAK or not any(c.has_field(CitedField.LAST_STATE) for c in finding.evidence):
         return False
     refs = finding.affected | {citation.ref for citation in finding.evidence}
     members = (pod for w in finding.list_workloads(case) for pod in w.active_pods if reference(pod) in refs)

@@ -49,9 +49,10 @@ def is_permanent(group: LineGroup) -> bool:
 @cached_per_case
 def locate_quote(case: Case, ref: str, quote: str) -> tuple[IndexedLog, list[LineGroup]] | None:
     """Find the log and the lines behind a quotation, which may be redacted and truncated."""
-    terms, source = set(re.findall(r"[a-z]{3,}", quote.lower())), ref.removesuffix(":previous")
+    terms = set(re.findall(r"[a-z]{3,}", quote.lower()))
+    source = Citation.model_construct(kind=CitationKind.LOG, ref=ref).source
     for log in case.evidence.logs:
-        if source == f"Pod/{log.namespace}/{log.pod}/{log.container}" and log.previous == (source != ref):
+        if source == ("Pod", log.namespace, log.pod, log.container, log.previous):
             parsed = case.listen(log)
             scored = [(sum(term in group.low for term in terms), group) for group in parsed.remarks]
             best = max((score for score, _ in scored), default=0)

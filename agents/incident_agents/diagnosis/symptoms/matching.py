@@ -18,6 +18,7 @@ from incident_agents.diagnosis.symptoms.present import Symptom, find_symptoms, g
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
 from incident_agents.diagnosis.topology.controllers import is_controller
 from incident_agents.diagnosis.topology.routes import read_route_entries
+from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.statement import Citation, CitationKind
@@ -34,7 +35,6 @@ _FAILURE_MARKERS = ("404", "500", "502", "503", "504", "no mapping", "error")
 _FAILURE = re.compile(r"(?<![\w.,:/-])(?:404|50[0234])(?![\w.])|no mapping|\berror\b")
 _ROUTE_PATH = re.compile(r"(?<![\w/:])(?:/[\w-]+)+")
 _MIN_BYSTANDER_AGE = timedelta(days=1)
-_OBSERVED_FIELD = re.compile(r"status(?!\.(?:capacity|allocatable|podIP|startTime))|spec\.renewTime|metadata\.deletion")
 _GENERIC_CAUSES = (Cause.CRASH_LOOP, Cause.APP_NOT_ANSWERING)
 
 
@@ -95,9 +95,9 @@ def _is_observation(case: Case, citation: Citation) -> bool:
         return any(cited.ref == citation.ref for symptom in find_symptoms(case) for cited in symptom.citations)
     if citation.kind is not CitationKind.OBJECT:
         return not cites_resolved_event(case, citation)
-    if citation.path.endswith((".restartCount", ".ready", ".startedAt")) and not case.evidence.pasted:
+    if citation.has_field(CitedField.ROUTINE_STATUS) and not case.evidence.pasted:
         return any(citation.ref in symptom.refs for symptom in find_symptoms(case))
-    return _OBSERVED_FIELD.match(citation.path) is not None
+    return citation.has_field(CitedField.OBSERVATION)
 
 
 def _check_unlinked(case: Case, finding: Finding, lines: Sequence[Citation], rivals: Sequence[Finding]) -> Outcome:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from difflib import SequenceMatcher
 
+from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis
 from incident_commander.evidence.redaction.outbound import map_text
 
@@ -36,10 +37,7 @@ def _is_foreign(citation: Citation, namespaces: Collection[str | None]) -> bool:
     namespace = citation.source.namespace
     if not namespace or namespace in namespaces or namespace in SHARED_NAMESPACES:
         return False
-    if citation.kind is CitationKind.OBJECT:
-        content = (".env", ".args", ".command", ".annotations", ".terminated.message")
-        return citation.path.startswith("data") or any(field in citation.path for field in content)
-    return citation.kind in (CitationKind.LOG, CitationKind.EVENT)
+    return citation.kind in (CitationKind.LOG, CitationKind.EVENT) or citation.has_field(CitedField.TENANT_CONTENT)
 
 
 def _hide_quotes(text: str, quotes: Sequence[str]) -> str:
