@@ -131,6 +131,10 @@ class Finding:
         """Return the workloads that the finding is about."""
         return [case.by_ref[ref] for ref in sorted(self.affected) if ref in case.by_ref]
 
+    def has_remedy(self, remedy: str) -> bool:
+        """Return True if the finding gives this advice, in full or truncated to fit a fact."""
+        return self.facts.get("remedy") in (remedy, truncate_fact(remedy))
+
     def shorten(self) -> Finding:
         """Return a copy with the summary and each fact reduced to one line of bounded length."""
         facts = {name: truncate_fact(value) for name, value in self.facts.items()}

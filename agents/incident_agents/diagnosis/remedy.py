@@ -17,7 +17,7 @@ class Remedy(str):
     fields, and ``+`` keeps them. Other string operations drop them; use ``with_text`` to keep them.
     """
 
-    __slots__ = ("command", "creates_target", "expands_volume", "explanation", "target")
+    __slots__ = ("command", "creates_target", "expands_volume", "explanation", "names_consumer", "target")
 
     explanation: str
     """The error's meaning, with its closing punctuation. It is repeated in the summary."""
@@ -29,6 +29,8 @@ class Remedy(str):
     """The target has to be created, so an existing object of the same name is not the target."""
     expands_volume: bool
     """The advice also applies to a VolumeFull finding about the same workload."""
+    names_consumer: bool
+    """The advice identifies what uses up the resource, so no other consumer is searched for."""
 
     def __new__(
         cls,
@@ -39,12 +41,14 @@ class Remedy(str):
         target: str = "",
         creates_target: bool = False,
         expands_volume: bool = False,
+        names_consumer: bool = False,
     ) -> Self:
         """Render the text and attach the fields."""
         action = f"{action}: {command}" if command else action
         remedy = super().__new__(cls, f"{explanation} {action}" if explanation else action)
         remedy.explanation, remedy.target, remedy.command = explanation, target, command
         remedy.creates_target, remedy.expands_volume = creates_target, expands_volume
+        remedy.names_consumer = names_consumer
         return remedy
 
     def __add__(self, suffix: str, /) -> Remedy:
@@ -61,7 +65,7 @@ class Remedy(str):
     def with_text(self, text: str) -> Remedy:
         """Return a copy with the same fields and a different, usually truncated or extended, text."""
         copy = Remedy(text, target=self.target, creates_target=self.creates_target, expands_volume=self.expands_volume)
-        copy.explanation, copy.command = self.explanation, self.command
+        copy.explanation, copy.command, copy.names_consumer = self.explanation, self.command, self.names_consumer
         return copy
 
     def with_target(self, target: str) -> Remedy:

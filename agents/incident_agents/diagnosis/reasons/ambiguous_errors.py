@@ -38,7 +38,7 @@ def add_possible_causes(case: Case, finding: Finding) -> Finding:
     if quote is None or match_product_error(quote.value):
         return finding
     error, known = parse_system_error(quote.value), match_known_error(ROUTINE_ERRORS, quote.value)
-    known = known if known and finding.facts.get("remedy") == known.advice["remedy"] else None
+    known = known if known and finding.has_remedy(known.advice["remedy"]) else None
     keys = (f"{error.errno} {error.family}", error.errno) if error else (known.error.name,) if known else ()
     entry = next((_ENTRIES[key] for key in keys if key in _ENTRIES), None)
     if entry is None:

@@ -69,9 +69,8 @@ def explain_disk_writer(case: Case, finding: Finding) -> Reason | None:
 
 def _has_known_consumer(finding: Finding) -> bool:
     """Return True if the finding already identifies the pod or container with the highest usage."""
-    remedy = finding.facts.get("remedy", "")
-    pod_names = (ref.rpartition("/")[2] for ref in finding.affected if ref.startswith("Pod/"))
-    return bool(Remedy.of(remedy).target) or any(name in remedy for name in pod_names)
+    remedy = Remedy.of(finding.facts.get("remedy", ""))
+    return bool(remedy.target) or remedy.names_consumer
 
 
 def _iter_writers(case: Case, node: str) -> Iterator[_Writer]:

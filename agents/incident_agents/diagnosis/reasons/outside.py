@@ -20,7 +20,7 @@ def flag_external_cause(finding: Finding) -> Finding:
     """
     line = next((citation.value for citation in finding.evidence if citation.kind is CitationKind.LOG), "")
     match = match_known_error(_EXTERNAL_ERRORS, line)
-    if match is None or "changedSinceStart" in finding.facts or finding.facts.get("remedy") != match.advice["remedy"]:
+    if match is None or "changedSinceStart" in finding.facts or not finding.has_remedy(match.advice["remedy"]):
         return finding
     return replace(
         finding, facts={"outside": extract_message(line, _MAX_QUOTE_LENGTH, preferred=match.match.re), **finding.facts}

@@ -135,9 +135,10 @@ def _build_node_finding(case: Case, name: str, evicted: list[tuple[Workload, Obj
     if (disk_consumer := _find_top_disk_consumer(case, name)) is not None:
         pod = f"{fields.namespace(disk_consumer)}/{fields.name(disk_consumer)}"
         detail += f"; pod {pod} accounts for most of the disk usage"
-        facts["remedy"] = (
+        facts["remedy"] = Remedy(
             f"Delete the unneeded files that pod {pod} wrote to the disk of {name}, then stop the pod or give it a "
-            "dedicated volume."
+            "dedicated volume.",
+            names_consumer=True,
         )
     return build_object_finding(
         Cause.NODE_PRESSURE,

@@ -94,7 +94,8 @@ def analyse(case: Case) -> Iterator[Finding]:
         for verdict in _classify_oom_kill(usage) if usage.killed else _classify_near_limit(usage):
             finding = _add_explanation(case, usage, verdict, _build_finding(usage, verdict, peak))
             likely_cache = (
-                verdict.description == _NEAR_LIMIT_SUMMARY
+                verdict.cause is Cause.MEMORY_LIMIT_TOO_LOW
+                and not usage.killed
                 and not case.is_unhealthy(usage.pod)
                 and not _has_memory_alert(case)
             )
@@ -252,7 +253,9 @@ def _classify_near_limit(usage: _MemoryUsage) -> list[_Verdict]:
         confidence = estimate(Basis.OBSERVED, gaps=1 + (trend.last < 0.85 * usage.limit))
         return [_Verdict(Cause.MEMORY_LEAK, confidence, "grows steadily toward its memory limit", trend)]
     if trend.last >= 0.95 * usage.limit and abs(trend.growth) <= 0.06 * usage.limit:
-        return [_Verdict(Cause.MEMORY_LIMIT_TOO_LOW, estimate(Basis.CIRCUMSTANTIAL), _NEAR_LIMIT_SUMMARY)]
+        return [
+            _Verdict(Cause.MEMORY_LIMIT_TOO_LOW, estimate(Basis.CIRCUMSTANTIAL), "is within 5% of its memory limit")
+        ]
     return []
 
 
@@ -261,9 +264,6 @@ def _growth_since_change(points: Points) -> Growth | None:
     change = detect_change(points)
     trends = measure_growth([(at, value) for at, value in points if at >= change.at]) if change is not None else ()
     return trends[-1] if trends else None
-
-
-_NEAR_LIMIT_SUMMARY = "is within 5% of its memory limit"
 
 
 def _has_memory_alert(case: Case) -> bool:

@@ -212,7 +212,7 @@ def _classify_failure(reason: str, message: str, *, no_credentials: bool) -> lis
 
 def _describe_failure(failure: PullFailure, placeholders: dict[str, str], message: str, absent: list[str]) -> str:
     """Describe an image pull failure, noting missing pull Secrets, mirrors and similar hosts."""
-    if absent and failure.cause is Cause.IMAGE_PULL_UNAUTHORIZED and failure.remedy == "{login}":
+    if absent and failure.reason in (REFUSED.reason, "LoginMissing"):
         return (
             f"cannot be pulled without credentials, and its pull Secret {' or '.join(absent)} does not exist in its "
             f"namespace{placeholders['elsewhere']}"

@@ -46,8 +46,6 @@ _PREFIXES = re.compile(r'Output: |desc = |for volume "[^"]{1,253}" ?:? ')
 _DENIED = get_phrases("PermissionDenied", "Forbidden")
 
 _OWNERSHIP_EVENT = "VolumePermissionChangeInProgress"
-_ALL_NODES = "the nodes"
-"""Replaced by the node name in advice when only one node is affected."""
 _FAILURES = load_failures("mount", Failure)
 """In order of precedence, for messages that match several failures."""
 
@@ -104,7 +102,7 @@ def _check_nodes(case: Case) -> Iterator[Finding]:
             facts={
                 "node": name,
                 "reason": failure.reason,
-                "remedy": f"{failure.remedy.replace(_ALL_NODES, name)} Until then: kubectl cordon {name}",
+                "remedy": f"{failure.remedy.replace('{nodes}', name)} Until then: kubectl cordon {name}",
             },
             affected=[affected for p, *_ in failures for affected in (p, case.workload_of(p))],
         )
@@ -159,7 +157,12 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
     storage_label = f"file server {server}" if server else "its storage or its driver"
     storage_label += f" (Service {fields.name(service)})" if service is not None else ""
     host = fields.text(pod, "spec", "nodeName")
-    placeholders = {"node": f"node {host}" if host else "its node", "storage": storage_label, **captures}
+    placeholders = {
+        "node": f"node {host}" if host else "its node",
+        "nodes": "the nodes",
+        "storage": storage_label,
+        **captures,
+    }
     advice = advise_on_message(message)
     cloud_advice = tools.advise_on_cloud_error(pod, message) if failure is None or failure.reason == "Timeout" else {}
     denied = failure is None and not (cloud_advice or advice) and _DENIED.search(raw_message) is not None
@@ -169,9 +172,9 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
         problem = f"{failure.description.format_map(placeholders)} ({clean_line(_PREFIXES.split(raw_message)[-1])})"
     if cloud_advice:
         remedy = f"The volume's driver is failing. {cloud_advice['remedy']}"
-    remedy = advice.get("remedy", remedy)
+    remedy, force_deletes = advice.get("remedy", remedy), False
     if reason == "MultiAttach" and (holder := _find_pod_holding_claim(case, pod, claim)) is not None:
-        problem, remedy = _describe_multi_attach(case, workload, holder)
+        problem, remedy, force_deletes = _describe_multi_attach(case, workload, holder)
     elif reason == "MultiAttach" and (stale := _find_stale_attachment(case, pod, pv_name)) is not None:
         node = fields.text(stale, "spec", "nodeName")
         problem = f"it is still attached to node {node}, though no pod there uses it any more"
@@ -180,7 +183,7 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
             f"{node}; if that node is down, also detach it in the storage backend."
         )
     facts = {"volume": volume, "claim": claim, "reason": reason, "remedy": remedy}
-    if "--force" not in remedy:
+    if not force_deletes:
         persistent = (
             bool(claim or server) or volume.startswith("pvc-") or reason in ("MultiAttach", "FailedAttachVolume")
         )
@@ -282,13 +285,13 @@ def _find_stale_attachment(case: Case, pod: Object, pv_name: str) -> Object | No
     return None
 
 
-def _describe_multi_attach(case: Case, workload: Workload, holder: Object) -> tuple[str, str]:
-    """Return the summary clause and advice for a ReadWriteOnce volume that another pod still uses."""
+def _describe_multi_attach(case: Case, workload: Workload, holder: Object) -> tuple[str, str, bool]:
+    """Return the summary clause, the advice and whether it force-deletes the pod that still uses the volume."""
     name, node = fields.name(holder), fields.text(holder, "spec", "nodeName")
     problem = f"only one node can attach it, and pod {name} still uses it on node {node}"
     if case.evidence.list_objects(kinds.NODE) and case.find(kinds.NODE, "", node) is None:
         advice = f"Force-delete the pod: kubectl delete pod {name} -n {workload.namespace} --force"
-        return f"{problem}, which does not exist any more", advice
+        return f"{problem}, which does not exist any more", advice, True
     if case.workload_of(holder) is workload and workload.kind == "Deployment":
         return (
             f"{problem} and terminates only when the new pod is ready (rolling update)",
@@ -297,5 +300,6 @@ def _describe_multi_attach(case: Case, workload: Workload, holder: Object) -> tu
                 "pod: "
                 f"kubectl delete pod {name} -n {workload.namespace}"
             ),
+            False,
         )
-    return problem, f"Wait until {name} has terminated, or schedule both pods on the same node."
+    return problem, f"Wait until {name} has terminated, or schedule both pods on the same node.", False
