@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from typing import Protocol
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Confidence, Support
 from incident_agents.diagnosis.metrics.measures import Measure
@@ -110,13 +111,15 @@ class Finding:
     reason_is_guess: bool = False
     """The underlying reason in the summary is inferred from timing alone, so reports name no object to change."""
     quote: str = ""
-    """The application's error message, if the summary does not quote it directly after its first colon."""
+    """The application's error message. ``shorten`` defaults it to the detail of a ``Summary``."""
     needs_impact: bool = False
     """The defect is often harmless, so it is refuted unless its workloads or their callers are failing."""
     checks: tuple[HypothesisCheck, ...] = ()
     """The checks that the evidence could decide."""
     support: Support | None = field(default=None, compare=False)
     """The facts behind the estimated confidence, retained when ranking adjusts the number."""
+    headline: str = ""
+    """What fails, without the reason. ``shorten`` takes it from a ``Summary``."""
 
     def __post_init__(self) -> None:
         if isinstance(self.confidence, Confidence):
@@ -138,7 +141,12 @@ class Finding:
     def shorten(self) -> Finding:
         """Return a copy with the summary and each fact reduced to one line of bounded length."""
         facts = {name: truncate_fact(value) for name, value in self.facts.items()}
-        return replace(self, summary=truncate_middle(clean_line(self.summary), _MAX_SUMMARY_LENGTH), facts=facts)
+        parts = self.summary if isinstance(self.summary, Summary) else Summary(self.headline)
+        summary, headline, quote = (
+            truncate_middle(clean_line(str(text)), _MAX_SUMMARY_LENGTH)
+            for text in (self.summary, parts.headline, self.quote or parts.detail)
+        )
+        return replace(self, summary=summary, headline=headline, quote=quote, facts=facts)
 
     @property
     def key(self) -> Key:
@@ -226,7 +234,7 @@ def build_workload_finding(
         }
         remedy = {name: value for name, value in advice.items() if value and name in KNOWN[cause]}
         if owner is not workload.object:
-            summary = f"{summary}; {workload.ref} is managed by {reference(owner)}"
+            summary += f"; {workload.ref} is managed by {reference(owner)}"
     return Finding(
         cause=cause,
         object=build_target_ref(owner) if owner is not None else workload.target,

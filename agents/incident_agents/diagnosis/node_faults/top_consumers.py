@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.confidence import estimate
 from incident_agents.diagnosis.finding import Finding
@@ -100,7 +101,7 @@ def _reattribute(case: Case, finding: Finding, name: str, affected_count: int) -
         finding,
         object=workload.target if workload is not None else build_target_ref(node),
         confidence=estimate(finding.confidence, "usage metrics"),
-        summary=f"node {name} {detail}: {finding.summary}",
+        summary=f"node {name} " + detail + Summary("", finding.summary),
         evidence=(*finding.evidence[:2], *(consumer.citations if consumer is not None else ()), *finding.evidence[2:]),
         facts=facts
         | {
@@ -148,7 +149,7 @@ def _find_top_consumer(case: Case, node: str, resource: str, zombies: _Consumer 
         if series is None or pod is None or peak < _MIN_USAGE or peak < _MIN_USAGE_RATIO * sum(row[0] for row in rows):
             continue
         workload = case.workload_of(pod)
-        detail = f"{_EXHAUSTED_TEXT[resource]}: pod {fields.name(pod)} has {peak:.0f}"
+        detail = Summary(_EXHAUSTED_TEXT[resource], f"pod {fields.name(pod)} has {peak:.0f}")
         cited = (citing.cite_series(metric, series, f"{peak:.0f}"), *(zombies.citations if zombies is not None else ()))
         return _Consumer(detail + (f" ({zombies.summary})" if zombies is not None else ""), workload, cited)
     return None
@@ -173,7 +174,7 @@ def _find_zombies(case: Case, node: Object) -> _Consumer | None:
                 counts[name] += int(row["count"] or 1)
                 cited[name] = citing.cite_note(note, line)
     name, count = next(iter(counts.most_common(1)), ("", 0))
-    detail = f"{_EXHAUSTED_TEXT['threads']}: {count} zombie processes of {name} have not been reaped"
+    detail = Summary(_EXHAUSTED_TEXT["threads"], f"{count} zombie processes of {name} have not been reaped")
     return (
         _Consumer(detail, None, (cited[name],), f"{count} zombie processes of {name}")
         if count >= _MIN_ZOMBIES

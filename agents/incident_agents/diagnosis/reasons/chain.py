@@ -144,7 +144,7 @@ def _iter_reasons(case: Case, finding: Finding, others: Sequence[Finding]) -> It
 def _describe_impact(finding: Finding, others: Sequence[Finding]) -> str:
     """Describe the finding's impact on another object, or return an empty string."""
     if (mention := _find_mention(finding, others)) is not None:
-        message = mention.quote or mention.summary.partition(": ")[2] or mention.summary
+        message = mention.quote or mention.summary
         match = match_known_error(prefilter_known_errors(message.lower()), message)
         return (
             f"{mention.object} reports: "
@@ -152,7 +152,5 @@ def _describe_impact(finding: Finding, others: Sequence[Finding]) -> str:
         )
     refs = {str(finding.object)} | {ref for ref in finding.affected if ref.startswith("Service/")}
     effects = (other for other in others if finding.key in other.explained_by and other.depends_on & refs)
-    summary = next(
-        (other.summary for other in effects if other.object != finding.object or other.affected - finding.affected), ""
-    )
-    return extract_message(summary.partition(": ")[0], _MAX_IMPACT_LENGTH) if summary else ""
+    effect = next((e for e in effects if e.object != finding.object or e.affected - finding.affected), None)
+    return extract_message(effect.headline or effect.summary, _MAX_IMPACT_LENGTH) if effect is not None else ""

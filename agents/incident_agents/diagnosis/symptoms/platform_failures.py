@@ -13,6 +13,7 @@ from functools import cache
 from pathlib import Path
 from typing import TypeVar
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import Phrases
@@ -40,6 +41,7 @@ def load_failures(step: str, build: Callable[..., _F]) -> tuple[_F, ...]:
     failures = []
     for reason, entry in _STEPS[step].items():
         values = {"description": "", "remedy": "", **entry}
+        values["description"] = Summary(values["description"], values.pop("detail", ""))
         if typed := {name: values.pop(name) for name in Remedy.__slots__ if name in values}:
             values["remedy"] = Remedy(values["remedy"], **typed)
         failures.append(build(reason=reason, **values))

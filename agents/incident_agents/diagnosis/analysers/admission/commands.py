@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Iterator
 from functools import partial
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding
@@ -59,7 +60,7 @@ def find_command_errors(case: Case) -> Iterator[Finding]:
             cause=cause,
             object=target,
             confidence=estimate(Basis.INTERPRETED, "failed command"),
-            summary=f"{headline}: {extract_message(line, 300, preferred=match.match.re)}{match.meaning}",
+            summary=Summary(headline, f"{extract_message(line, 300, preferred=match.match.re)}{match.meaning}"),
             evidence=(cite(line),),
             facts={fact: text for fact, text in match.advice.items() if fact in KNOWN[cause]},
             affected=frozenset({str(target)} if target is not None else ()),

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.custom_resources.relations import get_resources
@@ -119,9 +120,11 @@ def _build_finding(
         Cause.ADMISSION_REFUSED,
         obj,
         confidence=estimate(Basis.REPORTED, "rejected request", "webhook configuration"),
-        summary=f"the API server cannot create {blocked} {', '.join(refs[:3])}, because webhook "
-        f"{call.name} ({service}) fails: "
-        f"{call.error}{_describe_configuration_change(backend, configuration, call)}{deadlock_note}",
+        summary=Summary(
+            f"the API server cannot create {blocked} {', '.join(refs[:3])}, because webhook "
+            f"{call.name} ({service}) fails",
+            f"{call.error}{_describe_configuration_change(backend, configuration, call)}{deadlock_note}",
+        ),
         evidence=_collect_citations(calls, backend, configuration),
         facts=facts,
         affected=(*refused, *refs, *(unready_nodes if deadlocked else ()), backend, configuration),

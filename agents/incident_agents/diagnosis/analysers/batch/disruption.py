@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.batch.scaling_conflicts import find_scaling_conflicts
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.confidence import Basis, estimate
@@ -312,7 +313,7 @@ def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str,
         Cause.HPA_CANNOT_SCALE,
         hpa,
         confidence=estimate(Basis.OBSERVED, alternatives=1),
-        summary=f"HPA {fields.name(hpa)} cannot scale{f' ({reason})' if reason else ''}: {message}",
+        summary=Summary(f"HPA {fields.name(hpa)} cannot scale{f' ({reason})' if reason else ''}", message),
         evidence=tuple(citing.cite_object(hpa, f"status.conditions[{index}].{part}") for part in cited_fields),
         facts=facts,
         affected=[scaled],

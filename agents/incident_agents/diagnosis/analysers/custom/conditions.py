@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from itertools import islice
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.custom.echoes import find_matching_log_line
 from incident_agents.diagnosis.analysers.custom.retired_labels import find_retired_label_selectors
 from incident_agents.diagnosis.analysers.custom.unreconciled import find_unreconciled
@@ -234,8 +235,10 @@ def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: 
         confidence=min(confidence, estimate(Basis.INTERPRETED, gaps=1))
         if case.evidence.pasted and is_generic and _has_specific_failure(case)
         else confidence,
-        summary=f"{fields.text(root, 'kind')} {fields.name(root)} {state}: "
-        + "; ".join(_format_problem(remark) for remark in distinct[:_MAX_SUMMARY_MESSAGES]),
+        summary=Summary(
+            f"{fields.text(root, 'kind')} {fields.name(root)} {state}",
+            "; ".join(_format_problem(remark) for remark in distinct[:_MAX_SUMMARY_MESSAGES]),
+        ),
         evidence=list(dict.fromkeys(cited for _, cited in problems))[:6],
         facts={"reason": distinct[0].message or distinct[0].reason}
         | tools.build_remedy_facts(root, combined_text, final=final, full_message=full_text)

@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator
 from datetime import timedelta
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.custom_resources import tools
@@ -133,7 +134,7 @@ def _build_finding(
         Cause.CUSTOM_RESOURCE_FAILED,
         obj,
         confidence=confidence,
-        summary=f"{kind} {name} has no status: it is not being reconciled; {reason}",
+        summary=Summary(f"{kind} {name} has no status", f"it is not being reconciled; {reason}"),
         evidence=[
             citing.cite_object(obj, "metadata.creationTimestamp"),
             *([citing.cite_object(controller.object, "spec.replicas")] if controller is not None else []),

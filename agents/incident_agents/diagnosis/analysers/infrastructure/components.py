@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.analysers.infrastructure.controllers import find_failing_controllers
 from incident_agents.diagnosis.analysers.infrastructure.systemd_units import find_stopped_units
@@ -136,7 +137,9 @@ def _build_finding(case: Case, signals: list[_Signal]) -> Finding:
         strongest.cause,
         node,
         confidence=estimate(strongest.confidence, len(signals) > 1),
-        summary=f"{_DISPLAY_NAMES[strongest.cause]} on node {name} is failing: {strongest.detail}{kernel_note}",
+        summary=Summary(
+            f"{_DISPLAY_NAMES[strongest.cause]} on node {name} is failing", f"{strongest.detail}{kernel_note}"
+        ),
         evidence=dict.fromkeys(c for s in signals for c in s.evidence),
         facts=facts,
         affected=find_affected_refs(case, node) if strongest.cause is not Cause.SCHEDULER_DOWN else (),

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.custom_resources import tools
@@ -175,7 +176,7 @@ def _build_finding(case: Case, workload: Workload, error: _ControllerError, wait
         [pod],
         error.log.container,
         confidence=_score_confidence(waits),
-        summary=f"{_describe_waits(waits)} for {workload.ref}, which logs: {extract_message(error.line)}",
+        summary=Summary(f"{_describe_waits(waits)} for {workload.ref}, which logs", extract_message(error.line)),
         evidence=[citing.cite_log(error.log, error.line)],
         facts={**error.advice, "remedy": remedy},
         affected=_iter_affected_refs(waits),

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.infrastructure.host_processes import find_host_memory_use
 from incident_agents.diagnosis.analysers.infrastructure.node_metrics import find_metric_faults
 from incident_agents.diagnosis.case import Case, group_by
@@ -109,9 +110,9 @@ def _attribute_to_daemon_sets(
             Cause.APPLICATION_ERROR,
             daemon,
             confidence=max(finding.confidence for finding in effects),
-            summary=(
-                f"{daemon.name} logs the same error on {len(nodes)} nodes: "
-                f"{extract_message(group[-1].citation.value, 2 * _MAX_QUOTE_LENGTH)}"
+            summary=Summary(
+                f"{daemon.name} logs the same error on {len(nodes)} nodes",
+                extract_message(group[-1].citation.value, 2 * _MAX_QUOTE_LENGTH),
             ),
             evidence=[item.citation for item in group[-4:]],
             facts={"remedy": format_node_remedy(error, "", otherwise="each node"), "avoid": error.avoid},

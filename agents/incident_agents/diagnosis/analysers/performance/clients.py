@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
@@ -140,9 +141,10 @@ def _check_flood(case: Case, workload: Workload, rise: _RateIncrease | None) -> 
         workload,
         list(workload.ready[:1]),
         confidence=estimate(Basis.OBSERVED, rise.citations, timing=rise.citations),
-        summary=(
-            f"{client.ref} floods {workload.ref}: {percent} % of {total} logged requests, {len(by_client)} clients; "
-            f"the request rate is {rise.times:.1f} times the baseline"
+        summary=Summary(
+            f"{client.ref} floods {workload.ref}",
+            f"{percent} % of {total} logged requests, {len(by_client)} clients; "
+            f"the request rate is {rise.times:.1f} times the baseline",
         ),
         evidence=[*rise.citations, *client_lines[:3]],
         facts={

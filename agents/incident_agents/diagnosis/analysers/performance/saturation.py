@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.performance.traffic_surges import MIN_LOAD_PER_SECOND, Surge, list_surges
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.confidence import Basis, estimate
@@ -105,7 +106,7 @@ def _check_workload(case: Case, subject: str, metrics: list[Movement]) -> Iterat
         workload,
         list(workload.ready[:1]),
         confidence=estimate(confidence, impact=not benign_reason),
-        summary=f"{workload.ref} {problem}: {detail}{benign_reason}",
+        summary=Summary(f"{workload.ref} {problem}", f"{detail}{benign_reason}"),
         evidence=cited,
         facts=facts,
         depends_on=statement,

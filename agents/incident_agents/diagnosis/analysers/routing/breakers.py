@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
@@ -97,7 +98,7 @@ def _build_finding(
         Cause.DEPENDENCY_SLOW if failing.slow else Cause.DEPENDENCY_DOWN,
         backend or workload,
         confidence=estimate(Basis.INTERPRETED, alternatives=1),
-        summary=f"{name} {_SUMMARY_VERBS[failing]} {workload.ref}: {get_message(quote[1])}",
+        summary=Summary(f"{name} {_SUMMARY_VERBS[failing]} {workload.ref}", get_message(quote[1])),
         evidence=[citing.cite_log(*quote)],
         facts={"dependency": name, "dependent": workload.short_ref, "reason": failing.value},
         depends_on=[service, backend],

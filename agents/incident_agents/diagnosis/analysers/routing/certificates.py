@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.absence import is_known_absent
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
@@ -32,7 +33,6 @@ from incident_commander.evidence import citing
 from incident_commander.evidence.addresses import Address, is_ip, parse_error_addresses
 from incident_commander.evidence.evidence import Log, reference
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
@@ -128,8 +128,8 @@ def _report_missing_secret(ingress: Object, index: int, name: str, hosts: list[s
         Cause.TLS_CERTIFICATE_INVALID,
         ingress,
         confidence=estimate(Basis.OBSERVED, alternatives=1),  # ranks below an application's own error message
-        summary=clean_line(
-            f"Ingress {fields.name(ingress)} has no certificate for {host or 'its hosts'}: no Secret {name}"
+        summary=Summary(
+            f"Ingress {fields.name(ingress)} has no certificate for {host or 'its hosts'}", f"no Secret {name}"
         ),
         evidence=(citing.cite_object(ingress, f"spec.tls[{index}].secretName"),),
         facts={"problem": "Missing", "remedy": remedy} | ({"host": host} if host else {}),
@@ -168,7 +168,7 @@ def _report_rejection(case: Case, workload: Workload, lines: list[tuple[Log, str
         faulty_server or workload,
         unhealthy,
         confidence=estimate(Basis.INTERPRETED, "certificate details", unhealthy),
-        summary=f"{workload.ref} rejects a certificate ({problem}): {extract_message(line, 300)}{detail}",
+        summary=Summary(f"{workload.ref} rejects a certificate ({problem})", f"{extract_message(line, 300)}{detail}"),
         evidence=[citing.cite_log(log, text) for log, text in lines[:3]],
         facts={"host": host, "problem": problem, "remedy": remedy},
         affected=(workload,),

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
@@ -100,7 +101,9 @@ def _find_ready_but_failing(case: Case, workload: Workload) -> Iterator[Finding]
                 cause=Cause.DEPENDENCY_DOWN,
                 object=backend.target,
                 confidence=estimate(Basis.INTERPRETED, "failing client"),
-                summary=f"{name} is ready but fails requests from {workload.ref}: {extract_message(errors[-1][1])}",
+                summary=Summary(
+                    f"{name} is ready but fails requests from {workload.ref}", extract_message(errors[-1][1])
+                ),
                 evidence=(citing.cite_log(*errors[-1]),),
                 facts=workload.facts(unhealthy[0]) | {"dependency": name, "dependent": workload.short_ref},
                 affected=frozenset({workload.ref, *(reference(p) for p in unhealthy)}),
@@ -155,7 +158,7 @@ def _build_finding(case: Case, workload: Workload, dependency: _Dependency) -> F
         cause=Cause.DEPENDENCY_DOWN,
         object=object_,
         confidence=confidence,
-        summary=f"{workload.ref} cannot reach {dependency.name}: {reason}",
+        summary=Summary(f"{workload.ref} cannot reach {dependency.name}", reason),
         evidence=(
             *(citing.cite_log(c.log, c.line) for c in _deduplicate_errors(dependency.errors)[:3]),
             *_cite_state(case, dependency.service, backend),

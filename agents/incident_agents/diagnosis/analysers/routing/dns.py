@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.analysers.routing.missing_services import advise_creating_service, find_service_deletion
 from incident_agents.diagnosis.analysers.routing.resolvers import find_mixed_upstreams
@@ -169,7 +170,7 @@ def _report_workload_failure(case: Case, failures: _LookupFailures, *, alone: bo
         confidence=confidence,
         summary=(
             f"{workload.ref} cannot resolve {names}, "
-            f"{_describe_services(len(failures.errors))}{custom_resolver}{newline_note}"
+            f"{_describe_services(len(failures.errors))}" + custom_resolver + newline_note
         ),
         evidence=[*evidence, *(citing.cite_log(c.log, c.line) for c in errors[:3])],
         facts={
@@ -225,12 +226,12 @@ def _describe_custom_resolver(case: Case, pod: Object) -> tuple[str, list[Citati
         citations = [citing.cite_object(pod, "spec.dnsPolicy")]
         if fields.mapping(pod, "spec", "dnsConfig"):
             citations.append(citing.cite_object(pod, "spec.dnsConfig"))
-        return f": its dnsPolicy is {policy}", citations
+        return Summary("", f"its dnsPolicy is {policy}"), citations
     if policy == "ClusterFirst" and fields.flag(pod, "spec", "hostNetwork"):
         citations = [citing.cite_object(pod, "spec.dnsPolicy"), citing.cite_object(pod, "spec.hostNetwork")]
-        return ": with hostNetwork, dnsPolicy ClusterFirst uses the node's resolver", citations
+        return Summary("", "with hostNetwork, dnsPolicy ClusterFirst uses the node's resolver"), citations
     if set(fields.get_strings(pod, "spec", "dnsConfig", "nameservers")) - _list_cluster_resolvers(case):
-        return ": it has custom nameservers", [citing.cite_object(pod, "spec.dnsConfig")]
+        return Summary("", "it has custom nameservers"), [citing.cite_object(pod, "spec.dnsConfig")]
     return "", []
 
 
@@ -380,7 +381,7 @@ def _report_cluster_failure(case: Case, affected: list[_LookupFailures]) -> Find
         estimate(Basis.REPORTED, "lookup errors")
         if unhealthy or not dns.ready or _find_coredns_errors(case)
         else estimate(Basis.INTERPRETED),
-        f"{summary}: the cluster DNS, {dns.ref}, does not respond{detail}",
+        Summary(summary, f"the cluster DNS, {dns.ref}, does not respond{detail}"),
         (citing.cite_object(dns.object, "status.readyReplicas"), *last, *citations),
         {"reason": "ClusterDNS", **remedy},
         frozenset({dns.ref, *(reference(p) for p in unhealthy)}) | callers,

@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator
 from datetime import timedelta
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
@@ -432,9 +433,10 @@ def _report_rejected_solver(case: Case, ingress: Object, error: str, citation: C
         Cause.TLS_CERTIFICATE_INVALID,
         ingress,
         confidence=estimate(Basis.REPORTED, "pending challenge", "solver Ingress", "controller"),
-        summary=(
+        summary=Summary(
             f"the certificate for {host} is not issued because the ingress controller rejects the ACME solver as a "
-            f"second Ingress for that host: {error}"
+            f"second Ingress for that host",
+            error,
         ),
         evidence=[citation],
         facts={
@@ -492,8 +494,9 @@ def _report_unserved_solver(
         Cause.TLS_CERTIFICATE_INVALID,
         issuer,
         confidence=estimate(Basis.REPORTED, "pending challenge", "solver Ingress", "controller"),
-        summary=(
-            f"the certificate for {host} is not issued because no controller serves the ACME solver Ingress: {problem}"
+        summary=Summary(
+            f"the certificate for {host} is not issued because no controller serves the ACME solver Ingress",
+            problem,
         ),
         evidence=evidence,
         facts={

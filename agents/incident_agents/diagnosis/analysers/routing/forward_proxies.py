@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.routing.denying_proxies import find_proxy_denials
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
@@ -66,7 +67,7 @@ def _build_finding(case: Case, workload: Workload, lines: list[tuple[Log, str]])
         cause=Cause.DEPENDENCY_DOWN,
         object=None,
         confidence=estimate(Basis.INTERPRETED, "proxy setting"),
-        summary=f"the HTTP proxy {proxy} of {workload.ref} {problem}{advice}: {get_message(last, 300)}",
+        summary=Summary(f"the HTTP proxy {proxy} of {workload.ref} {problem}{advice}", get_message(last, 300)),
         evidence=(
             *(citing.cite_log(log, line) for log, line in lines[-2:]),
             *([setting.citation] if setting is not None else []),

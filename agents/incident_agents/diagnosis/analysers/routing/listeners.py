@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.routing.pasted_services import LOOPBACK, check_pasted_services
 from incident_agents.diagnosis.analysers.routing.selectors import list_probe_ports
 from incident_agents.diagnosis.case import Case
@@ -120,7 +121,7 @@ def _build_finding(
             [unprobed.pod],
             unprobed.container,
             confidence=estimate(Basis.OBSERVED, "refused connections", "listener log"),
-            summary=f"{problem}: its pods are ready but refuse connections from {caller.ref}",
+            summary=Summary(problem, f"its pods are ready but refuse connections from {caller.ref}"),
             evidence=[*loopback, *(citing.cite_log(c.log, c.line) for c in errors[-2:])],
             facts={
                 "remedy": f"Make {unprobed.container} listen on all interfaces: 0.0.0.0, not 127.0.0.1 (--host, HOST)."
@@ -133,7 +134,7 @@ def _build_finding(
         confidence=estimate(Basis.OBSERVED, "listener log")
         if other_ports or loopback
         else estimate(Basis.OBSERVED, gaps=1),
-        summary=f"{problem}: its pods are ready but refuse connections from {caller.ref}{hint}",
+        summary=Summary(problem, f"its pods are ready but refuse connections from {caller.ref}{hint}"),
         evidence=(
             *loopback,
             *(citing.cite_log(c.log, c.line) for c in errors[-2:]),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question
@@ -95,7 +96,7 @@ def _build_finding(case: Case, service: Object, callers: Callers) -> Finding:
         if hot_pod
         else estimate(Basis.CIRCUMSTANTIAL, len(callers) > 1, impact=not doubtful),
         summary=f"Service {fields.name(service)} is ready, but requests from {', '.join(callers)} time out"
-        + (f": all calls go to one pod ({hot_pod}), since gRPC keeps one connection" if hot_pod else ""),
+        + (Summary("", f"all calls go to one pod ({hot_pod}), since gRPC keeps one connection") if hot_pod else ""),
         evidence=(*(citing.cite_log(c.log, c.line) for c in errors[:4]), *endpoints.cite_endpoints(case, service)[:1]),
         facts=facts,
         affected=frozenset({*callers, reference(service), *([backend.ref] if backend is not None else [])}),

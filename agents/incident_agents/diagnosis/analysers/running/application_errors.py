@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from datetime import timedelta
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.running.idle_replicas import detect_idle_replicas
 from incident_agents.diagnosis.analysers.running.lone_members import detect_isolated_members
 from incident_agents.diagnosis.analysers.running.mixed_builds import find_mixed_builds
@@ -266,9 +267,11 @@ def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: s
         confidence=estimate(
             Basis.INTERPRETED, case.is_unhealthy(pod), gaps=bool(error.resource) and not case.is_unhealthy(pod)
         ),
-        summary=f"container {logged.log.container}{owner_suffix} {state}: "
-        f"{extract_message(line, _MAX_QUOTE_LENGTH, preferred=logged.signature.match.re)}"
-        f"{logged.signature.meaning}{suffix}",
+        summary=Summary(
+            f"container {logged.log.container}{owner_suffix} {state}",
+            f"{extract_message(line, _MAX_QUOTE_LENGTH, preferred=logged.signature.match.re)}"
+            f"{logged.signature.meaning}{suffix}",
+        ),
         evidence=[
             citing.cite_log(logged.log, line),
             *([citing.cite_object(pod, "spec.nodeName")] if node else []),

@@ -9,6 +9,7 @@ import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.running.keys import has_variable
 from incident_agents.diagnosis.case import Case, group_by, probe_kills
 from incident_agents.diagnosis.confidence import Basis, estimate
@@ -205,12 +206,16 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     reason = exit_reason(case, worst.pod, name, _MAX_QUOTE_LENGTH)
     error = reason.error if reason is not None else None
     evidence = _cite_crash(case, worst, reason)
-    detail = f": {reason.excerpt}{reason.meaning}" if reason is not None else _describe_silent_exit(worst, evidence[0])
+    detail = (
+        Summary("", f"{reason.excerpt}{reason.meaning}")
+        if reason is not None
+        else _describe_silent_exit(worst, evidence[0])
+    )
     hook_events = (
         case.events(worst.pod, "FailedPostStartHook") if fields.mapping(worst.container.spec, "lifecycle") else []
     )
     if hook_events:
-        detail = f": the kubelet kills it because its postStart hook fails{detail}"
+        detail = Summary("", f"the kubelet kills it because its postStart hook fails{detail}")
         evidence.insert(0, citing.cite_event(hook_events[0]))
     if error is not None and error.of_node and (node := _find_only_affected_node(workload, unhealthy)):
         detail += f"; only on node {node}"
@@ -324,7 +329,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
         confidence=estimate(Basis.INTERPRETED, settled, looping, gaps=0 if looping else 2)
         if settled
         else estimate(Basis.CIRCUMSTANTIAL, looping, gaps=not looping),
-        summary=f"container {name} keeps exiting ({exit_status}{restarts}){detail}{tail}",
+        summary=f"container {name} keeps exiting ({exit_status}{restarts})" + detail + tail,
         evidence=evidence,
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
         depends_on=[dns.ref]
@@ -385,22 +390,22 @@ def _find_only_affected_node(workload: Workload, unhealthy: list[Object]) -> str
 
 def _describe_silent_exit(crash: _Crash, first: Citation) -> str:
     if crash.code == 0:
-        return ": its command runs to completion"
+        return Summary("", "its command runs to completion")
     last = (
-        f", and last logged: {extract_message(first.value, _MAX_QUOTE_LENGTH)}"
+        Summary(", and last logged", extract_message(first.value, _MAX_QUOTE_LENGTH))
         if first.kind is CitationKind.LOG
         else ""
     )
     if (signature := _match_termination(crash)) is not None:
-        detail = (
-            ": "
+        detail = Summary(
+            "",
             f"{extract_message(signature.match.string, _MAX_QUOTE_LENGTH, preferred=signature.match.re)}"
-            f"{signature.meaning}"
+            f"{signature.meaning}",
         )
         return detail + last if crash.signal else detail
     if (start_error := _CANNOT_START.search(crash.message)) is not None:
-        return f": {extract_message(crash.message, _MAX_QUOTE_LENGTH, preferred=start_error.re)}"
-    return f": {extract_message(crash.message)}" if crash.message.strip() else last
+        return Summary("", extract_message(crash.message, _MAX_QUOTE_LENGTH, preferred=start_error.re))
+    return Summary("", extract_message(crash.message)) if crash.message.strip() else last
 
 
 def _match_termination(crash: _Crash) -> known_errors.KnownErrorMatch | None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, build_object_finding
@@ -40,9 +41,9 @@ def detect_idle_replicas(case: Case) -> Iterator[Finding]:
                 Cause.APPLICATION_ERROR,
                 workload.object,
                 confidence=estimate(Basis.INTERPRETED, "idle pods"),
-                summary=(
-                    f"{workload.ref} is overloaded while {len(idle)} of its {len(logs)} pods log no work: clients "
-                    "keep their gRPC connections open, and a Service balances only new connections"
+                summary=Summary(
+                    f"{workload.ref} is overloaded while {len(idle)} of its {len(logs)} pods log no work",
+                    "clients keep their gRPC connections open, and a Service balances only new connections",
                 ),
                 evidence=[citing.cite_log(log, log.lines[-1]) for log in (logs[-1], idle[-1]) if log.lines],
                 facts={

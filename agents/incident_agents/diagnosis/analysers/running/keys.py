@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from difflib import get_close_matches
 from typing import Any
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
@@ -177,8 +178,9 @@ def _build_finding(workload: Workload, pod: Object, container: pods.Container, m
         confidence=estimate(Basis.OBSERVED, "fatal error", "all sources")
         if all_collected
         else estimate(Basis.INTERPRETED, "pod spec"),
-        summary=(
-            f"container {container.name} exits because {missing.name} is missing: {source.kind} {source.name} {detail}"
+        summary=Summary(
+            f"container {container.name} exits because {missing.name} is missing",
+            f"{source.kind} {source.name} {detail}",
         ),
         evidence=[*missing.evidence, citing.cite_object(pod, f"{container.path}.restartCount")],
         facts={_KINDS[source.kind][0]: source.name, "key": key, "remedy": remedy},

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
@@ -54,9 +55,10 @@ def _build_finding(case: Case, workload: Workload, messages: list[tuple[Log, str
         Cause.APPLICATION_ERROR,
         workload,
         confidence=estimate(Basis.INTERPRETED, "other members"),
-        summary=(
+        summary=Summary(
             f"the {len(messages)} pods of {workload.ref} did not find each other, so each runs standalone and they "
-            f"do not share sessions: {extract_message(line, 200)}{reason}"
+            f"do not share sessions",
+            f"{extract_message(line, 200)}{reason}",
         ),
         evidence=[citing.cite_log(*message) for message in messages[:3]],
         facts={"remedy": remedy},

@@ -343,7 +343,7 @@ def _add_explanation(case: Case, usage: _MemoryUsage, verdict: _Verdict, finding
     facts = _merge_advice(finding, consumer, set_by)
     summary = _format_summary(usage, verdict, set_by.description if set_by is not None else "")
     if consumer is not None:
-        summary = f"{summary}; {consumer.description}"
+        summary += "; " + consumer.description
     cited = (*(consumer.citations if consumer is not None else ()), *(set_by.citations if set_by is not None else ()))
     finding = replace(
         finding,

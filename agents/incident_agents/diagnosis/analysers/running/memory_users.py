@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from decimal import Decimal
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.running.java_heaps import find_max_heap
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.reasons.raised_settings import find_raised_setting
@@ -321,7 +322,7 @@ def _check_last_activity(case: Case, pod: Object, container: pods.Container) -> 
     """Detect an OOM kill during WAL replay or a snapshot, from the last log lines."""
     if (replay_line := cite_wal_replay(case, pod, container)) is not None:
         return MemoryConsumer(
-            "it is killed while replaying its write-ahead log: there are too many series to fit in memory",
+            Summary("it is killed while replaying its write-ahead log", "there are too many series to fit in memory"),
             "Raise the limit until it starts; then find the high-cardinality label (promtool tsdb analyze; topk(10, "
             "count by (__name__, job) ({__name__=~'.+'}))), drop that label, and set a sampleLimit.",
             (replay_line,),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
@@ -66,9 +67,9 @@ def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
             confidence=estimate(Basis.REPORTED, "failing build", "healthy build")
             if one_build_fails
             else estimate(Basis.OBSERVED, alternatives=1, impact=mutable or find_affected_workloads(case, workload)),
-            summary=(
-                f"pods of {workload.ref} run {len(builds)} different builds of the same tag {image}: it was moved "
-                f"to another image before {fields.name(minority[0][0])} started"
+            summary=Summary(
+                f"pods of {workload.ref} run {len(builds)} different builds of the same tag {image}",
+                f"it was moved to another image before {fields.name(minority[0][0])} started",
             ),
             evidence=[citing.cite_object(pairs[0][0], _image_id_path(pairs[0][0], name)) for pairs in builds.values()],
             facts={

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import timedelta
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.custom_resources.reconcile_errors import build_logged_resource
@@ -69,7 +70,7 @@ def _build_finding(workload: Workload, pod: Object, container: str, reason: Exit
         [pod],
         container,
         confidence=estimate(Basis.INTERPRETED, gaps=not reason.settled),
-        summary=f"container {container} logs: {reason.excerpt}{reason.meaning}",
+        summary=Summary(f"container {container} logs", f"{reason.excerpt}{reason.meaning}"),
         evidence=[reason.citation],
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
         affected=[workload, pod],

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field, replace
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.running.failed_checks import (
     FailedCheck,
     find_failed_check,
@@ -183,12 +184,12 @@ def _classify_exec_failure(failing: FailingProbe) -> ProbeVerdict:
         if signature is not None:
             return ProbeVerdict(
                 estimate(Basis.OBSERVED, gaps=1),
-                f"runs a command that fails: {extract_message(signature.match[0])}{signature.meaning}",
+                Summary("runs a command that fails", f"{extract_message(signature.match[0])}{signature.meaning}"),
                 "",
                 signature.advice["remedy"],
             )
-        output = "".join(f": {extract_message(line)}" for line in failing.message.splitlines()[-1:])
-        return ProbeVerdict(estimate(Basis.INTERPRETED, gaps=1), f"runs a command that fails{output}")
+        output = "".join(extract_message(line) for line in failing.message.splitlines()[-1:])
+        return ProbeVerdict(estimate(Basis.INTERPRETED, gaps=1), Summary("runs a command that fails", output))
     description = f"runs a command that takes longer than its timeoutSeconds ({failing.timeout} s)"
     if failing.container.ready and failing.probe != "readiness":
         # The application is ready, so the check itself is slow.
@@ -235,7 +236,7 @@ def _classify_connection_failure(case: Case, failing: FailingProbe) -> ProbeVerd
             remedy="Configure the application to listen on :: instead of 0.0.0.0, using its host option or variable.",
         )
     if port in open_ports and _is_loopback_only(case, failing, port):
-        description = f"cannot connect to the pod IP: the application listens only on 127.0.0.1, port {port}"
+        description = Summary("cannot connect to the pod IP", f"the application listens only on 127.0.0.1, port {port}")
         return ProbeVerdict(estimate(Basis.OBSERVED, "pod spec"), description, remedy=_BIND_ADDRESS_ADVICE)
     if (description := describe_protocol_mismatch(case, failing, port)) != "":
         return ProbeVerdict(estimate(Basis.OBSERVED), description, "Protocol")

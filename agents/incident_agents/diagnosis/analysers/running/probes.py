@@ -207,7 +207,7 @@ def _build_finding(case: Case, group: list[FailingProbe], verdict: ProbeVerdict)
         [f.pod for f in group],
         container.name,
         confidence=estimate(verdict.confidence, only_release_fails, timing=only_release_fails),
-        summary=f"the {failing.probe} probe of container {container.name} {verdict.description}",
+        summary=f"the {failing.probe} probe of container {container.name} " + verdict.description,
         evidence=evidence,
         facts={
             "probe": failing.probe,

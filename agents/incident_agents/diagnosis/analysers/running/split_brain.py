@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
@@ -53,9 +54,9 @@ def _build_finding(workload: Workload, masters: list[tuple[Object, Citation]]) -
         workload,
         [pod for pod, _ in masters],
         confidence=estimate(Basis.OBSERVED, "second member"),
-        summary=(
-            f"{' and '.join(names)} of {workload.ref} are both master (split brain): writes to one are not "
-            "replicated to the other"
+        summary=Summary(
+            f"{' and '.join(names)} of {workload.ref} are both master (split brain)",
+            "writes to one are not replicated to the other",
         ),
         evidence=[citation for _, citation in masters],
         facts={

@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
@@ -153,7 +154,7 @@ def _check_unbound_claim(case: Case, claim: Object, phase: str) -> Finding | Non
         Cause.VOLUME_CLAIM_PENDING,
         claim,
         confidence=explanation.confidence,
-        summary=f"claim {fields.name(claim)} is {phase}: {explanation.detail}",
+        summary=Summary(f"claim {fields.name(claim)} is {phase}", explanation.detail),
         evidence=evidence,
         facts={k: v for k, v in facts.items() if v},
         affected=[*consumers, *workloads],

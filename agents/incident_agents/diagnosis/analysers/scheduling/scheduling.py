@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.scheduling import filters
 from incident_agents.diagnosis.analysers.scheduling.messages import MISSING_CLAIM, TAINT, Reason, parse, parse_reason
 from incident_agents.diagnosis.analysers.scheduling.placement_remedies import (
@@ -157,7 +158,7 @@ def _build_findings(case: Case, workload: Workload, waiting: list[Object]) -> It
             workload,
             waiting,
             confidence=confidence,
-            summary=f"pod {fields.name(pod)} is unschedulable: {reason.detail} {scope}{note}",
+            summary=Summary(f"pod {fields.name(pod)} is unschedulable", f"{reason.detail} {scope}{note}"),
             evidence=[*evidence, *citations],
             facts={"avoid": reason.cause.record.avoid} | facts,
             depends_on=_list_dependencies(case, pod, reason),
@@ -531,7 +532,9 @@ def _report_cordoned_node(
         workload,
         waiting,
         confidence=estimate(confidence, alternatives=len(objects) != 1),
-        summary=f"pod {fields.name(waiting[0])} is unschedulable: {names} could run it, but {verb} cordoned",
+        summary=Summary(
+            f"pod {fields.name(waiting[0])} is unschedulable", f"{names} could run it, but {verb} cordoned"
+        ),
         evidence=[*evidence, *(citing.cite_object(n, "spec.unschedulable") for n in ready[:3])],
         affected=[str(o) for o in objects[:1]],
         depends_on=[str(o) for o in objects],

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.startup.moved_images import find_new_location
 from incident_agents.diagnosis.analysers.startup.pull_failures import (
     AMBIGUOUS,
@@ -116,7 +117,7 @@ def _build_findings(
                 confidence=confidence,
                 problem=image_reference.guess_registry_problem(image),
             ),
-            f"{_INFERRED_SUMMARIES[cause]}: {description}",
+            Summary(_INFERRED_SUMMARIES[cause], description),
         )
         for cause, confidence, description in (
             image_reference.infer_pull_causes(case, pod, image, previous) if image else ()
@@ -141,7 +142,7 @@ def _build_findings(
             unhealthy,
             container.name,
             confidence=estimate(failure.confidence, timing=changed and workload.recent_rollout),
-            summary=f"{f'image {image}' if image else 'the image'} of container {container.name} {description}{tail}",
+            summary=f"{f'image {image}' if image else 'the image'} of container {container.name} " + description + tail,
             evidence=evidence,
             facts={
                 "image": image,
@@ -223,7 +224,7 @@ def _describe_failure(failure: PullFailure, placeholders: dict[str, str], messag
         if failure.reason == "DNSFailure" and placeholders["near"]
         else ""
     )
-    return f"{failure.description}{mirror_note}{similar_host_note}"
+    return failure.description + mirror_note + similar_host_note
 
 
 def _build_placeholders(case: Case, workload: Workload, pod: Object, image: str, absent: list[str]) -> dict[str, str]:

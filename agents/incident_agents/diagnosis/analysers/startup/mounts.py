@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from datetime import timedelta
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.startup.startup import list_setup_errors, waits_for_start
 from incident_agents.diagnosis.case import Case, find_claim, group_by
 from incident_agents.diagnosis.confidence import Basis, estimate
@@ -196,7 +197,7 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
         workload,
         [pod],
         confidence=estimate(Basis.OBSERVED, not generic, alternatives=bool(generic)),
-        summary=f"volume {volume or '?'} of pod {fields.name(pod)} cannot be mounted: {problem}",
+        summary=Summary(f"volume {volume or '?'} of pod {fields.name(pod)} cannot be mounted", problem),
         evidence=[
             *(citing.cite_event(e) for e in events[:3]),
             *(storage_error[1:] if storage_error is not None else ()),

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import timedelta
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
@@ -97,7 +98,7 @@ def _check_sandbox(case: Case, workload: Workload, pod: Object) -> Finding | Non
         workload,
         [pod],
         confidence=estimate(Basis.OBSERVED, failure is not None, gaps=failure is None),
-        summary=f"the sandbox of pod {fields.name(pod)} cannot be set up: {problem}",
+        summary=Summary(f"the sandbox of pod {fields.name(pod)} cannot be set up", problem),
         evidence=[citing.cite_event(e) for e, _ in errors[:3]],
         facts={
             "node": node,

@@ -41,7 +41,7 @@ def attribute_connection_usage(case: Case, finding: Finding, store: Workload | N
                 finding,
                 object=caller.target,
                 summary=(
-                    f"{finding.summary}; {caller.ref} uses the connections: its latest revision raised "
+                    finding.summary + f"; {caller.ref} uses the connections: its latest revision raised "
                     f"{increase.name} from {increase.before} to {increase.now}, for each of its {pods} pods"
                 ),
                 evidence=(
@@ -72,7 +72,7 @@ def _attribute_to_scale_up(case: Case, finding: Finding, caller: Workload, datab
     before, now = scale_ups[-1].before, scale_ups[0].after
     return replace(
         finding,
-        summary=f"{finding.summary}; {caller.ref} was scaled from {before} to {now} pods, each with its own pool",
+        summary=finding.summary + f"; {caller.ref} was scaled from {before} to {now} pods, each with its own pool",
         evidence=(*finding.evidence[:2], citing.cite_event(scale_ups[0].event), *finding.evidence[2:]),
         facts={
             **finding.facts,

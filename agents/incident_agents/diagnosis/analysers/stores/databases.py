@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from functools import partial
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.analysers.stores.connection_takers import attribute_connection_usage
 from incident_agents.diagnosis.analysers.stores.nightly_users import attribute_to_job
 from incident_agents.diagnosis.analysers.stores.rotated_credentials import (
@@ -401,7 +402,7 @@ def _build_finding(
         target,
         unhealthy if target is workload else [],
         confidence=estimate(confidence, timing=changed),
-        summary=f"{statement} {callers}: {get_message(errors.samples[-1][1])}{detail}",
+        summary=Summary(f"{statement} {callers}", f"{get_message(errors.samples[-1][1])}{detail}"),
         evidence=evidence,
         facts={
             "dependency": name,
@@ -423,7 +424,7 @@ def _attribute_to_rollout(finding: Finding, workload: Workload) -> Finding:
     """Link an exhausted pool to a recent rollout, since a restart would only delay the next failure."""
     if not workload.recent_release or not workload.only_newest(list(workload.active_pods)):
         return finding
-    updated = replace(finding, summary=f"{finding.summary}; this began right after its latest rollout")
+    updated = replace(finding, summary=finding.summary + "; this began right after its latest rollout")
     return add_rollback_advice(
         updated, "Find where the latest revision acquires connections without releasing them.", workload
     )

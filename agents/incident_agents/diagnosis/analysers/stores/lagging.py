@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
@@ -82,10 +83,9 @@ def _build_finding(case: Case, movement: Movement, subject: Workload) -> Finding
             timing=rolled_out is not None,
             gaps=movement.measure is not Measure.EVICTIONS and not errors,
         ),
-        summary=(
-            f"{prefix} {subject.ref}: {movement.name} rose from {movement.before:.4g} to {movement.after:.4g} and "
-            "stays "
-            f"high{rollout_note}"
+        summary=Summary(
+            f"{prefix} {subject.ref}",
+            f"{movement.name} rose from {movement.before:.4g} to {movement.after:.4g} and stays high{rollout_note}",
         ),
         evidence=[movement.citation, *(citing.cite_log(log, line) for log, line in errors[:2])],
         facts={"dependency": subject.name},

@@ -52,7 +52,7 @@ def attribute_to_job(case: Case, finding: Finding, store: Workload | None) -> Fi
     return replace(
         finding,
         object=owner.target,
-        summary=f"{finding.summary}; {owner.ref} started using it just before, at {since:%H:%M} UTC",
+        summary=finding.summary + f"; {owner.ref} started using it just before, at {since:%H:%M} UTC",
         evidence=(*finding.evidence[:2], citing.cite_object(job, "status.startTime"), *finding.evidence[2:]),
         facts={
             **finding.facts,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
@@ -66,7 +67,7 @@ def _add_holder(finding: Finding, caller: Workload, holder: Holder) -> Finding:
     return replace(
         finding,
         object=caller.target,
-        summary=f"{caller.ref} holds {holder.count} of {holder.total} sessions{detail}: {finding.summary}",
+        summary=Summary(f"{caller.ref} holds {holder.count} of {holder.total} sessions{detail}", finding.summary),
         evidence=(holder.citation, *finding.evidence),
         facts={**finding.facts, **advice, "avoid": "restarting the database or the refused clients"},
         affected=finding.affected | {caller.ref},
