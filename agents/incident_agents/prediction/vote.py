@@ -17,6 +17,7 @@ from incident_commander.api.plan import ActionName, Op, Plan, Risk, Step
 from incident_commander.api.quantity import humanize_bytes, parse_quantity
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Diagnosis
+from incident_commander.evidence._sparklines import without_plot
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.health import WorkloadHealth
@@ -75,7 +76,7 @@ def vote(
 def _describe_symptom(diagnosis: Diagnosis | None) -> str:
     """Return the diagnosis's measurement of the alert's series without its plot, or an empty string."""
     citations = (cited for hypothesis in (diagnosis.hypotheses if diagnosis else ()) for cited in hypothesis.evidence)
-    return next((cited.value.rsplit(" [", 1)[0] for cited in citations if cited.path == SYMPTOM_QUERY), "")
+    return next((without_plot(cited.value) for cited in citations if cited.path == SYMPTOM_QUERY), "")
 
 
 def _weigh_waiting(plan: Plan, projection: Outlook | None, health: WorkloadHealth | None, symptom: str) -> Ballot:

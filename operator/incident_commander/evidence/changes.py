@@ -69,6 +69,8 @@ class Change:
     """True if the entry records a new revision that replaced an earlier one."""
     edit: bool = False
     """True if the entry records an edit or deletion of an existing object."""
+    is_truncated: bool = False
+    """True if ``text`` omits the end of an Event's message."""
 
 
 def build_timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
@@ -218,6 +220,6 @@ def _convert_event(event: Object) -> Iterator[Change]:
         return
     citation = citing.cite_event(event)
     symptom = warning and reason not in _CHANGE_REASONS
-    yield Change(
-        first, citation.ref, citing.redact_and_truncate(f"{reason}: {citation.value}", 3 * _MAX_TEXT), symptom, citation
-    )
+    message, limit = f"{reason}: {citation.value}", 3 * _MAX_TEXT
+    text = citing.redact_and_truncate(message, limit)
+    yield Change(first, citation.ref, text, symptom, citation, is_truncated=len(message) > limit == len(text))

@@ -104,7 +104,7 @@ def report_of(subject: str, workup: Workup) -> Report:
         undecided=filter_inconclusive(ruled_out, roots[0].cause.cause if roots else None),
         evidence_counts=_count_evidence(evidence),
         gaps=list(evidence.gaps),
-        changes=[_mark_truncation(change) for change in build_timeline(evidence)],
+        changes=[replace(c, text=f"{c.text}…") if c.is_truncated else c for c in build_timeline(evidence)],
         alerts=group_alerts(workup.case, concerned),
         affected=concerned,
         rule_matches=workup.diagnosis.rule_matches or (),
@@ -119,14 +119,6 @@ def _build_lead(unknown: Hypothesis) -> Lead | None:
     """Return the suspected object and next step of an ``Unknown`` hypothesis, or None if it has no remedy."""
     step = next_step(unknown) if "remedy" in unknown.facts else None
     return Lead(unknown.object, step) if step is not None else None
-
-
-def _mark_truncation(change: Change) -> Change:
-    """Append ``…`` to a timeline entry whose event message was truncated."""
-    citation = change.evidence
-    full_text = f"{citation.path}: {citation.value}" if citation is not None else ""
-    is_truncated = len(full_text) > len(change.text) and full_text.startswith(change.text)
-    return replace(change, text=f"{change.text}…") if is_truncated else change
 
 
 def _split_roots(workup: Workup) -> tuple[list[Root], list[Hypothesis]]:
