@@ -11,7 +11,7 @@ from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence._workloads.calls import find_configured_calls
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.mounts import pod_spec, read_by
+from incident_commander.evidence.kube.mounts import get_sources, pod_spec
 from incident_commander.evidence.kube.owners import Objects, list_claims, list_owner_chain, scale_target
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object
@@ -41,7 +41,7 @@ def find_dependants(target: Object, objects: Objects) -> list[Dependant]:
     kind, name = fields.text(target, "kind"), fields.name(target)
     active = (obj for obj in _active_workloads(objects) if fields.namespace(obj) == fields.namespace(target))
     if kind == "ConfigMap":
-        readers = (obj for obj in active if (kinds.CONFIG_MAP, name) in read_by(pod_spec(obj)))
+        readers = (obj for obj in active if (kinds.CONFIG_MAP, name) in get_sources(obj))
         return group_by_owner(readers, Dependency.READER, objects)
     if kind == "PersistentVolumeClaim":
         users = (obj for obj in active if name in list_claims({"spec": pod_spec(obj)}))

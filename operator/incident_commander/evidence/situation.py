@@ -24,7 +24,7 @@ from incident_commander.evidence.collect.narrowing import format_exclusion, sele
 from incident_commander.evidence.collect.scope import VOTER_SCOPE
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.mounts import Source, pod_spec, read_by, skip_identical_replicas
+from incident_commander.evidence.kube.mounts import Source, get_sources, pod_spec, read_by, skip_identical_replicas
 from incident_commander.evidence.kube.owners import MAX_OWNER_DEPTH, Objects, Owner, find_controller, selects
 from incident_commander.evidence.kube.revisions import list_revisions
 from incident_commander.evidence.kube.topology import Topology
@@ -132,7 +132,7 @@ async def read_situation(
     resize = target.kind == "Pod" and await cluster.offers(kinds.POD, "resize")
     revertible = kind in _REVERTIBLE_KINDS or (target.kind in _SCALABLE and may_be_manually_scaled(obj))
     versions = await _read_versions(changes, kind, obj) if changes is not None and revertible else None
-    sources = [source for source in read_by(pod_spec(obj)) if source[1] != _CLUSTER_CA]
+    sources = [source for source in get_sources(obj) if source[1] != _CLUSTER_CA]
     specs = [pod_spec(obj), *(pod_spec(revision.template) for revision in list_revisions(obj, related))]
     read = [{source for source in read_by(spec) if source[1] != _CLUSTER_CA} for spec in specs]
     all_sources = sorted(read[0].union(*read), key=lambda source: source[1])
@@ -266,10 +266,10 @@ async def _read_caller_config(
     Those of ``skipped`` ReplicaSets are not read but use up the limit, so that skipping never reveals more callers.
     """
     sources, unread = (
-        {source for obj in objects for source, at_start in read_by(pod_spec(obj)).items() if at_start}
+        {source for obj in objects for source, at_start in get_sources(obj).items() if at_start}
         for objects in (readers, skipped)
     )
-    foreign = (sources | unread) - set(read_by(pod_spec(workload)))
+    foreign = (sources | unread) - set(get_sources(workload))
     names = sorted(name for kind, name in foreign if kind == kinds.CONFIG_MAP)[:_MAX_CALLER_CONFIG_MAPS]
     wanted = [source for name in names if (source := (kinds.CONFIG_MAP, name)) not in unread]
     return list(filter(None, (await _read_config_maps(cluster, fields.namespace(workload), wanted)).values()))

@@ -34,6 +34,7 @@ from incident_commander.adapters.telemetry.gauges import IncidentGauges
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
 from incident_commander.adapters.telemetry.tracing import get_tracer, trace_incident
 from incident_commander.adapters.traces import build_traces
+from incident_commander.api.kinds import POD, REPLICA_SET
 from incident_commander.errors import BackgroundTaskExited
 from incident_commander.gateway.health import HealthServer
 from incident_commander.runtime.lease import LeaseHold
@@ -100,6 +101,7 @@ class Process:
             impersonate=user,
             observe=partial(self.telemetry.requested, component),
             compact_lists=True,
+            shared_kinds=(POD, REPLICA_SET),
         )
 
     def person(self, user: str) -> KubernetesCluster:

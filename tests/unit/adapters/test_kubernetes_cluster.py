@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import weakref
 from collections.abc import AsyncIterator, Callable
 from datetime import UTC, datetime
 from typing import Any
@@ -136,6 +137,20 @@ class TestReading:
             assert generated["metadata"]["managedFields"] == [{"manager": "kubelet"}]
         for whole in (bare, *await compact.list(DEPLOYMENT, "shop"), *await plain.list(POD, "shop")):
             assert whole["metadata"]["managedFields"] == managed["managedFields"]
+
+    async def test_a_client_without_a_list_cache_requests_each_list_and_reuses_only_unchanged_pods(
+        self, server, connect
+    ):
+        pods = [{"metadata": {"name": f"web-{number}"}} for number in range(60)]
+        responses = (pods, pods[:30], [*pods[:58], pods[58] | {"spec": {}}])
+        server.answers = [(200, json.dumps({"items": items}, separators=(",", ":")).encode()) for items in responses]
+        client = connect().with_identity("executor", shared_kinds=[POD])
+        earlier = weakref.ref((await client.list(POD, "shop"))[40])
+        await client.list(POD, "shop", labels="app=web")
+        current = await client.list(POD, "shop")
+        assert len(current) == 59
+        assert "spec" in current[58]
+        assert current[40] is earlier()
 
     async def test_a_list_whose_pages_expired_is_started_over(
         self, server: ScriptedServer, connect: Callable[..., KubernetesCluster]

@@ -6,7 +6,7 @@ Every vote requests its own lists, but few objects change in between. Only ident
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from weakref import WeakValueDictionary
@@ -33,12 +33,17 @@ class ListDecoder:
     def __init__(self) -> None:
         self._items: WeakValueDictionary[tuple[str, bytes], CachedObject] = WeakValueDictionary()
         self._versions = VersionCache()
-        self._retained: TTLCache[tuple[str, int], list[Object]] = TTLCache(
+        self._retained: TTLCache[tuple[str, Hashable], list[Object]] = TTLCache(
             lambda: datetime.now(UTC), _MAX_RETAINED_PAGES
         )
 
-    def decode(self, request: str, content: bytes, prepare: Callable[[list[Object]], None], page: int = 0) -> Object:
-        """Return a page of a list with shared items. ``prepare`` modifies newly parsed items in place."""
+    def decode(
+        self, request: str, content: bytes, prepare: Callable[[list[Object]], None], page: Hashable = 0
+    ) -> Object:
+        """Return a page of a list with shared items. ``prepare`` modifies newly parsed items in place.
+
+        The items are retained until they expire, or until the next response for the same ``request`` and ``page``.
+        """
         # A split within an item, such as between two volumeClaimTemplates, leaves parts that are not valid JSON.
         with suppress(ValueError):
             response = self._decode_items(request, content, prepare)

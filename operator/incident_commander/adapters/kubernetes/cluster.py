@@ -40,10 +40,18 @@ class KubernetesCluster:
     to learn the outcome. Call ``close()`` only on the client returned by ``connect``.
     """
 
-    def __init__(self, transport: Transport, identity: Identity, recent: RecentLists | None = None) -> None:
+    def __init__(
+        self,
+        transport: Transport,
+        identity: Identity,
+        recent: RecentLists | None = None,
+        *,
+        shared_kinds: Collection[Kind] = (),
+    ) -> None:
         self._transport = transport
         self._identity = identity
         self._recent = recent
+        self._shared_kinds = shared_kinds
         self._decoder = ListDecoder()
         self._discovery_cache: dict[str, tuple[float, frozenset[str]]] = {}
         self._custom: tuple[float, Sequence[Kind]] | None = None
@@ -68,16 +76,18 @@ class KubernetesCluster:
         impersonate: str | None = None,
         observe: RequestObserver | None = None,
         compact_lists: bool = False,
+        shared_kinds: Collection[Kind] = (),
     ) -> KubernetesCluster:
         """Return a client with another identity that shares this connection pool.
 
         Without ``impersonate``, the credentials' user applies. ``observe`` is called after every request.
         ``compact_lists`` drops ``managedFields[].fieldsV1`` from listed Events, Leases and controlled pods.
+        Every list of ``shared_kinds`` is still requested, but unchanged items are reused and must not be modified.
         """
         identity = replace(self._identity, user_agent=user_agent, impersonate=impersonate, compact_lists=compact_lists)
         if observe is not None:
             identity = replace(identity, observe=observe)
-        return KubernetesCluster(self._transport, identity)
+        return KubernetesCluster(self._transport, identity, shared_kinds=shared_kinds)
 
     def with_list_cache(self, seconds: float, kinds: Collection[Kind] | None = None) -> KubernetesCluster:
         """Return a client that caches lists for ``seconds`` and invalidates them on its own writes.
@@ -122,9 +132,10 @@ class KubernetesCluster:
         if fields:
             query["fieldSelector"] = fields
         path = kind.path(namespace)
+        is_shared = self._recent is not None or kind in self._shared_kinds
         for _ in range(_MAX_LIST_ATTEMPTS):
             try:
-                pages = self._pages(kind, path, query, is_shared=self._recent is not None)
+                pages = self._pages(kind, path, query, is_shared=is_shared)
                 return [item async for page in pages for item in page]
             except errors.Conflict as error:
                 if error.status != 410:
@@ -171,7 +182,8 @@ class KubernetesCluster:
         async def read_page(number: int, token: str) -> Object:
             content = await self._transport.read(self._identity, path, {**query, "continue": token} if token else query)
             if is_shared:
-                return self._decoder.decode(f"GET {path}", content, prepare, number)
+                # A selector's few objects must not displace those of the whole namespace.
+                return self._decoder.decode(f"GET {path}", content, prepare, (number, "labelSelector" in query))
             response = decode(f"GET {path}", content)
             prepare(response.get("items") or [])
             return response

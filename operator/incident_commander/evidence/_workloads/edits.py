@@ -24,7 +24,13 @@ from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.authors import CREATION_WINDOW, last_alteration
-from incident_commander.evidence.kube.mounts import Source, is_updated_in_place, keys_read, pod_spec, read_by
+from incident_commander.evidence.kube.mounts import (
+    Source,
+    get_sources,
+    is_updated_in_place,
+    keys_read,
+    pod_spec,
+)
 from incident_commander.evidence.kube.revisions import Revision, has_same_template, list_revisions, pods_of_revision
 from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.evidence.kube.topology import Topology
@@ -257,7 +263,7 @@ class EditReader:
         local = [workload for workload in self._workloads.values() if fields.namespace(workload) == namespace]
         if kind in (kinds.CONFIG_MAP, kinds.SECRET):
             keys = {d.key for d in entry.differences} if entry and not entry.version.redacted else set()
-            readers = ((w, keys_read(pod_spec(w), source)) for w in local if source in read_by(pod_spec(w)))
+            readers = ((w, keys_read(pod_spec(w), source)) for w in local if source in get_sources(w))
             return [workload for workload, read in readers if read is None or not keys or read & keys]
         if kind == kinds.HORIZONTAL_POD_AUTOSCALER:
             return list(filter(None, [self._topology.scale_target(obj)]))

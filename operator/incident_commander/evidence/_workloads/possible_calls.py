@@ -13,7 +13,7 @@ from incident_commander.api import kinds
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube._cache import cached_per_version
-from incident_commander.evidence.kube.mounts import Source, pod_spec, read_by
+from incident_commander.evidence.kube.mounts import get_sources, pod_spec
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object
 
@@ -56,7 +56,7 @@ class PossibleCalls:
 
 def list_mentioned_hosts(workload: Object, topology: Topology) -> set[str]:
     """Return every word in a workload's container settings and ConfigMaps that could be a Service's name or IP."""
-    hosts, sources = _read_template(workload)
+    hosts, sources = _list_template_hosts(workload), get_sources(workload)
     configs = (topology.find(kind, fields.namespace(workload), name) for kind, name in sources)
     return extract_hosts(text for config in configs for text in fields.strings(config, "data").values()).union(hosts)
 
@@ -73,10 +73,10 @@ def extract_hosts(texts: Iterable[str]) -> set[str]:
 
 
 @cached_per_version
-def _read_template(workload: Object) -> tuple[tuple[str, ...], tuple[Source, ...]]:
-    """Return the possible hosts in a workload's container settings, and the ConfigMaps and Secrets that it reads."""
+def _list_template_hosts(workload: Object) -> tuple[str, ...]:
+    """Return the possible hosts in a workload's container settings."""
     spec, texts = pod_spec(workload), []
     for container in pods.all_containers(spec):
         texts += [fields.text(variable, "value") for variable in fields.items(container, "env")]
         texts += [*fields.get_strings(container, "command"), *fields.get_strings(container, "args")]
-    return tuple(extract_hosts(texts)), tuple(read_by(spec))
+    return tuple(extract_hosts(texts))

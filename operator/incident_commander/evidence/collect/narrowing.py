@@ -19,7 +19,7 @@ from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube._cache import cached_per_version
 from incident_commander.evidence.kube.authors import last_alteration
-from incident_commander.evidence.kube.mounts import Source, pod_spec, read_by
+from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.revisions import get_revision_number
 from incident_commander.evidence.kube.topology import Topology
@@ -120,7 +120,7 @@ class Peers:
         if not is_settled(deployment, self._topology) or self._list_warnings(deployment):
             return False
         configs = (
-            self._topology.find(kind, fields.namespace(deployment), name) for kind, name in _list_sources(deployment)
+            self._topology.find(kind, fields.namespace(deployment), name) for kind, name in get_sources(deployment)
         )
         changes: list[datetime | None] = [edit.at for config in configs if (edit := last_alteration(config))]
         if get_revision_number(self._topology.list_active_replica_sets(deployment)[0]) != 1:
@@ -250,11 +250,6 @@ def _index_warnings(objects: Objects) -> dict[str, list[Object]]:
             name = fields.text(involved, "name")
             warnings.setdefault(name[:-_POD_NAME_SUFFIX] if involved.get("kind") == "Pod" else name, []).append(event)
     return warnings
-
-
-@cached_per_version
-def _list_sources(workload: Object) -> tuple[Source, ...]:
-    return tuple(read_by(pod_spec(workload)))
 
 
 @cached_per_version

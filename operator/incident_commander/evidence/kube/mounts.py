@@ -83,6 +83,12 @@ def read_by(spec: Mapping[str, Any]) -> dict[Source, bool]:
     return sources | {(use.kind, use.name): True for container in containers for use in iter_env_references(container)}
 
 
+@cached_per_version
+def get_sources(workload: Object) -> Mapping[Source, bool]:
+    """Return the result of ``read_by`` for a pod, a workload or a CronJob."""
+    return read_by(pod_spec(workload))
+
+
 def skip_identical_replicas(pods: Iterable[Object], get_owner: Callable[[Object], object]) -> Iterator[Object]:
     """Yield the pods, except those with the same owner, settings and ConfigMaps as the pod before them."""
     previous = None
