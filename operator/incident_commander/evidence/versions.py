@@ -18,9 +18,7 @@ _MAX_FIELD_LENGTH = 253
 
 def list_versions(versions: Iterable[Version], kind: Kind, namespace: str, name: str) -> list[Version]:
     """Return the versions of one object, preserving their order."""
-    return [
-        version for version in versions if (version.kind, version.namespace, version.name) == (kind, namespace, name)
-    ]
+    return [v for v in versions if v.name == name and v.namespace == namespace and v.kind == kind]
 
 
 def limit_versions(versions: Sequence[Version], limit: int) -> tuple[Version, ...]:

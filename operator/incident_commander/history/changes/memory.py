@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 from difflib import SequenceMatcher
-from functools import cache
 
 from incident_commander.api.kinds import CONFIG_MAP, Kind
 from incident_commander.api.meta import format_time
@@ -16,9 +15,10 @@ from incident_commander.errors import NotFound
 from incident_commander.evidence.bookkeeping import is_store
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.versions import select_round_robin
+from incident_commander.history.changes._pack_reader import PackReader
 from incident_commander.history.changes._revision_log import find_common_records
 from incident_commander.history.changes.journal import Key
-from incident_commander.history.changes.packing import Entry, Named, iter_entries
+from incident_commander.history.changes.packing import Entry, Named
 from incident_commander.history.changes.store import Part, get_key, read_parts
 from incident_commander.history.changes.watched import WRITERS, store_names
 from incident_commander.ports import Cluster, Version
@@ -48,13 +48,14 @@ class Memory:
         self._cluster = cluster
         self._now = now
         self._namespace = namespace
+        self._packs = PackReader(now)
         self._parts: dict[Role, tuple[datetime, int, list[Part]]] = {}
 
     async def versions(self, kind: Kind, namespace: str | None, name: str) -> Sequence[Version]:
         """Return the versions of one object on which both change journals agree, newest first."""
         identity = (kind.resource, namespace, name)
         journals = await self._read_entries(lambda named: named == identity)
-        first, second = map(_group_by_object, _parse_journals(journals))
+        first, second = map(_group_by_object, self._packs.parse(journals))
         return [version for key in first for version in _iter_common_versions(first[key], second.get(key, []))]
 
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
@@ -69,7 +70,7 @@ class Memory:
             lambda named: (namespace is None or named[1] in (None, namespace)) and named not in skipped
         )
         changed = {name for entries in journals for name in _select_changed(entries, moment, self._limit)}
-        versions = merge_journals(*_parse_journals([e for e in entries if e.name in changed] for entries in journals))
+        versions = merge_journals(*self._packs.parse([e for e in entries if e.name in changed] for entries in journals))
         selected: list[Version] = []
         needs_baseline: set[Key] = set()
         """Objects whose last version before ``moment`` has not been reached yet."""
@@ -131,12 +132,9 @@ class Memory:
         journals = []
         unique: dict[Entry, Entry] = {}  # A version is stored again with the next change, and in both journals.
         for parts in [await self._read(writer) for writer in WRITERS]:
-            entries: list[Entry] = []
-            for part in sorted(parts, key=lambda part: max(part.packs, default="")):
-                for packed in part.packs.values():
-                    with suppress(ValueError):
-                        entries += (unique.setdefault(e, e) for e in iter_entries(packed) if wanted(e.name))
-            journals.append(entries)
+            ordered = sorted(parts, key=lambda part: max(part.packs, default=""))
+            entries = self._packs.iter_entries(packed for part in ordered for packed in part.packs.values())
+            journals.append([unique.setdefault(entry, entry) for entry in entries if wanted(entry.name)])
         return journals
 
 
@@ -152,17 +150,6 @@ def _select_changed(entries: Sequence[Entry], moment: datetime, limit: int | Non
 def _is_operator_state(name: Named) -> bool:
     """Return True for one of the operator's own ConfigMaps, which earlier releases journaled."""
     return name[0] == CONFIG_MAP.resource and is_store(CONFIG_MAP, name[2])
-
-
-def _parse_journals(journals: Iterable[Sequence[Entry]]) -> Iterator[list[Version]]:
-    """Yield the valid versions of each journal."""
-    load = cache(Entry.load)
-    for entries in journals:
-        versions = []
-        for entry in entries:
-            with suppress(ValueError):
-                versions.append(load(entry))
-        yield versions
 
 
 def merge_journals(one: Sequence[Version], other: Sequence[Version]) -> list[Version]:

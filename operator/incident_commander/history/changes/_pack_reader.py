@@ -1,0 +1,76 @@
+"""Unpack and parse journal content once for consecutive decisions. Only results for identical bytes are reused."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta
+
+from incident_commander.history.changes.packing import Entry, iter_entries
+from incident_commander.ports import Version
+from incident_commander.ports.cache import TTLCache
+
+_RETENTION = timedelta(seconds=10)
+_MAX_BYTES = 8 * 1024 * 1024
+_ENTRY_OVERHEAD_BYTES = 256
+_PARSED_SIZE_RATIO = 6
+"""The approximate memory of parsed JSON, relative to its text."""
+
+
+@dataclass(slots=True)
+class _Retained:
+    packs: dict[bytes, list[Entry]] = field(default_factory=dict)
+    versions: dict[Entry, Version] = field(default_factory=dict)
+    size: int = 0
+
+    def reserve(self, size: int) -> bool:
+        fits = self.size + size <= _MAX_BYTES
+        self.size += size if fits else 0
+        return fits
+
+
+class PackReader:
+    """One journal reader's results, bounded in size and released together. Callers must not modify them."""
+
+    def __init__(self, now: Callable[[], datetime]) -> None:
+        self._now = now
+        self._cache: TTLCache[None, _Retained] = TTLCache(now, 1)
+
+    def iter_entries(self, packs: Iterable[bytes]) -> Iterator[Entry]:
+        """Yield the entries of each pack, up to any corruption in it."""
+        retained = self._get_retained()
+        for packed in packs:
+            if (entries := retained.packs.get(packed)) is not None:
+                yield from entries
+                continue
+            entries, size = [], len(packed)
+            with suppress(ValueError):
+                for entry in iter_entries(packed):
+                    yield entry
+                    if (size := size + len(entry.payload) + _ENTRY_OVERHEAD_BYTES) <= _MAX_BYTES:
+                        entries.append(entry)
+            if retained.reserve(size):
+                retained.packs[packed] = entries
+
+    def parse(self, journals: Iterable[Iterable[Entry]]) -> Iterator[list[Version]]:
+        """Yield the valid versions of each journal."""
+        retained = self._get_retained()
+        parsed = dict(retained.versions)
+        for entries in journals:
+            versions = []
+            for entry in entries:
+                if entry not in parsed:
+                    try:
+                        parsed[entry] = entry.load()
+                    except ValueError:
+                        continue
+                    if retained.reserve(_PARSED_SIZE_RATIO * len(entry.payload)):
+                        retained.versions[entry] = parsed[entry]
+                versions.append(parsed[entry])
+            yield versions
+
+    def _get_retained(self) -> _Retained:
+        if (retained := self._cache.get(None)) is None:
+            self._cache.put(None, retained := _Retained(), self._now() + _RETENTION)
+        return retained

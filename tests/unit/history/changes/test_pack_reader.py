@@ -1,0 +1,36 @@
+"""Reusing unpacked journal content never changes what is read."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from incident_commander.evidence.versions import from_json
+from incident_commander.history.changes import _pack_reader
+from incident_commander.history.changes.packing import pack
+
+NOW = datetime(2026, 1, 1, tzinfo=UTC)
+STORED = {"apiVersion": "v1", "kind": "ConfigMap", "resource": "configmaps", "name": "web", "at": NOW.isoformat()}
+VERSIONS = [from_json(STORED | {"content": {"data": {"size": str(size)}}}) for size in range(10)]
+
+
+def read(reader, *packs):
+    (versions,) = reader.parse([reader.iter_entries(packs)])
+    return versions
+
+
+@pytest.mark.parametrize(("limit", "is_reused"), [(0, False), (1000, False), (5000, False), (100_000, True)])
+async def test_each_read_returns_the_given_packs_under_any_size_limit(monkeypatch, limit, is_reused):
+    monkeypatch.setattr(_pack_reader, "_MAX_BYTES", limit)
+    reader = _pack_reader.PackReader(lambda: NOW)
+    first, second = read(reader, pack(VERSIONS)), read(reader, b"corrupt", pack(VERSIONS))
+    assert first == second == VERSIONS
+    assert (first[-1] is second[-1]) is is_reused
+    assert read(reader, pack(VERSIONS[3:5])) == VERSIONS[3:5]
+
+
+async def test_parsed_versions_expire():
+    now = NOW
+    reader = _pack_reader.PackReader(lambda: now)
+    first = read(reader, pack(VERSIONS))
+    now += timedelta(minutes=1)
+    assert read(reader, pack(VERSIONS))[0] is not first[0]
