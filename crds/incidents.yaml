@@ -2371,6 +2371,10 @@ spec:
                             description: >-
                               True if the next proposer may use the same Runbook, because the fault may have been the proposer's.
                             type: boolean
+                          unmetConfidence:
+                            description: >-
+                              The policy's minConfidence, if the plan was discarded because the diagnosis was below it.
+                            type: integer
                           message:
                             description: Human-readable details.
                             type: string

@@ -355,6 +355,8 @@ class PastRound(Model):
     """Number of rejecting votes."""
     retriable: bool | None = None
     """True if the next proposer may use the same Runbook, because the fault may have been the proposer's."""
+    unmet_confidence: int | None = None
+    """The policy's minConfidence, if the plan was discarded because the diagnosis was below it."""
     message: Message = ""
 
 

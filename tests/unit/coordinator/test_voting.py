@@ -290,13 +290,18 @@ class TestApproval:
         board.policy_values = stricter
         assert board.step().status.phase is Phase.PLANNING
 
-    def test_a_plan_that_was_made_under_a_higher_bar_is_not_held_to_the_old_confidence(self) -> None:
+    @pytest.mark.parametrize("stored", [{"message": "reworded"}, {"unmet_confidence": None}])
+    def test_each_higher_minimum_confidence_requires_one_new_plan(self, stored: dict[str, object]) -> None:
         board, _ = self.waiting()
         board.policy_values = {"min_confidence": 95}
         board.step()
+        history = board.status.consensus.history
+        history[-1] = history[-1].model_copy(update=stored)
         board.step(board.proposed(planned_at(4)), now=later(5))
         board.step(vote_envelopes=board.ballots(6, at=later(5)), now=later(6))
         assert board.step(now=later(7)).status.phase is Phase.AWAITING_APPROVAL
+        board.policy_values = {"min_confidence": 99}
+        assert board.step(now=later(8)).status.phase is Phase.PLANNING
 
     @pytest.mark.parametrize(
         ("decision", "words"),

@@ -320,8 +320,8 @@ def await_approval(view: View) -> Transition:
         return draft.end(Phase.ESCALATED, Outcome.EXPIRED, Reason.APPROVAL_EXPIRED, message, resolved=False).build()
     if status.plan is not None and view.mode is Mode.OBSERVE:
         return _recommend(view, draft, status.plan)  # A stricter policy applies immediately.
-    if stale := view.stale or _find_policy_conflict(view):
-        return replace_stale_plan(view, draft, stale)
+    if conflict := (view.stale, None) if view.stale else _find_policy_conflict(view):
+        return replace_stale_plan(view, draft, *conflict)
     if approval is None or approval.plan_digest != digest:
         return draft.build(view.until_deadline(view.settings.look_seconds))
     if status.approval is not None:
@@ -334,48 +334,45 @@ def await_approval(view: View) -> Transition:
     return execute(view, draft, Reason.APPROVED, f"{approval.approver} approved the plan{comment}")
 
 
-def discard_round(view: View, message: str) -> Consensus:
+def discard_round(view: View, message: str, unmet_confidence: int | None = None) -> Consensus:
     """Close the round as Outdated and drop its certificate, without treating the plan as rejected."""
     decisions = [vote.decision for vote in view.incident.status.consensus.votes]
     approvals, rejections = decisions.count(Decision.APPROVE), decisions.count(Decision.REJECT)
     closed = _close_round(view, RoundDecision.OUTDATED, message, approvals, rejections)
-    return closed.model_copy(update={"certificate": None, "certified_plan": None})
+    history = [*closed.history[:-1], closed.history[-1].model_copy(update={"unmet_confidence": unmet_confidence})]
+    return closed.model_copy(update={"certificate": None, "certified_plan": None, "history": history})
 
 
-def _find_policy_conflict(view: View) -> str:
-    """Return why the current policy no longer allows the pending plan on the Incident's target, or an empty string."""
+def _find_policy_conflict(view: View) -> tuple[str, int | None] | None:
+    """Return why the policy no longer allows the pending plan, with the minimum confidence if that is the reason."""
     policy, plan = view.policy, view.incident.status.plan
     target = apply_plan_target(view.incident, plan).spec.target_ref
     if policy is None or plan is None:
-        return ""
+        return None
     actions = (step.action for step in plan.steps if step.verb is not Verb.NONE and str(step.target) == str(target))
     action = next((action for action in actions if action not in policy.spec.actions), None)
     name, confidence = f"RemediationPolicy {policy.metadata.name}", view.incident.status.confidence
     if action is not None:
-        return f"{name} no longer allows {action}"
+        return f"{name} no longer allows {action}", None
     if str(plan.object) != str(target):
-        return ""
-    low_confidence = (
-        f"{name} now requires {policy.spec.min_confidence}% confidence, but the diagnosis has {confidence}%"
-    )
-    planned_since = any(past.message == low_confidence for past in view.incident.status.consensus.history)
-    if (
-        confidence is not None
-        and confidence < policy.spec.min_confidence
-        and not (planned_since or plan.is_symptom_only)
-    ):
-        return low_confidence
+        return None
+    minimum, history = policy.spec.min_confidence, view.incident.status.consensus.history
+    if confidence is not None and confidence < minimum and not plan.is_symptom_only:
+        message = f"{name} now requires {minimum}% confidence, but the diagnosis has {confidence}%"
+        # The planner enforces the minimum, so one new plan suffices. Older releases stored only the message.
+        if not any(past.unmet_confidence == minimum or past.message == message for past in history):
+            return message, minimum
     required, planned = policy.spec.verification, plan.verification
     if (required.window_seconds or 0) > planned.window_seconds or any(
         check not in planned.promql for check in required.promql
     ):
-        return f"{name} now requires stricter verification"
-    return ""
+        return f"{name} now requires stricter verification", None
+    return None
 
 
-def replace_stale_plan(view: View, draft: Draft, stale: str) -> Transition:
+def replace_stale_plan(view: View, draft: Draft, stale: str, unmet_confidence: int | None = None) -> Transition:
     """Discard a plan that went stale before its execution, and request a new one."""
-    draft.set(consensus=discard_round(view, stale), approval=None)
+    draft.set(consensus=discard_round(view, stale, unmet_confidence), approval=None)
     draft.condition(ConditionType.APPROVED, False, Reason.PLAN_STALE, stale)
     draft.record(Reason.PLAN_STALE, f"{stale}; requesting a new plan", warning=True)
     return replan_or_escalate(view, draft, Reason.PLAN_STALE, stale)
