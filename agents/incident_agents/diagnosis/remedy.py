@@ -17,7 +17,7 @@ class Remedy(str):
     fields, and ``+`` keeps them. Other string operations drop them; use ``with_text`` to keep them.
     """
 
-    __slots__ = ("command", "creates_target", "expands_volume", "explanation", "names_consumer", "target")
+    __slots__ = ("command", "creates_target", "error", "expands_volume", "explanation", "names_consumer", "target")
 
     explanation: str
     """The error's meaning, with its closing punctuation. It is repeated in the summary."""
@@ -31,6 +31,8 @@ class Remedy(str):
     """The advice also applies to a VolumeFull finding about the same workload."""
     names_consumer: bool
     """The advice identifies what uses up the resource, so no other consumer is searched for."""
+    error: str
+    """The name of the known error whose advice this is or extends."""
 
     def __new__(
         cls,
@@ -42,13 +44,14 @@ class Remedy(str):
         creates_target: bool = False,
         expands_volume: bool = False,
         names_consumer: bool = False,
+        error: str = "",
     ) -> Self:
         """Render the text and attach the fields."""
         action = f"{action}: {command}" if command else action
         remedy = super().__new__(cls, f"{explanation} {action}" if explanation else action)
         remedy.explanation, remedy.target, remedy.command = explanation, target, command
         remedy.creates_target, remedy.expands_volume = creates_target, expands_volume
-        remedy.names_consumer = names_consumer
+        remedy.names_consumer, remedy.error = names_consumer, error
         return remedy
 
     def __add__(self, suffix: str, /) -> Remedy:
@@ -66,6 +69,7 @@ class Remedy(str):
         """Return a copy with the same fields and a different, usually truncated or extended, text."""
         copy = Remedy(text, target=self.target, creates_target=self.creates_target, expands_volume=self.expands_volume)
         copy.explanation, copy.command, copy.names_consumer = self.explanation, self.command, self.names_consumer
+        copy.error = self.error
         return copy
 
     def with_target(self, target: str) -> Remedy:

@@ -88,6 +88,14 @@ def test_an_external_failure_is_flagged_however_long_its_advice(repeats: int, mo
     assert "outside" in outside.flag_external_cause(finding.shorten()).facts
 
 
+@pytest.mark.parametrize("is_external", [True, False])
+def test_extended_advice_is_identified_by_its_known_error(is_external: bool) -> None:
+    logged, advised = (next(error for error in ALL if error.outside is wanted) for wanted in (True, is_external))
+    line = Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1/web", value=logged.example)
+    finding = Finding(Cause.CRASH_LOOP, None, 80, "it exits", (line,), {"remedy": advised.remedy + " See Secret key."})
+    assert ("outside" in outside.flag_external_cause(finding.shorten()).facts) is is_external
+
+
 @pytest.mark.parametrize("kind", CitationKind)
 def test_only_an_object_citation_has_fields(kind: CitationKind) -> None:
     citation = Citation(kind=kind, ref="ConfigMap/shop/web", path="data.app.yaml")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import ALL, match_known_error
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.logs.gist import extract_message
@@ -20,7 +21,10 @@ def flag_external_cause(finding: Finding) -> Finding:
     """
     line = next((citation.value for citation in finding.evidence if citation.kind is CitationKind.LOG), "")
     match = match_known_error(_EXTERNAL_ERRORS, line)
-    if match is None or "changedSinceStart" in finding.facts or not finding.has_remedy(match.advice["remedy"]):
+    if match is None or "changedSinceStart" in finding.facts:
+        return finding
+    error = Remedy.of(finding.facts.get("remedy", "")).error  # empty if the advice is a plain string
+    if not (error == match.error.name if error else finding.has_remedy(match.advice["remedy"])):
         return finding
     return replace(
         finding, facts={"outside": extract_message(line, _MAX_QUOTE_LENGTH, preferred=match.match.re), **finding.facts}

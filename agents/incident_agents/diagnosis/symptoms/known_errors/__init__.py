@@ -150,7 +150,8 @@ def read(path: Path) -> Iterable[KnownError]:
 def _build_error(rule: Rule, *, meanings: Iterable[str] = (), cause: str = "", **hints: Any) -> KnownError:
     """Convert a catalogue rule to a KnownError. A rule without patterns uses the lexicon entries in ``meanings``."""
     patterns = Phrases(rule.patterns) if rule.patterns else lexicon.get_phrases(*(meanings or [rule.name]))
-    remedy = Remedy(rule.remedy, explanation=rule.meaning, **{k: hints.pop(k) for k in Remedy.__slots__ if k in hints})
+    typed = {key: hints.pop(key) for key in Remedy.__slots__ if key in hints}
+    remedy = Remedy(rule.remedy, explanation=rule.meaning, error=rule.name, **typed)
     hints |= {"source": rule.link, "cause": Cause(cause) if cause else None}
     return KnownError(rule.name, remedy, patterns, rule.examples[0], rule.counterexamples[0], **hints)
 
