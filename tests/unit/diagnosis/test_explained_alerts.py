@@ -14,7 +14,7 @@ from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta, TargetRef
-from incident_commander.ports import Object
+from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,
@@ -218,6 +218,18 @@ def test_an_alert_of_any_name_that_tells_that_it_counts_the_page_cache_is_explai
     seen = replace(evidence(None, *WELL), metrics={"container_memory_working_set": measured}, namespace=NS)
     fires = alert("LittleLeft", summary=summary, namespace=NS, **own)
     assert run_diagnosis(replace(seen, alerts=(fires,)), None, NOW).verdict is verdict
+
+
+@pytest.mark.parametrize(
+    ("metric", "verdict"),
+    [("container_memory_working_set_bytes", Verdict.HEALTHY), ("process_resident_memory_bytes", Verdict.UNKNOWN)],
+)
+def test_only_the_metric_name_identifies_a_recorded_working_set(metric, verdict):
+    own = {"namespace": NS, "pod": "web-6d4b75cb6d-abcde", "container": "web"}
+    points = tuple((NOW.timestamp() - 60 * (19 - n), 120.0 * 2**20) for n in range(20))
+    recorded = {metric: [Series(own | {"job": "working_set"}, points)]}
+    seen = replace(evidence(None, *WELL), series=recorded, namespace=NS, alerts=(alert("PodMemoryHigh", **own),))
+    assert run_diagnosis(seen, None, NOW).verdict is verdict
 
 
 def test_low_usage_does_not_explain_a_memory_trend_alert() -> None:

@@ -34,8 +34,13 @@ _MIN_BYTES, _MAX_LIMIT_FACTOR = 1024 * 1024, 1.3
 """The plausible range of a working set: a minimum in bytes, and a maximum multiple of the memory limit."""
 
 
-def working_set(case: Case, workload: Workload, pod: Object, container: str) -> tuple[Points, Cite | None]:
-    """Return a container's memory series in bytes and a citation builder, or ((), None) without recent data."""
+def working_set(
+    case: Case, workload: Workload, pod: Object, container: str, *, exact: bool = False
+) -> tuple[Points, Cite | None]:
+    """Return a container's memory series in bytes and a citation builder, or ((), None) without recent data.
+
+    Unless ``exact`` is set, another memory metric may substitute for the working set.
+    """
     measured = case.evidence.metrics.get("container_memory_working_set")
     if measured is not None:
         points = merge_restarts(
@@ -45,25 +50,29 @@ def working_set(case: Case, workload: Workload, pod: Object, container: str) -> 
         )
         if get_recent_median(points, case.now.timestamp(), 1) is not None:
             return points, partial(citing.cite_metric, measured.query)
+    for name, series in _iter_container_series(case, workload, pod, container):
+        if get_recent_median(series.points, case.now.timestamp(), 1) is not None:
+            if exact and "working_set" not in get_metric_name(name, series):
+                break
+            return list(series.points), partial(citing.cite_series, name, series)
+    return (), None
+
+
+def _iter_container_series(case: Case, workload: Workload, pod: Object, container: str) -> Iterator[tuple[str, Series]]:
+    """Yield a container's recorded memory series, then its workload's if that runs nothing else."""
     single_container = len(fields.items(pod, "spec", "containers")) == 1
     for name, series in _find_memory_series(case):
         labels = series.labels
         container_name = (
             labels.get("container") or labels.get("k8s_container_name") or (container if single_container else "")
         )
-        pod_name = get_pod_name(labels)
-        if (pod_name, container_name) == (fields.name(pod), container) and get_recent_median(
-            series.points, case.now.timestamp(), 1
-        ) is not None:
-            return list(series.points), partial(citing.cite_series, name, series)
+        if (get_pod_name(labels), container_name) == (fields.name(pod), container):
+            yield name, series
     if single_container and len(workload.active_pods) == 1:
-        return _find_workload_series(
-            case, workload, fields.quantity(fields.items(pod, "spec", "containers")[0], *_LIMIT)
-        )
-    return (), None
-
-
-_LIMIT = ("resources", "limits", "memory")
+        limit = fields.quantity(fields.items(pod, "spec", "containers")[0], "resources", "limits", "memory")
+        for name, series in _index_by_workload(case).get(workload.ref, ()):
+            if _MIN_BYTES <= to_arrays(series.points)[1].max(initial=0) <= _MAX_LIMIT_FACTOR * float(limit or "inf"):
+                yield name, series
 
 
 @cached_per_case
@@ -75,17 +84,6 @@ def _find_memory_series(case: Case) -> Iterator[tuple[str, Series]]:
     candidates = [(name, drop_corrupt_points(s)) for name, group in case.evidence.series.items() for s in group]
     for wanted in _MEMORY_METRICS:
         yield from ((name, s) for name, s in candidates if wanted in get_metric_name(name, s).replace(".", "_"))
-
-
-def _find_workload_series(case: Case, workload: Workload, limit: object) -> tuple[Points, Cite | None]:
-    """Return a workload-level memory series, for a workload with a single container."""
-    for name, series in _index_by_workload(case).get(workload.ref, ()):
-        values = to_arrays(series.points)[1]
-        highest = float(values.max()) if len(values) else 0.0
-        fits = _MIN_BYTES <= highest <= _MAX_LIMIT_FACTOR * float(str(limit or "inf"))
-        if fits and get_recent_median(series.points, case.now.timestamp(), 1) is not None:
-            return list(series.points), partial(citing.cite_series, name, series)
-    return (), None
 
 
 @cached_per_case

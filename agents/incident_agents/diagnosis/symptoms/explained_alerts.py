@@ -271,8 +271,8 @@ def _explain_page_cache(case: Case, pod: Object, name: str) -> Iterator[Explanat
     if container is None or workload is None or container.restarts or not pods.is_ready(pod):
         return
     limit = fields.quantity(container.spec, "resources", "limits", "memory")
-    points, cite = working_set(case, workload, pod, name)
-    if limit and cite is not None and len(points) >= _MIN_SAMPLES and "working_set" in cite("").ref:
+    points, _ = working_set(case, workload, pod, name, exact=True)
+    if limit and len(points) >= _MIN_SAMPLES:
         ratio = max(value for _, value in points) / float(limit)
         if ratio <= _MAX_WORKING_SET_RATIO:
             yield Explanation(
