@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 GROUP = "incidentcommander.io"
 VERSION = "v1alpha1"
 API_VERSION: Final = "incidentcommander.io/v1alpha1"
 
+SERVICE_DNS_NAME = re.compile(r"(?:[-a-z0-9]+\.)?([-a-z0-9]+)\.([-a-z0-9]+)\.svc(?:\..*)?")
+"""``[POD.]SERVICE.NAMESPACE.svc[.DOMAIN]``. The groups are the Service and its namespace."""
 DNS_LABEL = r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?"
 """The pattern of an RFC 1123 label, such as a namespace name."""
 DNS_SUBDOMAIN = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*"

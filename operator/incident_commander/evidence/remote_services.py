@@ -5,11 +5,10 @@ from __future__ import annotations
 import re
 
 from incident_commander.api import kinds
-from incident_commander.api.names import ANNOTATION_FOLLOW_CALLS_TO, ANNOTATION_SHARE_HEALTH_WITH
+from incident_commander.api.names import ANNOTATION_FOLLOW_CALLS_TO, ANNOTATION_SHARE_HEALTH_WITH, SERVICE_DNS_NAME
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.kube import fields
 
-_SERVICE_HOST = re.compile(r"(?:[-a-z0-9]+\.)?([-a-z0-9]+)\.([-a-z0-9]+)\.svc(?:\..*)?")
 _SHORT_HOST = re.compile(r"([-a-z0-9]+)\.([-a-z0-9]+)")
 
 
@@ -17,10 +16,10 @@ def resolve_remote_service(evidence: Evidence, host: str) -> tuple[str, str] | N
     """Return the namespace and name of the Service behind a host or ExternalName alias, if it was not collected."""
     alias = evidence.find(kinds.SERVICE, evidence.namespace, host)
     host = fields.text(alias, "spec", "externalName") or host
-    match = _SERVICE_HOST.fullmatch(host) or _SHORT_HOST.fullmatch(host)
+    match = SERVICE_DNS_NAME.fullmatch(host) or _SHORT_HOST.fullmatch(host)
     if match is None or evidence.namespace in (None, match[2]) or evidence.find(kinds.SERVICE, match[2], match[1]):
         return None
-    is_internal = match.re is _SERVICE_HOST or evidence.find(kinds.NAMESPACE, None, match[2]) is not None
+    is_internal = match.re is SERVICE_DNS_NAME or evidence.find(kinds.NAMESPACE, None, match[2]) is not None
     return (match[2], match[1]) if is_internal else None
 
 

@@ -16,7 +16,7 @@ from incident_commander.api.evaluation import is_data_source_alert, is_measured
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.names import DNS_LABEL
+from incident_commander.api.names import DNS_LABEL, SERVICE_DNS_NAME
 from incident_commander.evidence.alert_expression import list_selectors
 from incident_commander.evidence.exporter_labels import find_exporter_labels
 from incident_commander.intake._subjects.record import RESOLVED_TARGET, get_recorded_target
@@ -67,7 +67,6 @@ _SCHEDULED_JOB_NAME = re.compile(r"(.+)-[0-9]{8,9}")
 _STATEFUL_POD_NAME = re.compile(r"(.+)-(0|[1-9][0-9]*)")
 _NON_HOST_PARTS = re.compile(r"^[a-z]+://|(?::[0-9]+)?(?:/.*)?$")
 """The scheme, port and path around the host in an address or URL."""
-_SERVICE_DNS_NAME = re.compile(r"(?:[-a-z0-9]+\.)?([-a-z0-9]+)\.([-a-z0-9]+)\.svc(?:\..*)?")
 _ADDRESS = re.compile(r"[0-9.]+|[0-9a-f:]*:[0-9a-f:.]*")
 
 
@@ -173,7 +172,7 @@ def _iter_namespaced_refs(labels: Mapping[str, str], namespace: str) -> Iterator
 def _guess_targets(labels: Mapping[str, str], namespace: str) -> Iterator[TargetRef]:
     """Yield possible alert targets from indirect labels, such as a host, application or container name."""
     hosts = [_extract_host(labels.get(concept, "")) for concept in ("instance", "service", "host")]
-    if inside := next(filter(None, map(_SERVICE_DNS_NAME.fullmatch, hosts)), None):
+    if inside := next(filter(None, map(SERVICE_DNS_NAME.fullmatch, hosts)), None):
         yield _build_ref(kinds.SERVICE, inside[2], inside[1])
         return
     for concept in ("workload", "application", "scraped", "container") if namespace else ():
