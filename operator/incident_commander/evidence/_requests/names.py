@@ -6,8 +6,10 @@ import hashlib
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import groupby
 
 from incident_commander.evidence._requests.catalogue import Naming
+from incident_commander.evidence._workloads.backends import iter_route_backends
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import selects
 from incident_commander.evidence.queries import pod_pattern
@@ -92,19 +94,16 @@ class Server:
     def _iter_envoy_clusters(self) -> Iterator[str]:
         yield from ("_".join(parts) for parts in _iter_ports(self.services))
         for route in _select(self.objects, "HTTPRoute", self.namespace):
-            for index, rule in enumerate(fields.items(route, "spec", "rules")):
-                if self._is_only_backend(fields.items(rule, "backendRefs")):
+            for index, backends in groupby(iter_route_backends(route), lambda backend: backend.rule):
+                if self._is_only_backend([backend.ref for backend in backends]):
                     yield f"httproute/{self.namespace}/{fields.name(route)}/rule/{index}"
 
     def _iter_ingress_urls(self) -> Iterator[str]:
         """Yield each rule's own host and path. A longer path may be routed to another namespace."""
         for ingress in _select(self.objects, "Ingress", self.namespace):
-            for rule in fields.items(ingress, "spec", "rules"):
-                for path in fields.items(rule, "http", "paths"):
-                    if fields.text(rule, "host") and self._is_only_backend(
-                        [fields.mapping(path, "backend", "service")]
-                    ):
-                        yield fields.text(rule, "host") + fields.text(path, "path").rstrip("/")
+            for backend in iter_route_backends(ingress):
+                if backend.rule is not None and self._is_only_backend([backend.ref]):
+                    yield from (host + path.rstrip("/") for host, path, _ in backend.matches if host)
 
     def _is_only_backend(self, backends: Sequence[Object]) -> bool:
         own = {("Service", self.namespace, fields.name(service)) for service in self.services}

@@ -17,36 +17,43 @@ class Backend(NamedTuple):
     namespace: str
     name: str
     port: int | str | None
-    is_service: bool = True
-    has_traffic: bool = True
+    ref: Object
+    rule: int | None
+    """The index of the rule, or None for an Ingress's default backend."""
+    matches: list[tuple[str, str, bool]]
+    """The requests that it serves: the host (empty for any), the URL path, and whether the path is exact."""
+    is_service: bool
+    has_traffic: bool
 
 
 def iter_route_backends(route: Object) -> Iterator[Backend]:
     """Yield the backends of an Ingress or HTTPRoute."""
-    default = fields.mapping(route, "spec", "defaultBackend")
-    yield from _read_ingress_backend(route, default, "spec.defaultBackend", "the default")
-    for n, rule in enumerate(fields.items(route, "spec", "rules")):
-        for m, path in enumerate(fields.items(rule, "http", "paths")):
-            label, backend = f"{fields.text(rule, 'host')}{fields.text(path, 'path')}", fields.mapping(path, "backend")
-            yield from _read_ingress_backend(route, backend, f"spec.rules[{n}].http.paths[{m}].backend", label or "/")
+
+    def build(path: str, label: str, ref: Object, rule: int | None, matches: list[tuple[str, str, bool]]) -> Backend:
+        namespace, name = fields.text(ref, "namespace") or fields.namespace(route), fields.text(ref, "name")
+        port = fields.integer(ref, "port", "number") or fields.text(ref, "port", "name") or fields.integer(ref, "port")
+        is_service = fields.text(ref, "kind") in ("", "Service")
+        return Backend(path, label, namespace, name, port, ref, rule, matches, is_service, ref.get("weight") != 0)
+
+    rules = fields.items(route, "spec", "rules")
+    if ref := fields.mapping(route, "spec", "defaultBackend", "service"):
+        matches = [(fields.text(rule, "host"), "", False) for rule in rules or [{}]]
+        yield build("spec.defaultBackend", "the default", ref, None, matches)
+    for n, rule in enumerate(rules):
+        for m, entry in enumerate(fields.items(rule, "http", "paths")):
+            if ref := fields.mapping(entry, "backend", "service"):
+                host, path = fields.text(rule, "host"), fields.text(entry, "path")
+                matches = [(host, path, entry.get("pathType") == "Exact")]
+                yield build(f"spec.rules[{n}].http.paths[{m}].backend", host + path or "/", ref, n, matches)
+        matches = [
+            (host, fields.text(match, "path", "value") or "/", fields.text(match, "path", "type") == "Exact")
+            for host in fields.get_strings(route, "spec", "hostnames") or [""]
+            for match in fields.items(rule, "matches") or [{}]
+        ]
         for m, ref in enumerate(fields.items(rule, "backendRefs")):
-            yield Backend(
-                f"spec.rules[{n}].backendRefs[{m}]",
-                f"rule {n}",
-                fields.text(ref, "namespace") or fields.namespace(route),
-                fields.text(ref, "name"),
-                fields.integer(ref, "port"),
-                is_service=fields.text(ref, "kind") in ("", "Service"),
-                has_traffic=ref.get("weight") != 0,
-            )
+            yield build(f"spec.rules[{n}].backendRefs[{m}]", f"rule {n}", ref, n, matches)
 
 
 def list_backend_names(route: Object) -> set[str]:
     """Return the names of a route's backends, of any kind and namespace."""
     return {backend.name for backend in iter_route_backends(route)} - {""}
-
-
-def _read_ingress_backend(route: Object, backend: Object, path: str, label: str) -> Iterator[Backend]:
-    if service := fields.mapping(backend, "service"):
-        port = fields.integer(service, "port", "number") or fields.text(service, "port", "name") or None
-        yield Backend(path, label, fields.namespace(route), fields.text(service, "name"), port)

@@ -57,8 +57,7 @@ class ClusterIndex:
         if kind == kinds.SERVICE:
             self._add_service(key, obj)
         elif kind in (kinds.INGRESS, kinds.HTTP_ROUTE):
-            rules = summaries.iter_ingress_rules(obj) if kind == kinds.INGRESS else summaries.iter_route_rules(obj)
-            self._routes[key] = list(rules)
+            self._routes[key] = list(summaries.iter_route_rules(obj))
             for rule in self._routes[key]:
                 self._hosts[rule.host].append(rule)
         else:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
+from incident_commander.evidence._workloads.backends import iter_route_backends
 from incident_commander.evidence.addresses import parse_config_addresses
 from incident_commander.evidence.kube import fields
 from incident_commander.intake._subjects.hosts import parse_location
@@ -45,29 +46,12 @@ class Rule(NamedTuple):
         return path == self.path or (not self.is_exact and f"{path}/".startswith(f"{prefix}/"))
 
 
-def iter_ingress_rules(ingress: Object) -> Iterator[Rule]:
-    """Yield an Ingress's paths, and its default backend for each host."""
-    default = {"backend": fields.mapping(ingress, "spec", "defaultBackend")}
-    for rule in fields.items(ingress, "spec", "rules") or [{}]:
-        for path in (*fields.items(rule, "http", "paths"), default):
-            if name := fields.text(path, "backend", "service", "name"):
-                service = Key(kinds.SERVICE, fields.namespace(ingress), name)
-                is_exact = fields.text(path, "pathType") == "Exact"
-                yield Rule(fields.text(rule, "host"), fields.text(path, "path"), is_exact, service)
-
-
 def iter_route_rules(route: Object) -> Iterator[Rule]:
-    """Yield an HTTPRoute's paths to the Services that receive traffic."""
-    for rule in fields.items(route, "spec", "rules"):
-        services = [
-            Key(kinds.SERVICE, fields.text(ref, "namespace") or fields.namespace(route), fields.text(ref, "name"))
-            for ref in fields.items(rule, "backendRefs")
-            if ref.get("kind", "Service") == "Service" and ref.get("weight") != 0
-        ]
-        for host in fields.get_strings(route, "spec", "hostnames") or [""]:
-            for match in fields.items(rule, "matches") or [{}]:
-                path, is_exact = fields.text(match, "path", "value"), fields.text(match, "path", "type") == "Exact"
-                yield from (Rule(host, path or "/", is_exact, service) for service in services)
+    """Yield the paths of an Ingress or HTTPRoute to the Services that receive traffic."""
+    for backend in iter_route_backends(route):
+        if backend.name and backend.is_service and backend.has_traffic:
+            service = Key(kinds.SERVICE, backend.namespace, backend.name)
+            yield from (Rule(*match, service) for match in backend.matches)
 
 
 def list_images(workload: Object) -> list[str]:

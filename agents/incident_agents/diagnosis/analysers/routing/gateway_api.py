@@ -17,6 +17,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.backends import iter_route_backends
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.lines import clean_line
 from incident_commander.ports import Object
@@ -171,44 +172,41 @@ def _find_missing_grant(case: Case, route: Object) -> Finding | None:
     if f"referencegrants.{_GROUP}" not in case.evidence.objects:
         return None
     kind, route_namespace = fields.text(route, "kind"), fields.namespace(route)
-    for n, rule in enumerate(fields.items(route, "spec", "rules")):
-        for m, ref in enumerate(fields.items(rule, "backendRefs")):
-            namespace, name = fields.text(ref, "namespace") or route_namespace, fields.text(ref, "name")
-            candidates = [grant for grant in grants if fields.namespace(grant) == namespace]
-            if namespace == route_namespace or any(
-                _is_granted(grant, kind, route_namespace, ref) for grant in candidates
-            ):
-                continue
-            closest = next(
-                (g for g in candidates if any(t.get("kind") == "Service" for t in fields.items(g, "spec", "to"))), None
+    for backend in iter_route_backends(route):
+        namespace, name = backend.namespace, backend.name
+        candidates = [grant for grant in grants if fields.namespace(grant) == namespace]
+        if namespace == route_namespace or any(
+            _is_granted(grant, kind, route_namespace, backend.ref) for grant in candidates
+        ):
+            continue
+        closest = next(
+            (g for g in candidates if any(t.get("kind") == "Service" for t in fields.items(g, "spec", "to"))), None
+        )
+        sources = ", ".join(sorted({fields.text(f, "namespace") for f in fields.items(closest, "spec", "from")}))
+        if closest is not None:
+            detail = (
+                f"ReferenceGrant {fields.name(closest)} there permits {sources or 'no namespace'}, not "
+                f"{route_namespace}"
             )
-            sources = ", ".join(sorted({fields.text(f, "namespace") for f in fields.items(closest, "spec", "from")}))
-            if closest is not None:
-                detail = (
-                    f"ReferenceGrant {fields.name(closest)} there permits {sources or 'no namespace'}, not "
-                    f"{route_namespace}"
-                )
-                remedy: str = Remedy(
-                    f"Add namespace {route_namespace} to spec.from of ReferenceGrant {fields.name(closest)} in "
-                    f"{namespace}.",
-                    target=f"ReferenceGrant/{fields.name(closest)}",
-                )
-            else:
-                detail = f"no ReferenceGrant there permits {route_namespace}"
-                remedy = (
-                    f"Create a ReferenceGrant in {namespace} from {kind}s in namespace {route_namespace} to Services."
-                )
-            return _build_finding(
-                route,
-                "RefNotPermitted",
-                f"it references Service {name} in namespace {namespace}, but {detail}",
-                estimate(Basis.OBSERVED),
-                [
-                    citing.cite_object(route, f"spec.rules[{n}].backendRefs[{m}]"),
-                    *([citing.cite_object(closest, "spec.from")] if closest is not None else []),
-                ],
-                {"backend": f"{namespace}/{name}", "remedy": remedy},
+            remedy: str = Remedy(
+                f"Add namespace {route_namespace} to spec.from of ReferenceGrant {fields.name(closest)} in "
+                f"{namespace}.",
+                target=f"ReferenceGrant/{fields.name(closest)}",
             )
+        else:
+            detail = f"no ReferenceGrant there permits {route_namespace}"
+            remedy = f"Create a ReferenceGrant in {namespace} from {kind}s in namespace {route_namespace} to Services."
+        return _build_finding(
+            route,
+            "RefNotPermitted",
+            f"it references Service {name} in namespace {namespace}, but {detail}",
+            estimate(Basis.OBSERVED),
+            [
+                citing.cite_object(route, backend.path),
+                *([citing.cite_object(closest, "spec.from")] if closest is not None else []),
+            ],
+            {"backend": f"{namespace}/{name}", "remedy": remedy},
+        )
     return None
 
 
