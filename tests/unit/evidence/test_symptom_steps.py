@@ -59,3 +59,27 @@ def test_a_fix_is_compared_with_the_baseline_and_the_outage(after, traffic, cour
     symptom = Symptom("f", "calls", "", Quantity.ERROR_RATIO, 1, 0.05, 15, 60, points, requests)
     fixed_at, now = (datetime.fromtimestamp(at, UTC) for at in (440, 620))
     assert assess_recovery(symptom, fixed_at, fixed_at, now).course is course
+
+
+@pytest.mark.parametrize(
+    ("promql", "quantity", "noun"),
+    [
+        ('m{service="db",namespace="shop"} / quota{namespace="shop"}', "Gauge", "m / quota"),
+        ('m{job="db",state="used"} / m{job="db",state="max"}', "Gauge", 'm{state="used"} / m{state="max"}'),
+        ("time() - m", "Gauge", "time() - m"),
+        ("count(m)", "Gauge", "count(m)"),
+        ("deriv(m[5m])", "Gauge", "deriv(m[300s])"),
+        ("rate(m[1m]) / workers", "Rate", "rate(m[60s]) / workers"),
+        ("increase(m[1m]) * 5", "Rate", "increase(m[60s]) * 5"),
+        ("histogram_quantile(0.9, rate(m[1m]))", "PerRequest", "histogram_quantile(0.9, rate(m[60s]))"),
+        ("m" + " + another_metric" * 12, "Gauge", "a value derived from m"),
+        ("m / (", "Gauge", "a value derived from m"),
+        ('sum by (pod) (max_over_time(m{job="db"}[1m]))', "Gauge", "m"),
+        ("sum(rate(m[1m]))", "Rate", "the rate of m"),
+        ("m * 0.001", "Latency", "m"),
+        ("rate(m[1m]) / rate(requests[1m])", "ErrorRatio", "the error ratio"),
+    ],
+)
+def test_a_computed_value_is_not_reported_as_its_first_metric(promql, quantity, noun):
+    symptom = Symptom("", "m", promql, Quantity(quantity), 1, 0.8, 15, 60, sample([0.01] * 20 + [1.46] * 8))
+    assert symptom.describe().partition(" rose from ")[0] == noun

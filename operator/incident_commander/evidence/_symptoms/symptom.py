@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import enum
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import cached_property
 from statistics import median
 
+from incident_commander.evidence._promql_syntax import Aggregate, Call, Matcher, Node, PromQLError, Selector, parse
+from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.steps import Points, Step, average, find_step
+from incident_commander.evidence.promql import METRIC_NAME
 
+_MAX_NOUN_LENGTH = 140
 _BASELINE_SECONDS = 300
 _MIN_ONGOING_LEVEL = 0.25
 _MIN_RATIO_INCREASE, _MIN_SLOWDOWN_FACTOR = 0.02, 2.0
@@ -116,7 +121,7 @@ class Symptom:
         """The name of the value in a sentence."""
         if self.quantity is Quantity.LATENCY and self.traffic is None:
             return self.metric
-        return _NOUNS.get(self.quantity) or ("the rate of " if self.quantity is Quantity.RATE else "") + self.metric
+        return _NOUNS.get(self.quantity) or _name_expression(self.promql) or f"a value derived from {self.metric}"
 
     def describe(self) -> str:
         """State the step, or else the current value."""
@@ -131,3 +136,40 @@ def get_baseline(points: Points, step: Step) -> float | None:
     """Return a series' median in the minutes before a step."""
     values = [value for at, value in points if 0 <= step.last_normal_at - at <= _BASELINE_SECONDS]
     return median(values) if values else None
+
+
+def _name_expression(promql: str) -> str:
+    """Name a value by its metric or, if it is computed, by its formula. Empty if that is too long or malformed."""
+    try:
+        node = parse(promql)
+        if name := _name_plain_metric(node):
+            return name
+        formula = re.sub(r"(?<=\w)\{\}", "", tree.format_node(_drop_shared_matchers(node)))
+    except PromQLError:
+        return ""
+    return formula if len(formula) <= _MAX_NOUN_LENGTH else ""
+
+
+def _name_plain_metric(node: Node) -> str:
+    """Name a metric or its rate, ignoring aggregations that keep the unit. Empty for any other expression."""
+    match node:
+        case Selector():
+            return tree.get_metric(node)
+        case Aggregate(operator="sum" | "avg" | "min" | "max"):
+            return _name_plain_metric(node.expression)
+        case Call("avg_over_time" | "min_over_time" | "max_over_time" | "last_over_time", (argument,)):
+            return _name_plain_metric(argument)
+        case Call("rate" | "irate", (argument,)) if name := _name_plain_metric(argument):
+            return f"the rate of {name}"
+    return ""
+
+
+def _drop_shared_matchers(node: Node) -> Node:
+    """Keep only the label matchers that distinguish selectors of the same metric."""
+    selectors = tree.list_selectors(node)
+
+    def shorten(matchers: tuple[Matcher, ...]) -> list[Matcher]:
+        peers = [s for s in selectors if tree.get_metric(s) == tree.get_metric(Selector(matchers))]
+        return [m for m in matchers if m.label == METRIC_NAME or any(m not in peer.matchers for peer in peers)]
+
+    return tree.rewrite_matchers(node, shorten)
