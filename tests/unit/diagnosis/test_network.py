@@ -428,3 +428,42 @@ def test_jitter_in_a_nearly_idle_service_is_neither_a_surge_nor_cpu_saturation()
     levels = {"service_rps": (0.003, 0.012), "service_cpu": (0.003, 0.08), "service_p95_latency": (20.0, 300.0)}
     found = measured(larger(), **{name: {"cart": pair} for name, pair in levels.items()})
     assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
+
+
+class TestWithoutNetworkMeasurements:
+    """cart is slow, and shares a Redis without request metrics with search."""
+
+    def diagnose(self, made: Shop, errors: float = 0.0, **series: Sequence[Series]) -> Diagnosis:
+        series["request_latency_milliseconds"] = [stepped(18, 1739, service="cart")]
+        series["request_error_ratio"] = [stepped(0.0, errors, service="cart")]
+        series["service_cpu"] = [stepped(0.05, 0.05, service="cart")]
+        return diagnose(replace(made.evidence(series=series), alerts=alerts("SLOBurn", "cart")), None, NOW)
+
+    def test_the_summary_separates_the_measurement_from_the_inference(self) -> None:
+        top = self.diagnose(_with_cache()).hypotheses[0]
+        assert top.summary.startswith("requests are slow (cart), possibly because of network latency")
+        assert "no network measurement confirms this" in top.summary
+        assert top.confidence < 70
+
+    def test_failing_requests_are_located_without_a_cause(self) -> None:
+        found = self.diagnose(_with_cache(), errors=0.3)
+        top = found.hypotheses[0]
+        assert (top.cause, str(top.object)) == (Cause.UNKNOWN, "Deployment/shop/cart"), told(found)
+        assert Cause.NETWORK_LATENCY not in {h.cause for h in found.hypotheses}, told(found)
+
+    @pytest.mark.parametrize(("released", "is_inferred"), [("sessions", False), ("search", False), ("orders", True)])
+    def test_a_release_that_requests_may_wait_for_prevents_the_inference(
+        self, released: str, is_inferred: bool
+    ) -> None:
+        made = _with_cache()
+        made.release(released, SINCE + 30)
+        found = self.diagnose(made)
+        causes = {h.cause for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD}
+        assert (Cause.NETWORK_LATENCY in causes) is is_inferred, told(found)
+
+    def test_a_network_measurement_outweighs_failures_and_releases(self) -> None:
+        made = _with_cache()
+        made.release("search", SINCE + 30)
+        resent = [stepped(0.0, 40.0, node="node-a"), stepped(0.1, 0.1, node="node-b")]
+        found = self.diagnose(made, errors=0.3, node_tcp_retransmissions=resent)
+        assert found.hypotheses[0].cause is Cause.PACKET_LOSS, told(found)

@@ -23,12 +23,14 @@ from incident_agents.diagnosis.localise._delays import (
     locate_delay,
 )
 from incident_agents.diagnosis.localise.span_signals import GAP
-from incident_agents.diagnosis.metrics._slow_workloads import find_slow_throttled_workloads
+from incident_agents.diagnosis.metrics._slow_workloads import find_observable, find_slow_throttled_workloads
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, list_metric_changes
+from incident_agents.diagnosis.symptoms.callees import find_data_producers
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS
-from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
+from incident_agents.diagnosis.topology._blocking_calls import build_blocking_call_graph
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
 from incident_agents.diagnosis.topology.configuration import list_address_settings
 from incident_agents.diagnosis.topology.external_hosts import TELEMETRY, extract_called_hosts, is_external_host
 from incident_agents.diagnosis.topology.nodes import list_nodes, workloads_by_node
@@ -88,17 +90,38 @@ def analyse(case: Case) -> Iterator[Finding]:
     losses = {ref: loss for ref, loss in losses.items() if ref in {location, *nodes, *slow}}
     location = max(losses, key=lambda ref: losses[ref].peak, default=location)
     origin = find_delay_origin(case)
-    is_measured = losses or (origin and any(shift.signal.quantity is GAP for shift in origin.changes))
     lacks_cpu = not losses and not _has_cpu_data(metrics, slow.keys())
-    is_new_code = not is_measured and location in case.by_ref and case.by_ref[location].has_untried_rollout
-    has_other_cause = is_new_code or _has_saturated_node(metrics, nodes)
-    confidence = estimate(Basis.OBSERVED, alternatives=lacks_cpu, gaps=not is_measured, impact=not has_other_cause)
-    if not losses and not _has_latency_baseline(slow):  # only alert names indicate latency
-        confidence = min(estimate(Basis.CIRCUMSTANTIAL, impact=len(slow) > 1), confidence)
-    finding = _build_finding(case, location, slow, confidence, losses)
-    yield replace(finding, summary=f"{finding.summary}{_NO_CPU_METRICS_NOTE}"[:1000]) if lacks_cpu else finding
-    if not is_measured and location in slow and (external := _check_external_dependency(case, location, slow)):
+    note = _NO_CPU_METRICS_NOTE if lacks_cpu else ""
+    is_saturated = _has_saturated_node(metrics, nodes)
+    if losses or (origin and any(shift.signal.quantity is GAP for shift in origin.changes)):
+        confidence = estimate(Basis.OBSERVED, alternatives=lacks_cpu, impact=not is_saturated)
+        finding = _build_finding(case, location, slow, confidence, losses)
+        yield replace(finding, summary=f"{finding.summary}{note}"[:1000])
+        return
+    if all(m.measure is Measure.LATENCY for m in slow.get(location, ())):  # a delay alone does not explain errors
+        has_baseline = _has_latency_baseline(slow)  # otherwise only alert names indicate latency
+        is_plausible = (has_baseline or len(slow) > 1) and not (is_saturated or _may_wait_for_new_code(case, location))
+        confidence = estimate(Basis.CIRCUMSTANTIAL, has_baseline and not lacks_cpu, impact=is_plausible)
+        summary = (
+            f"requests are slow ({_format_names(slow)}), possibly because of network latency at {location}; "
+            f"no network measurement confirms this, and a slow handler or dependency looks the same{note}"
+        )
+        yield replace(_build_finding(case, location, slow, confidence, {}), summary=summary)
+    if location in slow and (external := _check_external_dependency(case, location, slow)):
         yield external
+
+
+def _may_wait_for_new_code(case: Case, location: str) -> bool:
+    """Return True after a rollout of the workload, or of a dependency or queue consumer without request metrics."""
+    if (workload := case.by_ref.get(location)) is None:
+        return False
+    awaited = transitive_callees(build_blocking_call_graph(case), location) | find_data_producers(case, workload)
+    unmonitored = awaited - find_observable(list_metric_changes(case))
+    return any(case.by_ref[ref].has_untried_rollout for ref in (location, *unmonitored))
+
+
+def _format_names(refs: Iterable[str]) -> str:
+    return ", ".join(sorted(ref.rsplit("/", 1)[-1] for ref in refs))[:500]
 
 
 def _check_external_dependency(case: Case, location: str, slow: dict[str, list[Movement]]) -> Finding | None:
@@ -232,7 +255,6 @@ def _build_finding(
     """Build a latency or packet loss finding. ``measurement`` is a network metric from the location itself."""
     cause = Cause.PACKET_LOSS if losses else Cause.NETWORK_LATENCY
     problem = "packet loss" if losses else "network latency"
-    names = ", ".join(sorted(r.rsplit("/", 1)[-1] for r in slow))
     evidence = [measurement.citation] if measurement is not None else []
     evidence += [m.citation for m in slow.get(location, [])[:3]]
     evidence += [m.citation for m in losses.values()][:2]
@@ -240,7 +262,7 @@ def _build_finding(
     reason = (
         f"{measurement.name} {measurement.description}"
         if measurement is not None
-        else f"this best explains the slow workloads ({names})"
+        else f"this best explains the slow workloads ({_format_names(slow)})"
     )
     summary = f"{problem} at {location}: {reason}"
     graph, delayed = build_call_graph(case), workloads_by_node(case).get(location, {location})
