@@ -9,7 +9,6 @@ from datetime import datetime, timedelta
 
 from incident_commander.history.changes.packing import Entry, iter_entries
 from incident_commander.ports import Version
-from incident_commander.ports.cache import TTLCache
 
 _RETENTION = timedelta(seconds=10)
 _MAX_BYTES = 8 * 1024 * 1024
@@ -20,6 +19,7 @@ _PARSED_SIZE_RATIO = 6
 
 @dataclass(slots=True)
 class _Retained:
+    since: datetime
     packs: dict[bytes, list[Entry]] = field(default_factory=dict)
     versions: dict[Entry, Version] = field(default_factory=dict)
     size: int = 0
@@ -31,11 +31,11 @@ class _Retained:
 
 
 class PackReader:
-    """One journal reader's results, bounded in size and released together. Callers must not modify them."""
+    """One journal reader's results, bounded in size and replaced together. Callers must not modify them."""
 
     def __init__(self, now: Callable[[], datetime]) -> None:
         self._now = now
-        self._cache: TTLCache[None, _Retained] = TTLCache(now, 1)
+        self._retained: _Retained | None = None
 
     def iter_entries(self, packs: Iterable[bytes]) -> Iterator[Entry]:
         """Yield the entries of each pack, up to any corruption in it."""
@@ -71,6 +71,6 @@ class PackReader:
             yield versions
 
     def _get_retained(self) -> _Retained:
-        if (retained := self._cache.get(None)) is None:
-            self._cache.put(None, retained := _Retained(), self._now() + _RETENTION)
-        return retained
+        if self._retained is None or self._now() - self._retained.since > _RETENTION:
+            self._retained = _Retained(self._now())
+        return self._retained

@@ -19,7 +19,7 @@ def read(reader, *packs):
 
 
 @pytest.mark.parametrize(("limit", "is_reused"), [(0, False), (1000, False), (5000, False), (100_000, True)])
-async def test_each_read_returns_the_given_packs_under_any_size_limit(monkeypatch, limit, is_reused):
+def test_each_read_returns_the_given_packs_under_any_size_limit(monkeypatch, limit, is_reused):
     monkeypatch.setattr(_pack_reader, "_MAX_BYTES", limit)
     reader = _pack_reader.PackReader(lambda: NOW)
     first, second = read(reader, pack(VERSIONS)), read(reader, b"corrupt", pack(VERSIONS))
@@ -28,7 +28,7 @@ async def test_each_read_returns_the_given_packs_under_any_size_limit(monkeypatc
     assert read(reader, pack(VERSIONS[3:5])) == VERSIONS[3:5]
 
 
-async def test_parsed_versions_expire():
+def test_parsed_versions_expire():
     now = NOW
     reader = _pack_reader.PackReader(lambda: now)
     first = read(reader, pack(VERSIONS))
