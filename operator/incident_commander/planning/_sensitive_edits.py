@@ -88,11 +88,14 @@ def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Ob
         "@" in value if change.is_endpoint else holds_secret(change.key, value) for value in (change.old, change.new)
     ):
         return "a credential"
-    text = f"{name} {_split_words(change.old)} | {name} {_split_words(change.new)}"
+    namespace = fields.namespace(services[0]) if services else ""
+    # Every local Service's full name contains the namespace, which says nothing about the setting.
+    old, new = (_split_words(value.replace(f".{namespace}.svc", ".svc")) for value in (change.old, change.new))
+    text = f"{name} {old} | {name} {new}"
     if category := next((category for category, pattern in _CATEGORIES.items() if pattern.search(text)), None):
         return category
     by_name = {fields.name(service): service for service in services}
-    hosts = change.list_changed_hosts(fields.namespace(services[0]) if services else "")
+    hosts = change.list_changed_hosts(namespace)
     hosts |= {re.split(r"[\s=]", value)[-1].strip("\"',;") for value in (change.old, change.new)} & by_name.keys()
     is_database_setting = _DATABASE.search(text) and (hosts or _LOCATION.search(_split_words(change.key)))
     if is_database_setting or any(is_database_service(by_name[host]) for host in hosts & by_name.keys()):

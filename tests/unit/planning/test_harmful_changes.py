@@ -184,6 +184,14 @@ def test_category_does_not_depend_on_where_a_setting_is_stored(form, key, old, n
     assert find_sensitive_edit(FORMS[form](key, old), FORMS[form](key, new), SERVICES) == category
 
 
+@pytest.mark.parametrize("namespace", ["shop", "team-dbc0", "shop-ca"])
+@pytest.mark.parametrize(("host", "category"), [("next", None), ("redis", "a database address")])
+def test_category_does_not_depend_on_the_name_of_the_workloads_namespace(namespace, host, category):
+    services = [service | {"metadata": service["metadata"] | {"namespace": namespace}} for service in SERVICES]
+    for address in (host, f"{host}.{namespace}.svc", f"{host}.{namespace}.svc.cluster.local."):
+        assert find_sensitive_edit({"API_HOST": "api"}, {"API_HOST": address}, services) == category
+
+
 @pytest.mark.parametrize("text", ["maintenance:\n  enabled: {}\n", "[auth]\nenabled = {}\n", "allow:\n- {}\n"])
 def test_enclosing_section_makes_a_line_sensitive(text):
     assert find_sensitive_edit({"app.conf": text.format("no")}, {"app.conf": text.format("yes")}, SERVICES)
