@@ -119,7 +119,7 @@ class Finding:
     support: Support | None = field(default=None, compare=False)
     """The facts behind the estimated confidence, retained when ranking adjusts the number."""
     headline: str = ""
-    """What fails, without the reason. ``shorten`` takes it from a ``Summary``."""
+    """The summary without its error detail. ``shorten`` copies it from a ``Summary``."""
 
     def __post_init__(self) -> None:
         if isinstance(self.confidence, Confidence):

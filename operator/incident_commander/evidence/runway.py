@@ -17,7 +17,7 @@ from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import build_polling_scope
 from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.mounts import pod_spec, read_by
+from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.owners import Objects, find, list_pods
 from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.forecasting.catalogue import Resource, load_catalogue
@@ -112,7 +112,7 @@ async def _is_certificate_renewed(metrics: Metrics, members: Sequence[Object], r
 
     Voters cannot read Secrets or Certificates, so the Secret must have its Certificate's name.
     """
-    secrets = sorted({name for pod in members for kind, name in read_by(pod_spec(pod)) if kind == kinds.SECRET})
+    secrets = sorted({name for pod in members for kind, name in get_sources(pod) if kind == kinds.SECRET})
     selector = {"namespace": [fields.namespace(members[0])], "name": secrets}
     resource = next(entry for entry in load_catalogue() if entry.name == "certificate")
     try:

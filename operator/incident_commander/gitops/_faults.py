@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from incident_commander.api.incident import StepRecord
 from incident_commander.api.plan import Step
-from incident_commander.evidence.kube.mounts import keys_read, pod_spec, read_by
+from incident_commander.evidence.kube.mounts import get_sources, keys_read, pod_spec
 from incident_commander.gitops._build import Rendering
 from incident_commander.gitops._manifests import Manifests
 from incident_commander.gitops._objects import (
@@ -153,7 +153,7 @@ class Comparison:
                 described[keys[:-1]] = f"{described.get(keys[:-1], '')}{value}\n"
             else:
                 described[keys] = strip_hash(str(value)) if keys[-1] in ("name", "secretName") else value
-        for kind, name in read_by(pod_spec(obj)):
+        for kind, name in get_sources(obj):
             config, read = Identity(kind.kind, target.namespace, name), keys_read(pod_spec(obj), (kind, name))
             for keys, value in flatten_object(build.objects.get(config)).items():
                 is_read = keys[0] in ("data", "stringData", "binaryData") and (read is None or keys[-1] in read)

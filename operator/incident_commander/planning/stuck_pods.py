@@ -19,7 +19,7 @@ from incident_commander.evidence._workloads.rollouts import is_generation_observ
 from incident_commander.evidence.config_state import edited_at, has_started_since
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.mounts import pod_spec, read_by
+from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.owners import list_owner_chain
 from incident_commander.evidence.kube.pod_history import find_working_container, is_flapping
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, pods_of_revision
@@ -115,6 +115,6 @@ def _find_rollout(plan: Plan) -> Step | None:
 
 def _list_config_steps(plan: Plan, pod: Object) -> list[Step]:
     """Return the steps that write a ConfigMap which the pod reads."""
-    sources = read_by(pod_spec(pod))
+    sources = get_sources(pod)
     written = (step for step in plan.steps if step.target.kind == "ConfigMap" and step.operations)
     return [step for step in written if (kinds.CONFIG_MAP, step.target.name) in sources]

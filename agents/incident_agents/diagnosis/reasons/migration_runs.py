@@ -10,7 +10,7 @@ from incident_agents.diagnosis.workload import Workload, list_containers
 from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.image_tags import has_floating_tag, split_image
-from incident_commander.evidence.kube.mounts import pod_spec, read_by
+from incident_commander.evidence.kube.mounts import get_sources, pod_spec
 from incident_commander.evidence.kube.pod_history import has_run
 from incident_commander.evidence.kube.revisions import (
     Revision,
@@ -137,4 +137,4 @@ def _list_repositories(obj: Object) -> set[str]:
 def _list_connections(pod: Object) -> set[object]:
     """Return the ConfigMaps, Secrets and hosts through which a pod or template may reach a database."""
     values = (fields.text(entry, "value") for spec in list_containers(pod) for entry in fields.items(spec, "env"))
-    return {*read_by(pod_spec(pod)), *(address.host for value in values for address in parse_hosts(value))}
+    return {*get_sources(pod), *(address.host for value in values for address in parse_hosts(value))}

@@ -24,13 +24,7 @@ from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.authors import CREATION_WINDOW, last_alteration
-from incident_commander.evidence.kube.mounts import (
-    Source,
-    get_sources,
-    is_updated_in_place,
-    keys_read,
-    pod_spec,
-)
+from incident_commander.evidence.kube.mounts import Source, get_sources, is_updated_in_place, keys_read, pod_spec
 from incident_commander.evidence.kube.revisions import Revision, has_same_template, list_revisions, pods_of_revision
 from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.evidence.kube.topology import Topology

@@ -16,7 +16,7 @@ from incident_commander.errors import ForgeUnavailable, Refusal
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.mounts import pod_spec, read_by
+from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.situation import read_situation
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.gitops.plans import list_git_steps
@@ -116,6 +116,6 @@ def list_pruned_references(reconciler: Object, live: Object, patched: Object) ->
     The executor may not read Secrets, so the inventory is the only evidence that one exists.
     """
     listed = {f"{kind}/{name}" for kind, at, name in list_resources(reconciler) if at == fields.namespace(live)}
-    old, new = ({f"{kind.kind}/{name}" for kind, name in read_by(pod_spec(obj))} for obj in (live, patched))
+    old, new = ({f"{kind.kind}/{name}" for kind, name in get_sources(obj)} for obj in (live, patched))
     replaced = {_HASH_SUFFIX.sub("", name) for name in (old - new) & listed}
     return {name for name in new - old - listed if _HASH_SUFFIX.sub("", name) in replaced}

@@ -15,7 +15,7 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import Plan
 from incident_commander.errors import Forbidden, ForgeUnavailable, NotFound, Refusal
 from incident_commander.evidence.evidence import build_target_ref, reference
-from incident_commander.evidence.kube.mounts import pod_spec, read_by
+from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.executor.gather import read_incident
 from incident_commander.executor.gitops._mitigation import (
@@ -110,7 +110,7 @@ class SourceReader:
         except (Refusal, Forbidden):
             return None
         healthy, commits = self.healthy.get(source.reconciler), []
-        names = [name for kind, name in read_by(pod_spec(target)) if kind is kinds.CONFIG_MAP][:_MAX_CONFIG_MAPS]
+        names = [name for kind, name in get_sources(target) if kind is kinds.CONFIG_MAP][:_MAX_CONFIG_MAPS]
         configs = [TargetRef(api_version="v1", kind="ConfigMap", namespace=ref.namespace, name=name) for name in names]
         files: dict[str, list[str]] = {}
         for candidate in (ref, *configs):

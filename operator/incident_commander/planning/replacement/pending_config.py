@@ -12,7 +12,7 @@ from incident_commander.evidence._workloads.writes import list_edit_times
 from incident_commander.evidence.config_state import has_started_since, readiness_changed_at
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.mounts import Source, pod_spec, read_by
+from incident_commander.evidence.kube.mounts import Source, get_sources
 from incident_commander.evidence.kube.revisions import list_revisions, pods_of_revision
 from incident_commander.planning.replacement.order import find_restored_revision, list_active_pods, list_replaced_pods
 from incident_commander.ports import Object
@@ -62,7 +62,7 @@ def _is_config_edit_pending(source: Source, at: datetime, replaced: Sequence[Obj
     if not stale:
         return False
     serves_without_edit = any(pods.is_ready(p) and not has_started_since(p, at) for p in list_active_pods(situation))
-    if serves_without_edit or read_by(pod_spec(situation.target)).get(source):
+    if serves_without_edit or get_sources(situation.target).get(source):
         return True
     # A mounted file is already in effect if a running pod became unready as the kubelet updated it.
     unready_since = (readiness_changed_at(pod) for pod in stale if not pods.is_ready(pod))
@@ -75,5 +75,5 @@ def _is_first_loaded_by_rollback(source: Source, at: datetime, step: Step, situa
     restored, running = find_restored_revision(step, situation), list_active_pods(situation)
     if restored is None or restored.since is None or restored.since >= at or pods_of_revision(restored, running):
         return False
-    is_read_at_start = bool(read_by(pod_spec(restored.template)).get(source))
+    is_read_at_start = bool(get_sources(restored.template).get(source))
     return is_read_at_start and not any(has_started_since(pod, at) for pod in running)
