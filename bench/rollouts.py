@@ -18,7 +18,6 @@ import yaml
 from bench.proc import cpu_seconds, peak_mib
 from charts.helm import template
 from e2e.harness.api import path_of
-from e2e.harness.ports import free_port
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.evidence.kube import fields, pods
@@ -29,6 +28,7 @@ from tests.controlplane.hollow_kubelet import HollowKubelet
 from tests.controlplane.server import ControlPlane
 from tests.functional.house import ROOT, House
 from tests.functional.installed import install
+from tests.ports import free_port
 from tests.rules.promtool import run_prometheus
 
 _NAMESPACE, _REPLICAS, _SECONDS = "shop", 3, 90

@@ -12,7 +12,6 @@ import gc
 import os
 import re
 import resource
-import socket
 import subprocess
 import tempfile
 import time
@@ -38,6 +37,7 @@ from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.console.accounts import bind_role, create_account, create_console_account, read_token
 from tests.functional.house import COMMAND, House, alert, at_work, writes_to
 from tests.functional.installed import MERGE_PATCH, Client, Installed
+from tests.ports import free_port
 
 GOAL_P99_MS, GOAL_GROWTH_MIB, GOAL_PATCH_RATIO = 250, 5, 1.2
 _CLIENTS, _USERS, _INCIDENTS = 1000, 20, 20
@@ -173,8 +173,7 @@ def _time_fix(house: House, prometheus: StubPrometheus, namespace: str) -> float
 @contextmanager
 def _run_console(house: House) -> Iterator[tuple[str, int]]:
     """Run ``incident-commander console`` in token mode, and yield its URL and process ID."""
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
+    port = free_port()
     url = f"http://127.0.0.1:{port}"
 
     def is_ready() -> bool:

@@ -17,6 +17,7 @@ from typing import Any
 import aiohttp
 
 from tests.conda import install_packages
+from tests.ports import free_port
 
 OWNER = "acme"
 _SETTINGS = """
@@ -102,8 +103,7 @@ class GiteaRepository:
 @contextmanager
 def run_gitea(folder: Path) -> Iterator[Gitea]:
     """Run Gitea with its data and log in ``folder``."""
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
+    port = free_port()
     (folder / "app.ini").write_text(_SETTINGS.format(port=port))
     command = [install_packages("gitea==1.25.5") / "bin/gitea", "--work-path", folder, "--config", folder / "app.ini"]
     env = {"PATH": os.environ["PATH"], "HOME": str(folder)}

@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
-import socket
 import subprocess
 import tempfile
 import time
@@ -20,6 +19,7 @@ import pytest
 
 from tests import programs
 from tests.controlplane import debian
+from tests.ports import free_port
 
 _DEBIAN = Path("/usr/lib/postgresql")
 
@@ -73,9 +73,7 @@ def _begun(programs_: Path, folder: Path, certificate: Path | None) -> Iterator[
     data, log = folder / "data", folder / "log"
     make = [str(programs_ / "initdb"), "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", str(data)]
     subprocess.run(make, check=True, capture_output=True, cwd=folder, **user)  # type: ignore[call-overload]
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
+    port = free_port()
     options = ["-h", "127.0.0.1", "-p", str(port), "-k", str(folder), "-c", "fsync=off"]
     if certificate is not None:
         pem = Path(shutil.copy(certificate, folder))
@@ -105,9 +103,7 @@ def pooling(url: str, folder: Path) -> Iterator[str]:
     if program is None:
         assert os.environ.get("CI") != "true", "PgBouncer could not be installed"
         pytest.skip("no PgBouncer: apt-get install pgbouncer")
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
+    port = free_port()
     config = folder / "pgbouncer.ini"
     config.write_text(
         f"[databases]\npostgres = host=127.0.0.1 port={urlsplit(url).port} user=postgres\n"

@@ -8,7 +8,7 @@ from aiohttp import web
 
 from e2e.cluster.parts.layout import NODE_ADDRESS
 from e2e.harness.api import Json
-from e2e.harness.ports import free_port
+from tests.ports import free_port
 
 
 async def start_model(stack: AsyncExitStack) -> list[str]:

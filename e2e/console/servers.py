@@ -11,11 +11,11 @@ from e2e.cluster.parts.layout import NODE_ADDRESS
 from e2e.harness.api import Api, Json
 from e2e.harness.commands import find_program, run
 from e2e.harness.manifests import OUT, ROOT
-from e2e.harness.ports import free_port
 from e2e.harness.processes import Program
 from e2e.harness.waiting import NotYet, Teller, wait_for
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from tests.controlplane.pki import KeyPair
+from tests.ports import free_port
 
 _PROVIDER = ROOT / "tests" / "functional" / "console" / "oidc"
 

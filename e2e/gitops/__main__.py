@@ -32,7 +32,6 @@ from e2e.harness.cluster import bring_up, take_down
 from e2e.harness.entrypoint import run_suite
 from e2e.harness.manifests import OUT
 from e2e.harness.operator import PROGRAMS, Processes
-from e2e.harness.ports import free_port
 from e2e.harness.processes import Program
 from e2e.harness.result import exit_code
 from e2e.harness.scenario import Scenario
@@ -40,6 +39,7 @@ from e2e.harness.stage import Stage
 from e2e.harness.suite import Suite, prepare
 from e2e.harness.waiting import Failure, Teller
 from tests.gitea import OWNER, Gitea, run_gitea
+from tests.ports import free_port
 from tests.rendering import install_tools
 
 _TEMPLATES = (

@@ -9,11 +9,11 @@ from pathlib import Path
 from e2e.harness.commands import run
 from e2e.harness.install import wait_until_established
 from e2e.harness.manifests import OUT, ROOT
-from e2e.harness.ports import free_port
 from e2e.harness.processes import Program
 from e2e.harness.streaming import stream
 from e2e.harness.suite import Suite
 from e2e.harness.waiting import Failure
+from tests.ports import free_port
 
 _BINARIES = str(ROOT / "e2e/cluster/binaries")
 _MAX_BUILD_SECONDS = 3600

@@ -21,11 +21,11 @@ from e2e.harness.cluster import MARK, MONITORING
 from e2e.harness.commands import find_program
 from e2e.harness.identities import Identities
 from e2e.harness.monitoring import Monitoring
-from e2e.harness.ports import free_port
 from e2e.harness.processes import Program
 from e2e.harness.streaming import stream
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from tests.ports import free_port
 
 _ACCOUNT = "e2e-monitoring"
 _BUILD_SECONDS = 20 * 60

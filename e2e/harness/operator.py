@@ -14,10 +14,10 @@ import aiohttp
 
 from e2e.harness.identities import Identities
 from e2e.harness.install import Installation
-from e2e.harness.ports import free_port
 from e2e.harness.processes import Program
 from e2e.harness.waiting import NotYet, Teller, wait_for
 from incident_commander.api.names import OPERATOR_NAMESPACE, ROLES
+from tests.ports import free_port
 
 PROGRAMS = Path(sys.executable).parent
 _READY_SECONDS = 90

@@ -16,11 +16,11 @@ from e2e.harness.commands import run
 from e2e.harness.identities import Identities
 from e2e.harness.manifests import OUT
 from e2e.harness.operator import PROGRAMS, Processes
-from e2e.harness.ports import free_port
 from e2e.harness.processes import Program
 from e2e.harness.stage import Stage
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.settings import PREFIX
+from tests.ports import free_port
 
 
 @contextlib.asynccontextmanager

@@ -17,11 +17,11 @@ from e2e.harness.commands import run
 from e2e.harness.install import wait_until_established
 from e2e.harness.manifests import ROOT, read
 from e2e.harness.monitoring import Monitoring, of_local_cluster
-from e2e.harness.ports import free_port
 from e2e.harness.processes import Program
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
 from e2e.reference import builds
 from e2e.reference.cases import HERE, Case
+from tests.ports import free_port
 
 CHART_RULES = ROOT / "charts" / "incident-commander" / "rules" / "workloads.yaml"
 _FAST_FOR = "1m"

@@ -12,7 +12,7 @@ import aiohttp
 from aiohttp import web
 
 from e2e.harness.api import Json
-from e2e.harness.ports import free_port
+from tests.ports import free_port
 
 
 class Relay:

@@ -24,7 +24,6 @@ from e2e.harness.manifests import ROOT, read
 from e2e.harness.monitoring import Monitoring
 from e2e.harness.operator import Processes, operator
 from e2e.harness.people import grant_reporter
-from e2e.harness.ports import free_port
 from e2e.harness.registry import EmptyRegistry
 from e2e.harness.suite import build_namespace, delete_leftovers
 from e2e.harness.waiting import Failure, Teller, meanwhile
@@ -32,6 +31,7 @@ from e2e.reference import builds, monitoring, volumes
 from e2e.reference.cases import HERE, Case
 from e2e.reference.relay import Relay
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from tests.ports import free_port
 
 OUT = ROOT / "out" / "reference"
 

@@ -8,7 +8,6 @@ from contextlib import AsyncExitStack
 import httpx
 import pytest
 import yaml
-from aiohttp.test_utils import unused_port
 
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
@@ -24,6 +23,7 @@ from tests.chart.test_console import render
 from tests.chart.test_on_api_server import COMMAND
 from tests.controlplane import ControlPlane
 from tests.functional.installed import MERGE_PATCH, Installed, install
+from tests.ports import free_port
 from tests.unit.investigation.test_commands import models  # noqa: F401
 
 pytestmark = pytest.mark.apiserver
@@ -47,7 +47,7 @@ def cluster(control_plane_assets):
 
 
 async def start_investigator(stack, plane, models_file):
-    address = f"127.0.0.1:{unused_port()}"
+    address = f"127.0.0.1:{free_port()}"
     options = f"--kubeconfig={plane.kubeconfig_for(f'{OPERATOR_NAMESPACE}/investigator')}", f"--health-bind={address}"
     env = {**os.environ, f"{PREFIX}LANGUAGE_MODELS_FILE": str(models_file)}
     process = await asyncio.create_subprocess_exec(COMMAND, "investigator", *options, env=env)

@@ -8,7 +8,6 @@ import json
 import secrets
 import shutil
 import signal
-import socket
 import ssl
 import subprocess
 import tempfile
@@ -23,6 +22,7 @@ from tests.controlplane import commands, kubeconfig
 from tests.controlplane.assets import Assets
 from tests.controlplane.connections import Connections
 from tests.controlplane.pki import Authority, KeyPair, service_account_keys
+from tests.ports import free_port
 
 _READY_SECONDS = 60.0
 _POLL_SECONDS = 0.1
@@ -214,7 +214,7 @@ class ControlPlane:
         return self.folder / "audit" / "audit.log"
 
     def _prepare(self) -> None:
-        self._ports = commands.Ports(*_free_ports(4))
+        self._ports = commands.Ports(*(free_port() for _ in range(4)))
         keys = self.folder / "pki"
         self._authority = Authority(keys)
         self._tokens = service_account_keys(keys)
@@ -313,14 +313,6 @@ class ControlPlane:
                     return
             time.sleep(0.01)
         raise ControlPlaneError(f"the audit log does not move any more: {self._audit_log}")
-
-
-def _free_ports(count: int) -> list[int]:
-    with contextlib.ExitStack() as held:
-        sockets = [held.enter_context(socket.socket()) for _ in range(count)]
-        for each in sockets:
-            each.bind(("127.0.0.1", 0))
-        return [each.getsockname()[1] for each in sockets]
 
 
 def _http_ok(url: str) -> bool:

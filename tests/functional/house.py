@@ -10,9 +10,7 @@ import contextlib
 import http.client
 import json
 import os
-import random
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -34,6 +32,7 @@ from tests.controlplane.hollow_kubelet import HollowKubelet
 from tests.controlplane.server import ApiError, ControlPlane
 from tests.functional.forked import Forked
 from tests.functional.installed import install
+from tests.ports import free_port
 
 ROOT = Path(__file__).resolve().parents[2]
 COMMAND = Path(sys.executable).parent / "incident-commander"
@@ -56,7 +55,7 @@ class House:
         """By how much all but the gateway are nicer to others."""
         self.forked = forked
         """Whether processes begin without importing everything anew: see ``tests.functional.forked``."""
-        self.ports = dict(zip(COMPONENTS, _free_ports(), strict=False))
+        self.ports = {name: free_port() for name in COMPONENTS}
         self.settings: dict[str, str] = {}
         """More of the environment, for all that is started from then on."""
         self.processes: dict[str, subprocess.Popen[bytes] | Forked] = {}
@@ -302,11 +301,3 @@ def at_work(
             yield house
         finally:
             house.end()
-
-
-def _free_ports() -> Iterator[int]:
-    """Below those that the kernel gives to whoever asks for any, so that nobody takes one before its program does."""
-    for port in random.sample(range(20_000, 32_000), 1000):
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            yield port

@@ -12,8 +12,8 @@ from urllib.parse import urlsplit
 import pytest
 
 from e2e.harness.manifests import ROOT, read
-from e2e.harness.ports import free_port
 from tests import postgresql
+from tests.ports import free_port
 
 
 def load_container(name):

@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
-import socket
 import subprocess
 import tempfile
 import time
@@ -21,6 +20,7 @@ from pathlib import Path
 import pytest
 
 from tests import programs
+from tests.ports import free_port
 
 FOLDER = Path.home() / ".cache" / "incident-commander" / "llama.cpp"
 _SERVER = FOLDER / "bin" / "llama-server"
@@ -101,8 +101,7 @@ def serving(*, embeddings: bool = False) -> Iterator[str]:
 @contextlib.contextmanager
 def served(*, embeddings: bool) -> Iterator[str]:
     """The same of one that is there."""
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    port = free_port()
     model, more = (_EMBEDDING_MODEL, _EMBEDS) if embeddings else (_MODEL, _WRITES)
     options = f"--host 127.0.0.1 --port {port} --threads 2 --no-webui {more}".split()
     with tempfile.TemporaryFile() as log:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import socket
 import subprocess
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
@@ -17,6 +16,7 @@ import pytest
 
 from tests import programs
 from tests.controlplane import debian
+from tests.ports import free_port
 
 
 def find(progress: Callable[[str], None] = print) -> str | None:
@@ -55,8 +55,7 @@ def run_prometheus(folder: Path, samples: Iterable[str], rules: Iterable[object]
     (folder / "rules.yml").write_text(json.dumps({"groups": [{"name": "test", "interval": "1s", "rules": [*rules]}]}))
     (folder / "prometheus.yml").write_text("rule_files: [rules.yml]")
     subprocess.run([tool, "tsdb", "create-blocks-from", "openmetrics", "samples", "data"], cwd=folder, check=True)
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        address = f"127.0.0.1:{probe.getsockname()[1]}"
+    address = f"127.0.0.1:{free_port()}"
     binary = os.environ.get("PROMETHEUS") or tool.with_name("prometheus")
     options = ["--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"]
     with subprocess.Popen([binary, *options], cwd=folder, stderr=subprocess.PIPE) as server:

@@ -15,6 +15,7 @@ from incident_commander.api import kinds
 from tests.conda import install_packages
 from tests.controlplane import ControlPlane
 from tests.functional.installed import wait
+from tests.ports import free_port
 from tests.rendering import install_tools
 
 API = "/apis/argoproj.io/v1alpha1/namespaces/argocd"
@@ -33,8 +34,7 @@ def run_argocd(plane: ControlPlane, folder: Path) -> Iterator[None]:
 def run_servers(kubeconfig: Path, folder: Path, resync_seconds: int = 15) -> Iterator[None]:
     """Run Argo CD's processes. The controller's metrics port listens on every interface."""
     binaries = install_packages("argocd-cli==3.4.3", "redis-server") / "bin"
-    with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
-        redis_port, repo_port = first.getsockname()[1], second.getsockname()[1]
+    redis_port, repo_port = free_port(), free_port()
     env = {
         "PATH": f"{helm.program().parent}:{install_tools()}:{os.environ['PATH']}",
         "HOME": str(folder),

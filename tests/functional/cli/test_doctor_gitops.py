@@ -3,7 +3,6 @@
 import contextlib
 import json
 import os
-import socket
 import subprocess
 
 import httpx
@@ -17,6 +16,7 @@ from tests.controlplane import ApiError, ControlPlane
 from tests.functional.cli.test_doctor import COMMAND
 from tests.functional.installed import MERGE_PATCH, Installed, install, wait
 from tests.gitea import run_gitea
+from tests.ports import free_port
 
 APPLICATIONS = {
     "web": {"syncPolicy": {"automated": {}}},
@@ -109,8 +109,7 @@ def run_doctor(plane, output):
 def run_executor(plane, url, folder):
     """Run the executor for one round of checks, and return its metrics."""
     (folder / "forge").symlink_to(folder)
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        address = f"127.0.0.1:{probe.getsockname()[1]}"
+    address = f"127.0.0.1:{free_port()}"
     repository = {"url": url, "provider": "Gitea", "namespaces": ["shop"], "credentials": "forge"}
     settings = {
         "GITOPS_REPOSITORIES": json.dumps([repository]),

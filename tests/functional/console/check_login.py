@@ -24,6 +24,7 @@ from tests.controlplane.pki import Authority
 from tests.functional.console.accounts import bind_role, create_account, create_console_account, read_token
 from tests.functional.console.server import run_console, wait_for_readiness
 from tests.functional.installed import install
+from tests.ports import free_port
 from tests.unit.gateway.console.harness import SESSION, open_stream, receive
 from tests.unit.gateway.console.provider import ANN
 from tests.unit.gateway.rest.harness import fetch
@@ -87,8 +88,7 @@ def run_provider(authority: Authority, console_port: int, *, thin_tokens: bool =
 def site(control_plane_assets: Assets, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     authority = Authority(folder := tmp_path_factory.mktemp("oidc"))
     (secret := folder / "client-secret").write_text(CLIENT_SECRET)
-    with open_listener("127.0.0.1", 0) as probe:
-        port = probe.getsockname()[1]
+    port = free_port()
     with run_provider(authority, port) as trusted, run_provider(authority, port, thin_tokens=True) as untrusted:
         flags = [f"--oidc-issuer-url={trusted}", f"--oidc-ca-file={authority.certificate}", "--oidc-client-id=console"]
         flags += ["--oidc-username-claim=email", "--oidc-username-prefix=oidc:", "--oidc-groups-claim=groups"]

@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import json
 import shutil
-import socket
 import time
 from collections.abc import AsyncIterator, Callable
 from datetime import UTC, datetime, timedelta
@@ -21,6 +20,7 @@ from incident_commander.intake.fingerprint import compute_fingerprint
 from tests.controlplane import debian
 from tests.functional.gateway.gateways import Scene, gateways
 from tests.functional.installed import Installed
+from tests.ports import free_port
 
 pytestmark = pytest.mark.apiserver
 PROGRAM = "prometheus-alertmanager"
@@ -74,7 +74,7 @@ class Alertmanager:
 @contextlib.asynccontextmanager
 async def alertmanager(program: str, folder: Path, target: str, token: str) -> AsyncIterator[Alertmanager]:
     """One that sends to ``target``."""
-    port = _free_port()
+    port = free_port()
     webhook = {"url": f"{target}/api/v1/alerts", "send_resolved": True}
     webhook |= {"http_config": {"authorization": {"credentials": token}}}
     route = {"receiver": "gateway", "group_by": ["alertname"], "group_wait": "0s", "group_interval": "1s"}
@@ -106,12 +106,6 @@ async def eventually(check: Callable[[], Any], seconds: float = 60) -> Any:
             return answer
         assert time.monotonic() < deadline, f"not true within {seconds} s"
         await asyncio.sleep(0.2)
-
-
-def _free_port() -> int:
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        return int(free.getsockname()[1])
 
 
 async def test_an_alert_goes_through_from_firing_to_resolved(

@@ -3,7 +3,6 @@
 import asyncio
 import itertools
 import json
-import socket
 from contextlib import AsyncExitStack, suppress
 from datetime import UTC, datetime, timedelta
 
@@ -17,6 +16,7 @@ from incident_rehearsal.clock import VirtualClock
 from tests.functional.gateway.gateways import Scene
 from tests.functional.gateway.test_alertmanager import alertmanager_program, eventually  # noqa: F401
 from tests.functional.house import House
+from tests.ports import free_port
 from tests.unit.gateway.harness import Bench
 from tests.unit.gateway.test_polling import list_states
 
@@ -30,8 +30,7 @@ CONFIG = {
 
 class Replica:
     def __init__(self, program, folder, http):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.port = free.getsockname()[1]
+        self.port = free_port()
         self.url, self._http = f"http://127.0.0.1:{self.port}", http
         self._command = [program, f"--config.file={folder}/config", f"--storage.path={folder}/{self.port}"]
         self._command += ["--cluster.listen-address=", f"--web.listen-address=127.0.0.1:{self.port}"]

@@ -13,7 +13,6 @@ from pathlib import Path
 
 import httpx
 import pytest
-from aiohttp.test_utils import unused_port
 
 from incident_commander.adapters.logs.store import CONVENTIONS
 from incident_commander.doctor.log_store import check_known_pod
@@ -23,6 +22,7 @@ from incident_commander.ports.log_store import LogQuery
 from incident_commander.runtime.log_store import parse_log_store
 from tests.conda import install_packages
 from tests.functional.log_store.check_victorialogs import FILTERS, LINES, NOW
+from tests.ports import free_port
 from tests.unit.adapters.test_log_stores import RECORDS
 
 QUERY = LogQuery("shop", NOW - timedelta(hours=1), NOW)
@@ -31,7 +31,7 @@ KEYWORDS = {"dynamic_templates": [{"strings": {"match_mapping_type": "string", "
 
 @pytest.fixture(scope="module")
 def client():
-    port = os.environ.get("OPENSEARCH_PORT") or unused_port()
+    port = os.environ.get("OPENSEARCH_PORT") or free_port()
     settings = [f"http.port={port}", "transport.port=0", "network.host=127.0.0.1", "discovery.type=single-node"]
     settings.append("cluster.routing.allocation.disk.threshold_enabled=false")
     with tempfile.TemporaryDirectory(prefix="opensearch-") as folder:

@@ -8,13 +8,13 @@ from datetime import UTC, datetime, timedelta
 
 import httpx
 import pytest
-from aiohttp.test_utils import unused_port
 
 from incident_commander.adapters.logs.store import CONVENTIONS
 from incident_commander.doctor.log_store import check_known_pod
 from incident_commander.ports import LogRef
 from incident_commander.ports.log_store import LogQuery
 from incident_commander.runtime.log_store import parse_log_store
+from tests.ports import free_port
 
 NOW = datetime.now(UTC)
 LINES = [
@@ -36,7 +36,7 @@ FILTERS = [
 
 @pytest.fixture(scope="module")
 def url(tmp_path_factory):
-    address = f"127.0.0.1:{os.environ.get('VICTORIA_LOGS_PORT') or unused_port()}"
+    address = f"127.0.0.1:{os.environ.get('VICTORIA_LOGS_PORT') or free_port()}"
     flags = [f"-httpListenAddr={address}", f"-storageDataPath={tmp_path_factory.mktemp('logs')}"]
     with subprocess.Popen([os.environ["VICTORIA_LOGS"], *flags]) as server:
         try:

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 import pytest
 
 from e2e.harness.api import path_of
-from e2e.harness.ports import free_port
 from e2e.harness.scanner import render_detector_rbac
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
@@ -15,6 +14,7 @@ from incident_commander.settings import PREFIX
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House
 from tests.functional.operator.case import Case, remedied_once
+from tests.ports import free_port
 
 
 @pytest.fixture

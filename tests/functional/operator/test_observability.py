@@ -6,7 +6,6 @@ import contextlib
 import json
 import os
 import shutil
-import socket
 import subprocess
 import time
 import urllib.error
@@ -38,6 +37,7 @@ from incident_commander.history.records import NAMES
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House
 from tests.functional.operator.case import ENDED, Case
+from tests.ports import free_port
 
 SCRAPE_SECONDS = 2
 NOT_HERE = (FROM_CADVISOR, ABOUT_MESSAGES, FROM_GITOPS, FROM_MODELS, FROM_SCANNER, FROM_DETECTOR, FROM_SINKS)
@@ -70,8 +70,7 @@ def scraping(house: House, tmp_path_factory: pytest.TempPathFactory) -> Iterator
         ],
     }
     (folder / "prometheus.yml").write_text(yaml.safe_dump(config))
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
+    port = free_port()
     command = [
         program(),
         f"--config.file={folder / 'prometheus.yml'}",

@@ -3,7 +3,6 @@
 import asyncio
 import json
 import shutil
-import socket
 import subprocess
 from contextlib import ExitStack, suppress
 from datetime import UTC, datetime
@@ -20,6 +19,7 @@ from incident_commander.evidence._requests.discovery import discover_sources
 from incident_commander.evidence._requests.sources import RequestSignal
 from tests.conda import install_packages
 from tests.controlplane import debian
+from tests.ports import free_port
 from tests.unit.evidence.test_request_sources import deployment, service
 
 HAPROXY = """
@@ -66,8 +66,7 @@ def configure_traefik(folder, address, backend):
 
 
 def pick_address():
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return f"127.0.0.1:{probe.getsockname()[1]}"
+    return f"127.0.0.1:{free_port()}"
 
 
 @pytest.fixture

@@ -4,7 +4,6 @@ import hashlib
 import json
 import os
 import signal
-import socket
 import subprocess
 from collections.abc import Iterator
 from contextlib import ExitStack
@@ -21,6 +20,7 @@ from tests.controlplane import Assets
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import COMPONENTS, House, at_work
 from tests.functional.operator.case import Case, remedied_once
+from tests.ports import free_port
 
 SECRET = "hunter2-in-a-url"
 
@@ -48,8 +48,7 @@ class Installation:
 
 @pytest.fixture
 def installation(control_plane_assets: Assets, tmp_path: Path) -> Iterator[Installation]:
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        endpoint = f"127.0.0.1:{probe.getsockname()[1]}"
+    endpoint = f"127.0.0.1:{free_port()}"
     output, models = tmp_path / "spans.jsonl", tmp_path / "models.yaml"
     config = {
         "receivers": {"otlp": {"protocols": {"http": {"endpoint": endpoint}}}},

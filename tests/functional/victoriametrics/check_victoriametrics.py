@@ -21,6 +21,7 @@ from incident_commander.intake.payload import parse_notification
 from incident_commander.intake.target import find_alert_targets
 from incident_commander.ports import Query
 from tests.controlplane import debian
+from tests.ports import free_port
 from tests.unit.evidence.test_alert_links import check_links
 
 NOW = datetime.now(UTC).replace(microsecond=0)
@@ -31,7 +32,7 @@ LINKS = {
     "grafana": 'explore?left={"datasource":"vm","queries":[{"expr":{{.Expr|jsonEscape|queryEscape}},"refId":"A"}]}',
     "grafana-array": 'explore?orgId=1&left=["now-1h","now","vm",{"expr":{{.Expr|jsonEscape|queryEscape}} }]',
 }
-VMALERT = f"127.0.0.1:{test_utils.unused_port()}"
+VMALERT = f"127.0.0.1:{free_port()}"
 
 
 @contextmanager
@@ -51,7 +52,7 @@ def serve(program, address, *flags):
 def url(tmp_path_factory):
     """Serve a job with two scrape targets. The one that exports the alert's input is down from ``OUTAGE``."""
     flags = [f"-storageDataPath={tmp_path_factory.mktemp('metrics')}", f"-vmalert.proxyURL=http://{VMALERT}"]
-    with serve("victoria-metrics", f"127.0.0.1:{test_utils.unused_port()}", *flags) as base:
+    with serve("victoria-metrics", f"127.0.0.1:{free_port()}", *flags) as base:
         lines = []
         for at in (NOW + timedelta(seconds=offset) for offset in range(-1800, 1, 15)):
             samples = ['up{job="web",instance="b"} 1', f'up{{job="web",instance="a"}} {int(at < OUTAGE)}']

@@ -18,12 +18,7 @@ from incident_commander.gateway.health import HealthServer
 from incident_commander.log_level import LogLevel
 from incident_commander.runtime import log_setup
 from incident_commander.settings import Address
-
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as found:
-        port: int = found.getsockname()[1]
-        return port
+from tests.ports import free_port
 
 
 async def test_a_problem_is_a_503_that_names_it() -> None:
