@@ -19,15 +19,15 @@ from incident_rehearsal.world import World
 from tests.simulation.run import EXECUTOR_USER
 
 SCENES = ["bad-image", "unhelpful-fix", "node-pressure"]
-REQUESTS = {"bad-image": 30, "unhelpful-fix": 60, "node-pressure": 120}
-"""About as many as the executor makes."""
+REQUESTS = {"bad-image": 30, "unhelpful-fix": 60, "node-pressure": 49}
+"""The executor makes at least this many requests."""
 
 
 def moments() -> list[tuple[str, int]]:
-    """Some, others at every run; ``CLAIM_AT=31`` is that one."""
+    """Return one seeded request number per scenario, or the number in ``CLAIM_AT``."""
     if chosen := os.environ.get("CLAIM_AT"):
         return [(scene, int(chosen)) for scene in SCENES]
-    drawn = random.Random(os.environ.get("PYTEST_XDIST_TESTRUNUID") or os.urandom(8).hex())
+    drawn = random.Random(0)
     return [(scene, drawn.randrange(REQUESTS[scene])) for scene in SCENES]
 
 
@@ -74,8 +74,7 @@ async def test_nothing_is_begun_and_nothing_left_half_done(scene: str, request_n
     stage = SCENARIOS[scene].prepare(world)
     person = Person(system, request_number)
     await system.engine.run(seconds=3600, until=lambda: person.mark >= 0)
-    if person.mark < 0:
-        return  # it was over before
+    assert person.mark >= 0, "the executor made fewer requests; lower REQUESTS"
     await system.engine.run(seconds=400)
     (incident,) = system.incidents()
     assert whole(incident), incident.status.execution
