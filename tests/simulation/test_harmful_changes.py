@@ -136,6 +136,24 @@ async def test_edit_waits_for_approval(opt_in, data, reason):
     assert reason in status.plan.approval_reason
 
 
+@pytest.mark.parametrize(("delay", "evidence"), [(5, "its dependency"), (130, "healthy for a while")])
+async def test_contradicted_release_is_escalated_with_its_command_and_no_plan(delay, evidence):
+    def fail_api():
+        for pod, container in shop.world.kubelet.running():
+            if pod["metadata"]["name"].startswith("api"):
+                container.behaviour = replace(container.behaviour, error_ratio=0.4)
+
+    shop = Shop(monitoring=RequestMonitoring, revert_harmful_edits=True)
+    await shop.run(lambda _: (shop.web.roll_out(tag="2"), shop.world.clock.after(delay, fail_api)))
+    await shop.system.engine.run(seconds=60)
+    by_target = {incident.spec.target_ref.name: incident.status for incident in shop.system.incidents()}
+    assert all(status.plan is None or status.plan.only_asks for status in by_target.values())
+    assert Phase.ESCALATED in {status.phase for status in by_target.values()}
+    top, *others = by_target["web"].hypotheses
+    assert (top.cause, evidence in top.summary[:280]) == (Cause.UNKNOWN, True)
+    assert "if no other cause is found: kubectl rollout undo Deployment/web" in others[0].facts["remedy"]
+
+
 @pytest.mark.parametrize("kind", [kinds.INGRESS, kinds.HTTP_ROUTE], ids=lambda kind: kind.kind)
 async def test_opt_in_reverts_a_route(kind):
     shop = Shop(revert_harmful_edits=True)

@@ -45,7 +45,7 @@ def explain_doubtful_revert(plan: Plan, hypothesis: Hypothesis, situations: Mapp
     if plan.cause is not Cause.HARMFUL_CHANGE or plan.only_asks:
         return None
     if hypothesis.facts.get(MEASURED_HARM) != "true":
-        return "the change is the best suspect, but the measurements do not single it out"
+        return "the measurements cannot tell whether this change is at fault, so reverting it may not help"
     if inexact := hypothesis.facts.get("inexactRevert"):
         return f"the plan does not restore exactly the state before the change: {inexact}"
     covered = {str(plan.object), *(str(step.target) for step in plan.steps)}

@@ -53,12 +53,12 @@ class Shop:
     def wait(self, seconds):
         self.world.clock.advance(seconds)
 
-    def degrade(self, name, pods=None):
+    def degrade(self, name, pods=None, error_ratio=0.3):
         """Make running pods fail for a reason outside the cluster. Unless ``pods`` is given, new ones fail too."""
-        self.outside[name] = {} if pods else RELEASES["failing"]
+        self.outside[name] = {} if pods else {"error_ratio": error_ratio}
         running = [c for pod, c in self.world.kubelet.running() if pod["metadata"]["name"].startswith(name)]
         for container in running[:pods]:
-            container.behaviour = replace(container.behaviour, **RELEASES["failing"])
+            container.behaviour = replace(container.behaviour, error_ratio=error_ratio)
 
     async def gather(self, link=None):
         self.wait(self.monitoring.for_seconds + 120)
@@ -112,6 +112,16 @@ async def test_two_close_suspects_need_approval():
     assert (top.cause, authorises_revert([top])) == (Cause.HARMFUL_CHANGE, False)
 
 
+async def test_a_contradicted_release_does_not_hide_a_plausible_one():
+    shop = Shop()
+    shop.api.roll_out(tag="failing")
+    shop.wait(2)
+    shop.web.roll_out(tag="harmless")
+    shop.degrade("mail")
+    top, *_ = await shop.diagnose()
+    assert summarise(top) == (Cause.HARMFUL_CHANGE, "api", False)
+
+
 COINCIDENCES = {
     "earlier onset": (lambda shop: (shop.degrade("web"), shop.wait(40)), None, "began before"),
     "later onset": (None, lambda shop: (shop.wait(100), shop.degrade("web")), "healthy for a while"),
@@ -134,7 +144,28 @@ async def test_a_harmless_release_is_not_blamed(coincidence, is_proxy):
         event(shop)
     hypotheses = await shop.diagnose()
     assert not authorises_revert(hypotheses)
+    assert hypotheses[0].cause is not Cause.HARMFUL_CHANGE
     assert explanation in hypotheses[0].summary
+
+
+def grow_errors(shop):
+    for percent in (8, 10, 12, 16, 24, 40, 60):
+        shop.wait(100 if percent == 8 else 40)
+        shop.degrade("web", error_ratio=percent / 100)
+
+
+def overload_dependency(shop):
+    shop.outside["web"] = {"upstreams": ("api",) * 3}
+    shop.degrade("api")
+
+
+@pytest.mark.parametrize("harm", [grow_errors, overload_dependency])
+async def test_a_release_that_may_leak_or_overload_a_dependency_is_still_offered_for_approval(harm):
+    shop = Shop()
+    shop.web.roll_out(tag="harmless")
+    harm(shop)
+    top, *_ = await shop.diagnose()
+    assert (summarise(top), top.confidence >= 50) == ((Cause.HARMFUL_CHANGE, "web", False), True)
 
 
 @pytest.mark.parametrize("tag", ["slow", "unpublished"])

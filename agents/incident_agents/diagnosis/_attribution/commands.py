@@ -17,15 +17,16 @@ from incident_commander.planning._change_steps import Reversal
 from incident_commander.ports import Object
 
 
-def advise_revert(change: Change, reversals: Sequence[Reversal]) -> Remedy:
+def advise_revert(change: Change, reversals: Sequence[Reversal], *, measured: bool) -> Remedy:
     """Return advice with the most complete command that fits in a fact."""
     main, namespace = change.main_edit, change.main_edit.object.namespace or ""
     if change.kind is ChangeKind.RESTART:
         action = "The restart changed no setting; look for a moved image tag, a changed Secret or lost state"
         return Remedy(action, command=_format_kubectl("logs", main.object))
+    condition = "" if measured else " if no other cause is found"
     if main.helm_release and main.author == "helm" and change.is_current:
         command = shlex.join(("helm", "rollback", main.helm_release, "-n", namespace))
-        return Remedy("Roll back the Helm upgrade", command=command, target=str(main.object))
+        return Remedy(f"Roll back the Helm upgrade{condition}", command=command, target=str(main.object))
     edits = [_format_revert(edit) for edit in reversed(change.edits) if edit.revision is None]
     rollouts = [
         _format_kubectl("rollout undo", target, f"--to-revision={revision}")
@@ -35,10 +36,12 @@ def advise_revert(change: Change, reversals: Sequence[Reversal]) -> Remedy:
         if action is not ActionName.REVERT_CHANGE
     ]
     action = "Revert the change" if edits else "Roll back the release"
-    remedy = Remedy(action, command=" && ".join((*edits, *rollouts)), target=str(main.object))
+    remedy = Remedy(action + condition, command=" && ".join((*edits, *rollouts)), target=str(main.object))
     if all(edits) and len(remedy) <= MAX_FACT_LENGTH:
         return remedy
-    action = f"Restore {main.object.short_ref}{' and replace the pods' if rollouts else ''}. To see what changed"
+    action = (
+        f"Restore {main.object.short_ref}{' and replace the pods' if rollouts else ''}{condition}. To see what changed"
+    )
     return Remedy(action, command=shlex.join(("kubectl", "incident", "changes", "-n", namespace)), target=remedy.target)
 
 

@@ -38,7 +38,7 @@ def build_change_finding(
         "inexactRevert": next(_list_deviations(change, reversals), ""),
         **_find_migrations(case, finding, reversals),
         "changedBy": change.author,
-        "remedy": advise_revert(change, reversals),
+        "remedy": advise_revert(change, reversals, measured=measured),
     }
     return replace(
         finding,

@@ -9,8 +9,8 @@ from datetime import timedelta
 
 from incident_agents.diagnosis._attribution.caveats import has_recovered_since, iter_caveats, was_in_outage
 from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph
-from incident_agents.diagnosis._attribution.replicas import Replicas, iter_replicas
-from incident_agents.diagnosis._attribution.traffic import find_traffic_change, is_traffic_known
+from incident_agents.diagnosis._attribution.replicas import AFFECTED, Replicas, iter_replicas
+from incident_agents.diagnosis._attribution.traffic import find_traffic_change, has_usual_load, is_traffic_known
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
@@ -30,6 +30,7 @@ _MAX_DELAY_SECONDS = 600
 """A change that took effect longer than this before the onset is no suspect."""
 _PROPAGATION_SECONDS = 30
 """For a Service, route or replica count: DNS caches, proxies' reloads and open connections."""
+_WAS_HEALTHY = "the service was healthy for a while after that"
 
 
 class Standing(enum.IntEnum):
@@ -51,6 +52,8 @@ class Suspect:
     reason: str = ""
     rival: Finding | None = None
     """A finding that explains the outage without the change."""
+    counter_evidence: str = ""
+    """A measurement that points away from the change. It does not clear the change, which still rivals others."""
 
 
 def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> list[Suspect]:
@@ -61,7 +64,7 @@ def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> li
         c for c in changes if _is_on_path(case, outage, c) and c.effective and c.effective[-1].end.timestamp() >= since
     )
     suspects = [_apply_caveats(case, outage, _score(case, outage, change, findings)) for change in recent]
-    suspects.sort(key=lambda suspect: (suspect.standing, suspect.change.at), reverse=True)
+    suspects.sort(key=lambda suspect: (suspect.standing, not suspect.counter_evidence, suspect.change.at), reverse=True)
     close = [suspect for suspect in suspects if suspect.standing >= Standing.PLAUSIBLE]
     # Restarting a changed workload is no second suspect. Restarting a dependency is: it may have lost its state.
     edited = {ref for s in close if s.change.kind is not ChangeKind.RESTART for ref in s.change.workloads}
@@ -140,14 +143,37 @@ def _score(case: Case, outage: Outage, change: Change, findings: Sequence[Findin
         return Suspect(change, Standing.REFUTED, reason)
     rival = next((finding for finding in findings if _is_rival(case, outage, change, finding)), None)
     earliest, latest = outage.onset
-    earliest -= 0 if change.kind in (ChangeKind.RELEASE, ChangeKind.CONFIG) else _PROPAGATION_SECONDS
+    is_loaded_by_pods = change.kind in (ChangeKind.RELEASE, ChangeKind.CONFIG)
+    earliest -= 0 if is_loaded_by_pods else _PROPAGATION_SECONDS
     coincides = any(start.timestamp() <= latest and earliest <= end.timestamp() for start, end in change.effective)
+    against = next(_iter_counter_evidence(case, outage, change, coincides=coincides), "") if is_loaded_by_pods else ""
     if not coincides or any(replicas.began_healthy(new_pods) for replicas, new_pods in rollouts):
-        return Suspect(change, Standing.EARLIER, "the service was healthy for a while after that", rival)
+        return Suspect(change, Standing.EARLIER, _WAS_HEALTHY, rival, against)
     if rival is not None:
-        return Suspect(change, Standing.PLAUSIBLE, f"{rival.cause} would also explain it", rival)
+        return Suspect(change, Standing.PLAUSIBLE, f"{rival.cause} would also explain it", rival, against)
     doubt = next(_iter_doubts(case, outage, change), "")
-    return Suspect(change, Standing.PLAUSIBLE if doubt else Standing.MEASURED, doubt)
+    return Suspect(change, Standing.PLAUSIBLE if doubt else Standing.MEASURED, doubt, None, against)
+
+
+def _iter_counter_evidence(case: Case, outage: Outage, change: Change, *, coincides: bool) -> Iterator[str]:
+    if not coincides and outage.symptom.quantity.is_service_level and _is_abrupt(outage):
+        yield _WAS_HEALTHY
+    graph = build_request_graph(case)
+    dependants = change.workloads.union(*(transitive_callers(graph, ref) for ref in change.workloads))
+    dependencies = {callee for ref in change.workloads for callee in transitive_callees(graph, ref)} - dependants
+    for reading in outage.stepped:
+        if reading.subject in dependencies and reading.exporter not in change.workloads:
+            # A changed caller can overload its dependency, slow it with costlier requests, or be denied by it.
+            symptom = reading.symptom
+            if symptom.quantity is Quantity.ERROR_RATIO and not symptom.is_refusal and has_usual_load(symptom):
+                yield f"the errors come from its dependency {reading.subject}, whose load did not surge"
+
+
+def _is_abrupt(outage: Outage) -> bool:
+    """Return True if the series jumped to its level. A leak or a backlog from an earlier change builds up instead."""
+    step, symptom = outage.step, outage.symptom
+    early = (value for at, value in symptom.points if 0 <= at - step.first_bad_at <= symptom.window_seconds)
+    return max(map(step.scale, early), default=0) >= AFFECTED * step.scale(symptom.points[-1][1])
 
 
 def _iter_rollouts(case: Case, outage: Outage, change: Change) -> Iterator[tuple[Replicas, Sequence[Object]]]:

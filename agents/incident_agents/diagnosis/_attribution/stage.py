@@ -66,14 +66,21 @@ def add_symptom(case: Case, finding: Finding) -> Finding:
     traffic = find_traffic_change(outage)
     notes = [
         outage.describe(),
-        traffic,
+        traffic or _describe_counter_evidence(case, outage),
         describe_affected_pods(outage, outage.workload),
         describe_affected_group(outage),
     ]
-    refuted = (s for s in score_changes(case, outage, ())[:1] if s.standing is Standing.REFUTED and not traffic)
-    notes += (f"{_describe_change(suspect)}, but {suspect.reason}" for suspect in refuted)
     summary = "; ".join(filter(None, (*notes, finding.summary)))
     return replace(finding, summary=summary, evidence=(outage.cite(), *finding.evidence))
+
+
+def _describe_counter_evidence(case: Case, outage: Outage) -> str | None:
+    """State the evidence against the best suspect, without the diff, so that a shortened page still includes it."""
+    for suspect in score_changes(case, outage, ())[:1]:
+        if reason := suspect.reason if suspect.standing is Standing.REFUTED else suspect.counter_evidence:
+            edit = suspect.change.main_edit
+            return f"{edit.object.short_ref} was {edit.verb} at {edit.at:%H:%M}Z, but {reason}"
+    return None
 
 
 def _list_measured(case: Case, outage: Outage) -> list[str]:
@@ -167,10 +174,12 @@ def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequenc
         confidence = estimate(Basis.OBSERVED, "baseline", suspect.reason, timing=True)
     elif suspect.rival or (is_weak and confident):
         confidence = min(MAX_REMARK_CONFIDENCE, 100 - confident[0].confidence)
+    elif suspect.counter_evidence and not confident:
+        confidence = MAX_REMARK_CONFIDENCE
     else:
         confidence = estimate(Basis.CIRCUMSTANTIAL, "baseline", timing=not is_weak, alternatives=1)
     summary = f"{outage.describe()}, {'when' if is_measured else 'possibly because'} {_describe_change(suspect)}"
-    summary += "" if is_measured else f", but {suspect.reason}"
+    summary += "" if is_measured else f", but {suspect.counter_evidence or suspect.reason}"
     notes = [describe_affected_pods(outage, changed[0]), describe_affected_group(outage)]
     evidence = [outage.cite()]
     observed = (f for f in confident if not f.cause.record.inferred)

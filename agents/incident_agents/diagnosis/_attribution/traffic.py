@@ -30,6 +30,12 @@ def is_traffic_known(outage: Outage) -> bool:
     return any(_compare(s, s.traffic or (), outage.step)[1] is not None for s in list_traffic(outage)[:1])
 
 
+def has_usual_load(symptom: Symptom) -> bool:
+    """Return True if the series' request rate is known not to have surged at its step."""
+    before, after = _compare(symptom, symptom.traffic or (), symptom.step) if symptom.step else (None, None)
+    return bool(before and after and after < _MIN_SURGE_FACTOR * before)
+
+
 def find_traffic_change(outage: Outage) -> str | None:
     """Describe a change in the volume or mix of requests that can explain the step."""
     for symptom in list_traffic(outage)[:1]:
