@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from incident_agents.diagnosis._attribution.outages import build_request_graph
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, estimate
 from incident_agents.diagnosis.finding import Finding
@@ -13,7 +14,7 @@ from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.localise.span_signals import GAP
 from incident_agents.diagnosis.metrics._slow_workloads import find_observable
 from incident_agents.diagnosis.metrics.movements import list_metric_changes
-from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
+from incident_agents.diagnosis.topology.calls import transitive_callees
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import LOCALISER, CitationKind
 
@@ -73,7 +74,7 @@ def _is_unlinked_signature(case: Case, finding: Finding) -> bool:
     symptoms, linked = [quantity for quantity in measured if quantity.symptom], {origin.workload.ref}
     if all(quantity.is_inherited or quantity.symptom == "failing" for quantity in symptoms):
         # The origin may pass on the error of a callee, or of a consumer behind a queue that degraded with it.
-        graph = build_call_graph(case)
+        graph = build_request_graph(case)
         callees = transitive_callees(graph, origin.workload.ref)
         linked |= callees | {s.workload.ref for s in localise(case) if graph[s.workload.ref] & callees}
     return bool(symptoms) and linked.isdisjoint({str(finding.object), *finding.affected, *finding.depends_on})
@@ -94,7 +95,7 @@ def _is_contradicted(case: Case, finding: Finding) -> bool:
             return subject == origin.workload.ref and origin.confidence <= MAX_REMARK_CONFIDENCE
     if finding.cause is Cause.TRAFFIC_SURGE or subject not in case.by_ref:
         return origin.workload.ref not in finding.affected
-    is_callee = subject in build_call_graph(case)[origin.workload.ref]
+    is_callee = subject in build_request_graph(case)[origin.workload.ref]
     if main.is_inherited and is_callee and subject not in find_observable(list_metric_changes(case)):
         return False  # a callee without request metrics is only visible in its callers
     return origin.workload.ref != subject

@@ -9,6 +9,7 @@ import math
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass
 
+from incident_agents.diagnosis._attribution.outages import build_request_graph
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.localise._contribution import find_idle, measure_rates, weigh_contributions
@@ -19,7 +20,7 @@ from incident_agents.diagnosis.localise.span_signals import GAP, SELF_TIME, iter
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import list_metric_changes
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
-from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
+from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
 from incident_agents.diagnosis.topology.nodes import workloads_by_node
 from incident_agents.diagnosis.workload import Workload
 
@@ -67,7 +68,7 @@ def localise(case: Case) -> list[Suspect]:
     edges = {(s.caller, s.subject) for s in signals if s.caller and s.subject not in idle}
     by_workload = group_by(shifts, lambda shift: _attribute(shift, shifts, edges))
     entries = _find_entries(case)
-    related = entries.union(*(transitive_callees(build_call_graph(case), ref) for ref in entries))
+    related = entries.union(*(transitive_callees(build_request_graph(case), ref) for ref in entries))
     degraded = {ref for ref, group in by_workload.items() if any(s.signal.quantity.symptom for s in group)}
     stopped = {w.ref for w in case.workloads if not w.active_pods}
     down = {w.ref for w in case.workloads if not w.ready or case.list_unhealthy_pods(w)} - stopped
@@ -89,13 +90,13 @@ def localise(case: Case) -> list[Suspect]:
     suspects = []
     for score, ref, changes in ranked:
         significant = [s.signal.quantity for s in changes if s.surprise >= threshold and s.signal.quantity.weight >= 1]
-        callees = transitive_callees(build_call_graph(case), ref)
+        callees = transitive_callees(build_request_graph(case), ref)
         if stopped & callees:  # a Service without endpoints rejects connections immediately
             significant = [q for q in significant if not (q.is_inherited and q.symptom == "failing")]
         if ref in starved or down & callees:
             significant = [quantity for quantity in significant if not quantity.is_inherited]
         is_significant = bool(significant) and ref in degraded & related
-        min_score = 1 if degraded & transitive_callers(build_call_graph(case), ref) else _MIN_LONE_SCORE
+        min_score = 1 if degraded & transitive_callers(build_request_graph(case), ref) else _MIN_LONE_SCORE
         confidence = estimate(
             Basis.OBSERVED if any(not quantity.is_inherited for quantity in significant) else Basis.INTERPRETED,
             *list({quantity.source for quantity in significant})[1:],
@@ -143,7 +144,7 @@ def _weigh(shift: Shift, threshold: float) -> float:
 
 def _find_entries(case: Case) -> set[str]:
     """Return the target's workloads, else the alerting ones, or all if it is unknown what those call."""
-    graph = build_call_graph(case)
+    graph = build_request_graph(case)
     if case.target_refs:
         return graph.keys() & (case.target_refs | case.near_refs)
     alerting = graph.keys() & _find_alerting(case)
@@ -181,7 +182,7 @@ def _is_explained(
     if quantity.source == "resources":
         return any(s.signal.quantity is TRAFFIC and s.factor >= shift.factor / 2 for s in own)
     if quantity is SELF_TIME:  # it includes the calls that are not traced
-        untraced = (s for c in build_call_graph(case)[ref] if (ref, c) not in edges for s in by_workload.get(c, ()))
+        untraced = (s for c in build_request_graph(case)[ref] if (ref, c) not in edges for s in by_workload.get(c, ()))
         needed = (shift.after - shift.before) / 2
         return any(s.signal.quantity in (GAP, SELF_TIME) and s.after - s.before >= needed for s in untraced)
     if not quantity.is_inherited:
@@ -189,7 +190,9 @@ def _is_explained(
     others = (s.signal for other, group in by_workload.items() if other != ref for s in group)
     if quantity is LATENCY and any(signal.quantity is GAP and signal.subject == ref for signal in others):
         return True
-    downstream = (s for callee in transitive_callees(build_call_graph(case), ref) for s in by_workload.get(callee, ()))
+    downstream = (
+        s for callee in transitive_callees(build_request_graph(case), ref) for s in by_workload.get(callee, ())
+    )
     if quantity.symptom == "slow":
         needed = _MIN_EXPLAINED_RATIO * (shift.after - shift.before)
         return any(s.signal.quantity.symptom == "slow" and s.after - s.before >= needed for s in downstream)
