@@ -29,7 +29,7 @@ from incident_agents.diagnosis.symptoms._chronic import (
     is_quiet,
 )
 from incident_agents.diagnosis.symptoms.answering import find_serving_workloads
-from incident_agents.diagnosis.symptoms.callees import find_suspect_dependencies
+from incident_agents.diagnosis.symptoms.callees import changed_callees, find_suspect_dependencies
 from incident_agents.diagnosis.symptoms.explained_alerts import all_explained
 from incident_agents.diagnosis.symptoms.failure_rate import find_failure_origin, find_failure_path
 from incident_agents.diagnosis.symptoms.freshness import is_kubelet_startup_warning
@@ -287,7 +287,16 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, weak: 
     unknown = filter_advice(add_possible_causes(case, unknown)) if unknown.facts else unknown
     if verdict is Verdict.HEALTHY or (failure is not None and failure.is_chronic):
         return build_hypothesis(unknown)  # a recent change in a metric does not locate an older failure
-    return build_hypothesis(add_symptom(case, add_location(case, unknown)))
+    return build_hypothesis(add_symptom(case, _add_failing_caller(case, add_location(case, unknown))))
+
+
+def _add_failing_caller(case: Case, unknown: Finding) -> Finding:
+    """Name a direct caller that has failed since a change, so that the coordinator can link the two Incidents."""
+    callee = unknown.object
+    for caller, _, _ in changed_callees(case):
+        if callee and caller.namespace == callee.namespace and str(callee) in build_call_graph(case)[caller.ref]:
+            return replace(unknown, facts={**unknown.facts, "dependent": caller.short_ref})
+    return unknown
 
 
 def _is_negative_condition(condition: Object) -> bool:

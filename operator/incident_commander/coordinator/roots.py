@@ -87,13 +87,14 @@ def _match_diagnoses(
     member, (cause, subject) = build_member(incident), _get_diagnosis(incident, topology)
     if member is None:
         return
-    weaker = incident.status.hypotheses if cause is Cause.UNKNOWN else ()
-    leads = [str(h.object) for h in weaker if h.object and h.confidence > _MIN_LEAD_CONFIDENCE]
+    leads = [ref for _, ref in _list_leads(incident)] if cause is Cause.UNKNOWN else []
     for other in sorted(others, key=lambda other: (str(other.spec.target_ref) != subject, other.key)):
         root, (other_cause, other_subject) = build_member(other), _get_diagnosis(other, topology)
         if root is None or root.target == member.target:
             continue
-        suspects = [subject, *(leads if abs(root.started_at - member.started_at) <= _MAX_LEAD_GAP else ())]
+        suspects = [subject]
+        if abs(root.started_at - member.started_at) <= _MAX_LEAD_GAP:
+            suspects += [*leads, root.target] if _is_caller_with_same_lead(incident, other) else leads
         related = (root.target, other_subject, _resolve_backend(root.target, topology))
         if not (shared := next((ref for ref in suspects if ref in related), "")):
             continue
@@ -131,7 +132,7 @@ def _match_urgent_callers(
             continue
         if other.status.cascade is not None:
             is_held = other.status.phase is Phase.PENDING and other.status.cascade.incident == incident.key
-            pages_next = is_held and diagnosis == (cause, subject)
+            pages_next = is_held and (diagnosis == (cause, subject) or _is_caller_with_same_lead(incident, other))
         else:
             pages_next = other.status.phase in (Phase.PENDING, Phase.DIAGNOSING) and diagnosis[1] in callers
         if pages_next:
@@ -152,6 +153,21 @@ def _match_topology(
     is_bad_change = fix is not None and is_revert(fix) and {called, effect.root.target} <= topology.serving
     if called is None or not (is_local or is_bad_change):
         yield effect
+
+
+def _list_leads(incident: Incident) -> list[tuple[Cause, str]]:
+    hypotheses = incident.status.hypotheses
+    return [(h.cause, str(h.object)) for h in hypotheses if h.object and h.confidence > _MIN_LEAD_CONFIDENCE]
+
+
+def _is_caller_with_same_lead(incident: Incident, other: Incident) -> bool:
+    """Return True if an unexplained Incident's failing caller is the other's target, and both suspect one cause.
+
+    A common suspect is not enough: unrelated workloads suspect any change that coincides with their failure.
+    """
+    callers = [h.facts.get("dependent") for h in incident.status.hypotheses[:1] if h.cause is Cause.UNKNOWN]
+    is_caller = other.spec.target_ref is not None and other.spec.target_ref.short_ref in callers
+    return is_caller and not set(_list_leads(incident)).isdisjoint(_list_leads(other))
 
 
 def _get_diagnosis(incident: Incident, topology: NamespaceTopology) -> tuple[Cause, str]:
