@@ -225,3 +225,32 @@ def test_a_paste_is_summarised_by_its_main_failure(paste, expected, unexpected):
     summary = diagnosed(f"{paste}\n").hypotheses[0].summary
     assert expected in summary
     assert unexpected not in summary
+
+
+@pytest.mark.parametrize("has_metrics", [True, False])
+def test_a_worker_with_output_is_healthy_despite_a_chronic_error(has_metrics):
+    lines = {"INFO stored 3 rows": range(40, 3600, 37), "ERROR ledger was turned down": range(2, 3600, 5)}
+    diagnosis = examine(lines, has_metrics=has_metrics)
+    assert bool(diagnosis.healthy) is has_metrics
+    assert ("chronic error at its usual rate (ledger" in diagnosis.hypotheses[0].summary) is has_metrics
+
+
+def test_output_does_not_excuse_a_new_error():
+    lines = {"INFO stored 3 rows": range(40, 3600, 37), "ERROR ledger was turned down": range(2, 600, 5)}
+    assert not examine(lines).healthy
+
+
+@pytest.mark.parametrize(("live", "deleted", "is_healthy"), [(0.0, 0.6, True), (0.6, 0.0, False), (None, 0.0, False)])
+def test_only_existing_pods_show_whether_requests_succeed(live, deleted, is_healthy):
+    app = shop()
+    pod = app.pods["orders"]
+    name, namespace = pod["metadata"]["name"], pod["metadata"]["namespace"]
+    lines = (f"{ago(seconds=age)} ERROR ledger was turned down" for age in range(3600, 0, -5))
+    app.logs.append(log(pod, *lines, container=pod["spec"]["containers"][0]["name"]))
+    ratios = [
+        Series({"namespace": namespace, "pod": source}, tuple((NOW.timestamp() + n, ratio) for n in range(-600, 1, 30)))
+        for source, ratio in ((name, live), (f"{name.rpartition('-')[0]}-zzzzz", deleted))
+        if ratio is not None
+    ]
+    diagnosis = diagnose(replace(app.evidence(), series={"request_error_ratio": ratios}), None, NOW)
+    assert bool(diagnosis.healthy) is is_healthy

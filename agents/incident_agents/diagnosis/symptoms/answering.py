@@ -6,6 +6,7 @@ from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.movements import find_error_ratios
+from incident_commander.api import kinds
 
 _HEALTHY_PERIOD, _WINDOWED_HEALTHY_PERIOD = timedelta(minutes=5), timedelta(minutes=2)
 """The required error-free period. It is shorter for windowed ratios, which already cover earlier minutes."""
@@ -22,6 +23,9 @@ def find_serving_workloads(case: Case) -> frozenset[str]:
     healthy: set[str] = set()
     unhealthy: set[str] = set()
     for series in find_error_ratios(case):
+        pod, workload = series.labels.get("pod"), case.by_ref.get(series.subject)
+        if pod and workload and case.find(kinds.POD, workload.namespace, pod) is None:
+            continue
         since = (
             case.now - (_WINDOWED_HEALTHY_PERIOD if series.name == _WINDOWED_QUERY else _HEALTHY_PERIOD)
         ).timestamp()
