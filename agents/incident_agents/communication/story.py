@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from incident_agents.agent import Case
 from incident_agents.wording import format_duration
 from incident_commander.api._forwarding import list_own_alerts
+from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode, RemediationPolicy
@@ -54,15 +55,22 @@ def _describe_status(plan: Plan, policy: RemediationPolicy | None, denial: Guard
         return f"Recommended: {steps}"
     if denial is not None:
         return f"Blocked ({denial.reason}): {steps}\nReason: {denial.message}"
-    return f"{'Waiting for approval' if needs_approval(get_mode(policy), plan) else 'About to be applied'}: {steps}"
+    if needs_approval(get_mode(policy), plan):
+        return f"Waiting for approval: {steps}"
+    return f"About to {'open a pull request' if plan.delivery is Delivery.PULL_REQUEST else 'be applied'}: {steps}"
 
 
 def _describe_next_step(plan: Plan, policy: RemediationPolicy | None) -> str:
     window = format_duration(plan.verification.window_seconds)
     if get_mode(policy) is Mode.OBSERVE:
         return "Next: no automatic change is made; apply the fix manually."
-    verification = f"verified for {window} and rolled back if it does not help"
+    is_request = plan.delivery is Delivery.PULL_REQUEST
+    can_undo = not is_request and any(step.undo.possible for step in plan.steps)
+    verification = f"verified for {window}{' and rolled back if it does not help' if can_undo else ''}"
     if needs_approval(get_mode(policy), plan) and policy is not None:
         limit = format_duration(policy.spec.approval.expires_after_seconds)
-        return f"Next: the plan expires unless it is approved within {limit}. Once applied, it is {verification}."
+        done = "merged" if is_request else "applied"
+        return f"Next: the plan expires unless it is approved within {limit}. Once {done}, it is {verification}."
+    if is_request:
+        return f"Next: the pull request opens as soon as a quorum agrees. Once merged, it is {verification}."
     return f"Next: the plan is applied as soon as a quorum agrees, then {verification}."

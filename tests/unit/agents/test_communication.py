@@ -11,9 +11,10 @@ from incident_agents.agent import Ballot
 from incident_agents.communication.agent import CommunicationAgent
 from incident_agents.communication.story import build_account, list_audience
 from incident_agents.communication.vote import vote
+from incident_commander.api.gitops import Delivery
 from incident_commander.api.kinds import DEPLOYMENT, REMEDIATION_POLICY
 from incident_commander.api.meta import ObjectMeta
-from incident_commander.api.plan import ActionName, Plan, Verb
+from incident_commander.api.plan import ActionName, Plan, Undo, Verb
 from incident_commander.api.policy import Mode, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.role import Role
@@ -73,6 +74,20 @@ class TestStory:
         assert self.tell().story.startswith("About to be applied: scale web from 2 to 3")
         assert self.tell(Mode.APPROVE).story.startswith("Waiting for approval: scale web from 2 to 3")
         assert self.tell(Mode.OBSERVE).story.startswith("Recommended: scale web from 2 to 3")
+
+    def test_pull_request_promises_no_patch_or_rollback(self) -> None:
+        plan = a_plan().model_copy(update={"delivery": Delivery.PULL_REQUEST})
+        story = build_account(a_case(an_incident()), plan, policy(Mode.AUTO), None, {}).story
+        assert story.startswith("About to open a pull request")
+        assert "applied" not in story
+        assert "rolled back" not in story
+
+    @pytest.mark.parametrize("possible", [True, False])
+    def test_rollback_is_promised_only_with_an_undo(self, possible) -> None:
+        steps = [step.model_copy(update={"undo": Undo(possible=possible)}) for step in a_plan().steps]
+        plan = a_plan().model_copy(update={"steps": steps})
+        story = build_account(a_case(an_incident()), plan, policy(Mode.AUTO), None, {}).story
+        assert ("rolled back" in story) is possible
 
     def test_says_what_is_in_the_way(self) -> None:
         told = self.tell(found=FROZEN)

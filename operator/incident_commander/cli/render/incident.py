@@ -267,7 +267,7 @@ def _build_detail_rows(incident: Incident) -> Iterator[Row]:
         yield "Votes", votes.summary + ("" if is_current else "; cast on an earlier plan")
     for index, plan in enumerate(list_rejected_plans(incident)):
         yield "" if index else "Not proposed", f"{plan.runbook}: {plan.reason} ({plan.message})"
-    if status.story and not status.phase.terminal:
+    if status.story and status.phase.before_acting:
         yield "Summary", status.story.split("\n", 1)[0]
 
 
