@@ -1,5 +1,6 @@
 """One contract for a real Gitea, fakes of GitHub and GitLab, and the simulator's forge."""
 
+import asyncio
 import inspect
 import subprocess
 from contextlib import AsyncExitStack
@@ -116,6 +117,28 @@ async def test_contract(connect, provider):
     amended = await resolve(team.push({"c": "reviewed"}, "Amend", branch="fix/c"))
     await delete_branch(forge, "fix/c", 3)
     assert await forge.get_head("fix/c") == amended
+
+
+async def test_gitea_recovers_from_an_interrupted_commit(connect, tmp_path):
+    """A dropped connection kills Gitea's push after the ref is written, and before its hook records the branch."""
+    forge, team = await connect("Gitea")
+    await team.push({PATH: "v: 2\r\n", "apps/0": "0"}, "Add")
+    await forge.create_branch("fix/a-complete", "main", "Fix", EDITS)
+    await forge.create_branch("other", "main", "Other", [*EDITS, FileEdit("extra", None, b"x")])
+    git = ["git", "-C", tmp_path / "data/gitea-repositories/acme/deploy.git"]
+    for branch, start in (("fix/a", "fix/a-complete"), ("fix/b", "other")):
+        await asyncio.to_thread(subprocess.check_call, [*git, "branch", branch, start])
+    change = RepositoryChange("", "main", EDITS)
+
+    with pytest.raises(ForgeRefused) as refused:
+        await submit(forge, change, "fix/b", "Fix", "Body")
+    assert refused.value.reason == "BranchTaken"
+    assert await team.call("GET", "git/refs/heads/fix/b")
+
+    request = await submit(forge, change, "fix/a", "Retry", "Body")
+    assert await forge.get_head("fix/a")
+    await team.merge(request.number)
+    assert await team.read("new") == "new"
 
 
 @pytest.mark.parametrize("provider", ["GitHub", "GitLab"])

@@ -127,8 +127,7 @@ class RestForge(ABC):
                 # An earlier request whose response was lost may have finished in the meantime.
                 if (head := await self.get_head(branch)) is None:
                     raise
-        if not await self._has_content(head, {edit.path: edit.after for edit in edits}, exclusively=base):
-            raise ForgeRefused("BranchTaken", f"branch {branch} of {self._name} exists with other content; delete it")
+        await self._require_only_edits(branch, head, base, edits)
 
     async def open_request(self, branch: str, base: str, title: str, body: str) -> PullRequest:
         """Open a request unless one exists. The APIs reject only a duplicate of a request that is still open."""
@@ -193,6 +192,10 @@ class RestForge(ABC):
 
     @abstractmethod
     async def _commit(self, branch: str, base: str, start: str, message: str, edits: Sequence[FileEdit]) -> None: ...
+
+    async def _require_only_edits(self, branch: str, head: str, base: str, edits: Sequence[FileEdit]) -> None:
+        if not await self._has_content(head, {edit.path: edit.after for edit in edits}, exclusively=base):
+            raise ForgeRefused("BranchTaken", f"branch {branch} of {self._name} exists with other content; delete it")
 
     async def _close(self, number: int, comment: str) -> None:
         await self._call("PATCH", f"pulls/{number}", {"state": "closed"})

@@ -53,6 +53,7 @@ class Gitea(RestForge):
         return fields.integer(comparison, "total_commits") == 0
 
     async def _commit(self, branch: str, base: str, start: str, message: str, edits: Sequence[FileEdit]) -> None:
+        await self._delete_interrupted_branch(branch, base, edits)
         files = [
             {
                 "operation": name_operation(edit),
@@ -63,3 +64,13 @@ class Gitea(RestForge):
             for edit in edits
         ]
         await self._call("POST", "contents", {"branch": base, "new_branch": branch, "message": message, "files": files})
+
+    async def _delete_interrupted_branch(self, branch: str, base: str, edits: Sequence[FileEdit]) -> None:
+        """Delete the ref that an interrupted commit of these edits left behind.
+
+        Gitea kills its push when the client disconnects. The branch API then returns 404, but the ref blocks a retry.
+        """
+        for ref in fields.items(await self._get_optional(f"git/refs/heads/{quote(branch)}")):  # matches by prefix
+            if ref.get("ref") == f"refs/heads/{branch}":
+                await self._require_only_edits(branch, fields.text(ref, "object", "sha"), base, edits)
+                await self._delete(branch)
