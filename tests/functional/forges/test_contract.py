@@ -141,6 +141,21 @@ async def test_gitea_recovers_from_an_interrupted_commit(connect, tmp_path):
     assert await team.read("new") == "new"
 
 
+async def test_gitea_keeps_a_branch_that_the_previous_executor_finishes_first(connect, monkeypatch):
+    """Deleting the branch would close its pull request, which looks like a reviewer's rejection."""
+    forge, team = await connect("Gitea")
+    await team.push({PATH: "v: 2\r\n", "apps/0": "0"}, "Add")
+    change, earlier = RepositoryChange("", "main", EDITS), []
+
+    async def finish_earlier_attempt(revision):
+        monkeypatch.undo()
+        earlier.extend([await submit(forge, change, "fix/a", "First", "Body"), await forge.get_head("fix/a")])
+        return await forge.list_files(revision)
+
+    monkeypatch.setattr(forge, "list_files", finish_earlier_attempt)
+    assert [await submit(forge, change, "fix/a", "Second", "Body"), await forge.get_head("fix/a")] == earlier
+
+
 @pytest.mark.parametrize("provider", ["GitHub", "GitLab"])
 async def test_a_checkout_takes_few_requests_and_includes_files_that_the_archive_omits(connect, provider):
     forge, fake = await connect(provider)

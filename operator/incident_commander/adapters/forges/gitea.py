@@ -53,7 +53,8 @@ class Gitea(RestForge):
         return fields.integer(comparison, "total_commits") == 0
 
     async def _commit(self, branch: str, base: str, start: str, message: str, edits: Sequence[FileEdit]) -> None:
-        await self._delete_interrupted_branch(branch, base, edits)
+        if await self._recover_earlier_commit(branch, base, edits):
+            return
         files = [
             {
                 "operation": name_operation(edit),
@@ -65,12 +66,15 @@ class Gitea(RestForge):
         ]
         await self._call("POST", "contents", {"branch": base, "new_branch": branch, "message": message, "files": files})
 
-    async def _delete_interrupted_branch(self, branch: str, base: str, edits: Sequence[FileEdit]) -> None:
-        """Delete the ref that an interrupted commit of these edits left behind.
+    async def _recover_earlier_commit(self, branch: str, base: str, edits: Sequence[FileEdit]) -> bool:
+        """Return True if an earlier commit of these edits has finished. Delete the ref of an interrupted one.
 
         Gitea kills its push when the client disconnects. The branch API then returns 404, but the ref blocks a retry.
         """
         for ref in fields.items(await self._get_optional(f"git/refs/heads/{quote(branch)}")):  # matches by prefix
             if ref.get("ref") == f"refs/heads/{branch}":
                 await self._require_only_edits(branch, fields.text(ref, "object", "sha"), base, edits)
+                if await self.get_head(branch):
+                    return True  # deleting the branch would close its pull request
                 await self._delete(branch)
+        return False
