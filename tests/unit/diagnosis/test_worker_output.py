@@ -34,6 +34,17 @@ def has_output(own, *dependencies):
         ("INFO stored 0 rows", False),
         ("INFO 0 rows stored", False),
         ('{"level":"info","stored":0}', False),
+        ("INFO imported rows=0", False),
+        ("INFO 0/50 rows imported", False),
+        ("INFO imported 0.0 rows/s", False),
+        ('{"level":"info","msg":"batch stored","rows":0}', False),
+        ("INFO job 7 stored=false", False),
+        ("INFO file 7 already imported", False),
+        ("INFO last row imported 5400s ago", False),
+        ("INFO stored 3 events in buffer", False),
+        ("INFO crash report uploaded", False),
+        ("INFO alert sent", False),
+        ("INFO stored 3 rows partition=0", True),
         ("INFO job 7 was not stored", False),
         ("INFO job 7 will be processed later", False),
         ("INFO job 7 published to the dead-letter queue", False),
@@ -63,6 +74,22 @@ def test_output_must_be_ongoing(ages):
 )
 def test_a_dependency_shows_the_writes_of_a_silent_worker(line, expected):
     assert has_output(CHRONIC, {line: AGES}) is expected
+
+
+@pytest.mark.parametrize(
+    ("error", "output"),
+    [
+        ("ERROR job {} timed out", STORED),
+        ("ERROR failed to publish", "INFO invoice 7 published"),
+        ("ERROR invoice template missing", "INFO invoice 7 published"),
+        ("ERROR flush failed, dropping batch", STORED),
+    ],
+)
+def test_work_that_mostly_fails_at_a_fixed_pace_is_no_background_timer(error, output):
+    ages = {output: AGES}
+    for age in CHRONIC[ERROR]:
+        ages.setdefault(error.format(age), []).append(age)
+    assert not has_unaffected_output(build_log(ages), error.format(2), "", (), NOW)
 
 
 def test_output_in_step_with_the_error_needs_an_idle_period():

@@ -18,6 +18,7 @@ from incident_commander.evidence.logs._errors import (
     reports_failure,
 )
 from incident_commander.evidence.logs._rates import mask_variables
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.transcript import IndexedLog
 
@@ -30,11 +31,15 @@ _OUTPUT = compile_lazily(
 )
 """A finished item, or a write in a database's slow query log."""
 _NO_OUTPUT = compile_lazily(
-    r"\b(?:no|not|nothing|be|being|dead|dlq)\b|(?<!\S)0 [a-z]|(?:ed|sent|wrote|written|count)\"?[ :=]+0(?![\w.])"
+    r"\b(?:no|not|nothing|be|being|dead|dlq|already|ago|buffer|alert|crash)\b|(?<!\S)0(?:/\d+)? [a-z]"
+    r"|(?:ed|sent|wrote|written|count|rows|records|items|messages|events)\"?[ :=]+(?:0(?:\.0+)?|false)(?![\w.])"
     r"|(?<![a-z])(?:retr[yi]|requeu|heartbeat|keep-?alive|health|ping|poll|lease|token|checkpoint|snapshot|offset"
     r"|metric|stats|telemetry|traces|logs)"
 )
-"""Negations, empty batches, and housekeeping that continues when all work fails."""
+"""Negations, empty batches, earlier or buffered work, and housekeeping that continues when all work fails."""
+_LOST_WORK = compile_lazily(r"(?i)\b(?:dropp|discard)(?:ed|ing)\b|\b(?:rows|records|items|messages|events) lost\b")
+_WORD = compile_lazily(r"\b([a-z]{3,}?)(?:e?[ds]|e|ing)?\b")
+_FILLERS = frozenset(("the", "for", "and", "was", "with", "from"))
 _WRITE_METHOD = compile_lazily(r"\b(?:POST|PUT|PATCH)\b")
 _IPV4 = compile_lazily(r"\b\d{1,3}(?:\.\d{1,3}){3}\b")
 
@@ -50,13 +55,14 @@ def has_unaffected_output(
     repeats = [n for group in groups if mask_variables(group.line) == key for n in group.indexes]
     failures = [n for group in groups if reports_failure(group.line) for n in group.indexes]
     ticks, errors = _list_times(log, repeats, now), _list_times(log, {*repeats, *failures}, now)
-    sources = [_list_times(log, (n for n in _list_tail(log) if _is_output(log.log.lines[n])), now)]
+    own = [n for n in _list_tail(log) if _is_output(log.log.lines[n])]
+    sources = [_list_times(log, own, now)]
     for other in dependency_logs:
         writes = (n for n in _list_tail(other) if _is_write_from(other.log.lines[n], address))
         sources.append(_list_times(other, writes, now))
     return bool(ticks) and any(
         len(outputs) >= _MIN_OUTPUTS_PER_ERROR * sum(at >= outputs[0] for at in errors)
-        or _is_independent_timer(ticks, outputs)
+        or (_is_independent_timer(ticks, outputs) and not _is_failed_work(log, repeats, own))
         for outputs in filter(_is_ongoing, sources)
     )
 
@@ -84,6 +90,17 @@ def _is_write_from(line: str, address: str) -> bool:
 
 def _is_ongoing(outputs: Sequence[float]) -> bool:
     return len(outputs) >= _MIN_OUTPUTS and all(-outputs[-n] <= n * _MAX_INTERVAL_SECONDS for n in (1, _MIN_OUTPUTS))
+
+
+def _is_failed_work(log: IndexedLog, errors: Sequence[int], outputs: Sequence[int]) -> bool:
+    """Return True if the errors name different items, report a loss, or share a word with the output.
+
+    Work also fails at a fixed interval, because of a timeout or a periodic flush.
+    """
+    error, *variants = {extract_message(log.log.lines[n]) for n in errors[-_MIN_OUTPUTS:]}
+    output = " ".join(extract_message(log.log.lines[n]) for n in outputs[-_MIN_OUTPUTS:])
+    shared = set(_WORD.findall(error.lower())) & set(_WORD.findall(output.lower()))
+    return bool(variants or _LOST_WORK.search(error) or shared - _FILLERS)
 
 
 def _is_independent_timer(ticks: Sequence[float], outputs: Sequence[float]) -> bool:
