@@ -13,6 +13,7 @@ from incident_commander.api.names import ANNOTATION_PAUSES
 from incident_commander.api.policy import Mode
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.doctor.pauses import list_paused
+from incident_commander.errors import ForgeUnavailable
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.executor.gitops.pauses import Pauses, Review
 from incident_commander.guards.attempt_record import list_rejections
@@ -367,6 +368,19 @@ def test_request_is_opened_when_the_forge_returns():
     assert "commit the fix, or wait" in shop.facts["Paused"]
     shop.git.forge.available = True
     shop.assert_converged()
+
+
+def test_a_commit_that_keeps_failing_is_reported_and_pages_when_the_pause_is_overdue():
+    shop = Shop("Mitigate")
+    shop.git.forge.create_branch = AsyncMock(side_effect=ForgeUnavailable("HTTP 500"))
+    shop.reach(Phase.RESOLVED)
+    assert ("HTTP 500" in shop.pager.notices[-1].wanted, shop.pager.open) == (True, {})
+    shop.world.clock.advance(4 * 3600)
+    shop.reach(Phase.AWAITING_MERGE, 600)
+    assert (shop.paused, len(shop.pager.open)) == (True, 1)
+    for text in (shop.pager.notices[-1].wanted, shop.incident.status.message):
+        assert "commit the fix" in text
+        assert "HTTP 500" in text
 
 
 @pytest.mark.parametrize(("delivery", "tool"), [("PullRequest", ARGO), ("Mitigate", ARGO), ("Mitigate", FLUX)])
