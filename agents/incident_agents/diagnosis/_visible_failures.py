@@ -11,7 +11,7 @@ from incident_agents.diagnosis._measured_failures import iter_degraded_requests,
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.lead import is_routine_database_message
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.symptoms._chronic import is_productive, is_working
+from incident_agents.diagnosis.symptoms._chronic import is_working
 from incident_agents.diagnosis.symptoms.log_errors import assess_lines, is_cleared, is_permanent, locate_quote
 from incident_agents.diagnosis.symptoms.present import Symptom
 from incident_agents.diagnosis.symptoms.probe_echoes import find_probe_noise
@@ -96,10 +96,7 @@ def _iter_failed_operations(case: Case) -> Iterator[Symptom]:
             for failed in iter_failed_operations(log, case.now):
                 is_chronic = any(group.line == failed.line for group in log.excluded)
                 is_minor = is_chronic or failed.count < _MIN_FAILURES_WHILE_SERVING
-                is_tolerated = not failed.is_identified and (
-                    (is_minor and is_working(case, workload))
-                    or (is_chronic and is_productive(case, workload, log, failed.line))
-                )
+                is_tolerated = is_minor and not failed.is_identified and is_working(case, workload)
                 if not (is_tolerated or _is_routine(case, log, failed.line)):
                     cited = citing.cite_log(log.log, failed.line)
                     problem = f"a chronic error {failed.count} times" if is_chronic else f"{failed.count} failures"

@@ -9,6 +9,7 @@ import pytest
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.evidence.logs._errors import parse_http_status
 from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NOW, ago, log
 from tests.unit.diagnosis.shop import shop
@@ -227,17 +228,28 @@ def test_a_paste_is_summarised_by_its_main_failure(paste, expected, unexpected):
     assert unexpected not in summary
 
 
-@pytest.mark.parametrize("has_metrics", [True, False])
-def test_a_worker_with_output_is_healthy_despite_a_chronic_error(has_metrics):
-    lines = {"INFO stored 3 rows": range(40, 3600, 37), "ERROR ledger was turned down": range(2, 3600, 5)}
-    diagnosis = examine(lines, has_metrics=has_metrics)
-    assert bool(diagnosis.healthy) is has_metrics
-    assert ("chronic error at its usual rate (ledger" in diagnosis.hypotheses[0].summary) is has_metrics
+@pytest.mark.parametrize(
+    ("output", "error"),
+    [
+        ("progress: 1200 imported in total", "ledger was turned down"),
+        ("rendered page 3", "write /data/out: no space left on device"),
+        ("generated report 3", "dial tcp db:5432: connection refused"),
+        ("order 7 stored", "order 8 could not be stored"),
+    ],
+)
+def test_occasional_output_does_not_clear_a_failing_worker(output, error):
+    assert not examine({f"INFO {output}": range(4, 3600, 37), f"ERROR {error}": range(2, 3600, 5)}).healthy
 
 
-def test_output_does_not_excuse_a_new_error():
-    lines = {"INFO stored 3 rows": range(40, 3600, 37), "ERROR ledger was turned down": range(2, 600, 5)}
-    assert not examine(lines).healthy
+@pytest.mark.parametrize(
+    ("line", "status"),
+    [
+        ('[error] 7#7: *214 upstream timed out, request: "GET /cart HTTP/1.1"', ""),
+        ("[Tue Mar  3 11:58:01 2026] 10.0.0.4:51234 [200]: POST /orders", "200"),
+    ],
+)
+def test_status_before_the_method_is_not_confused_with_a_connection_id(line, status):
+    assert parse_http_status(line) == status
 
 
 @pytest.mark.parametrize(("live", "deleted", "is_healthy"), [(0.0, 0.6, True), (0.6, 0.0, False), (None, 0.0, False)])

@@ -33,7 +33,6 @@ from incident_commander.evidence.logs import Level, match_failure
 from incident_commander.evidence.logs._attempts import MAX_ATTEMPT_TAIL, iter_failed_operations
 from incident_commander.evidence.logs._course import get_age, is_serving
 from incident_commander.evidence.logs._errors import get_severity, is_error, parse_http_status
-from incident_commander.evidence.logs._output import has_unaffected_output
 from incident_commander.evidence.logs._rates import MIN_RISE_FACTOR, MessageHistory, Trend, mask_variables
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
@@ -232,16 +231,6 @@ def is_working(case: Case, workload: Workload) -> bool:
     refs = {workload.ref, *transitive_callers(build_call_graph(case), workload.ref)}
     states = {state for ref in refs for state in _list_serving_states(case, case.by_ref[ref])}
     return False not in states and (True in states or not refs.isdisjoint(case.find_serving(case)))
-
-
-def is_productive(case: Case, workload: Workload, log: IndexedLog, error: str) -> bool:
-    """Return True if nothing outside the logs fails, and the log's pod produces output regardless of the error."""
-    pod = case.find(kinds.POD, log.log.namespace, log.log.pod)
-    if pod is None or _list_onsets(case) or is_serving(log) is False:
-        return False
-    address = "" if fields.mapping(pod, "spec").get("hostNetwork") else fields.text(pod, "status", "podIP")
-    callees = (case.by_ref[ref] for ref in build_call_graph(case)[workload.ref])
-    return has_unaffected_output(log, error, address, (other for w in callees for other in case.listen_to(w)), case.now)
 
 
 @cached_per_case
