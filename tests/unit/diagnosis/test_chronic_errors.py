@@ -246,6 +246,7 @@ def test_occasional_output_does_not_clear_a_failing_worker(output, error):
     [
         ('[error] 7#7: *214 upstream timed out, request: "GET /cart HTTP/1.1"', ""),
         ("[Tue Mar  3 11:58:01 2026] 10.0.0.4:51234 [200]: POST /orders", "200"),
+        ("app[503]: GET /orders", ""),
     ],
 )
 def test_status_before_the_method_is_not_confused_with_a_connection_id(line, status):
