@@ -3,8 +3,13 @@
 from __future__ import annotations
 
 import enum
+from typing import Annotated
+
+from pydantic import Field
 
 from incident_commander.api.meta import Model, ShortText, TargetRef
+
+MAX_MEASURED_CALLERS = 12
 
 
 class FixEffect(enum.StrEnum):
@@ -35,3 +40,60 @@ class WorkloadState(Model):
     def is_healthy(self) -> bool:
         """Whether the workload has pods and all of them serve."""
         return self.serving >= self.desired > 0 and not self.failure
+
+
+class RequestCounts(Model):
+    """The requests that one source of metrics counted in a period. Sources overlap, so their counts cannot be added."""
+
+    source: ShortText
+    """Name of the source."""
+    is_self_reported: bool = False
+    """True if the serving pods count the requests, so that those which reach no pod are missing."""
+    seconds: int
+    """Length of the period."""
+    requests: int
+    """Number of requests, without health checks and client errors."""
+    failures: int | None = None
+    """Number of failed requests. Absent if the source cannot show failures."""
+    latency_milliseconds: int | None = None
+    """Mean duration of a request. Absent if it was not measured."""
+
+    @property
+    def error_ratio(self) -> float:
+        """The fraction of requests that are known to have failed."""
+        return (self.failures or 0) / self.requests if self.requests else 0.0
+
+    @property
+    def rate(self) -> float:
+        """Requests per second."""
+        return self.requests / max(self.seconds, 1)
+
+    @property
+    def success_rate(self) -> float:
+        """Successful requests per second."""
+        return self.rate * (1 - self.error_ratio)
+
+
+class WorkloadService(Model):
+    """How one workload served in a period."""
+
+    name: ShortText
+    """The workload, as Kind/name."""
+    pods: WorkloadState | None = None
+    """Its pods at the end of the period, if they were observed then."""
+    requests: Annotated[list[RequestCounts], Field(max_length=4)] = []
+    """Its requests, for each source that has data."""
+
+
+class ServiceMeasure(Model):
+    """How a workload and its callers served in a period."""
+
+    target: WorkloadService
+    """The workload."""
+    callers: Annotated[list[WorkloadService], Field(max_length=MAX_MEASURED_CALLERS)] = []
+    """The workloads in its namespace that call it, or that depend on another object of the change."""
+
+    @property
+    def workloads(self) -> list[WorkloadService]:
+        """The workload, followed by its callers."""
+        return [self.target, *self.callers]

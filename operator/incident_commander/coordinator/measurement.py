@@ -18,6 +18,8 @@ from incident_commander.coordinator._symptom_check import observe_symptoms
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
 from incident_commander.evidence import queries
+from incident_commander.evidence._service.gather import read_state
+from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import build_polling_scope
 from incident_commander.evidence.config_state import has_started_since
@@ -38,8 +40,6 @@ from incident_commander.evidence.runway import read_runway
 from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
-from incident_commander.verification._effect import MEASURED_KINDS
-from incident_commander.verification._gather import read_state
 from incident_commander.verification._new_outage import has_lasting_outage
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders

@@ -15,12 +15,13 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import NotFound
+from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
 from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
 from incident_commander.planning.replacement._undo import describe_failed_state, predict_undo
 from incident_commander.ports import ChangeHistory, Cluster
-from incident_commander.verification._effect import MEASURED_KINDS, assess_effect, measure_state
+from incident_commander.verification._effect import assess_effect
 
 
 def find_workload(incident: Incident, plan: Plan) -> TargetRef | None:

@@ -16,6 +16,8 @@ from incident_commander.api.incident import Attempt, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.errors import Refusal
+from incident_commander.evidence._service.gather import read_state
+from incident_commander.evidence._service.pods import measure_state
 from incident_commander.executor import gather, record
 from incident_commander.executor._undo_check import find_workload
 from incident_commander.executor.check import Cleared, Reading, dry_run_step, evaluate_guards, read_step, verify_plan
@@ -30,8 +32,6 @@ from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.ports import ChangeHistory, Clock, Cluster
 from incident_commander.ports.freshness import require_fresh_reads
-from incident_commander.verification._effect import measure_state
-from incident_commander.verification._gather import read_state
 
 MAX_READ_AGE = timedelta(seconds=2)
 """Maximum age of a read before a write. Older data is read again."""

@@ -1,0 +1,165 @@
+"""Compare two measures of a service. Pure."""
+
+from __future__ import annotations
+
+import enum
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from incident_commander.api._effect import RequestCounts, ServiceMeasure, WorkloadService, WorkloadState
+
+MIN_EVIDENCE = 6.0
+"""A log-likelihood ratio that chance exceeds in about one of 2,000 comparisons of independent requests."""
+MIN_TRAFFIC_RATIO = 0.3
+_MIN_FACTOR = 2.0
+_MIN_ERROR_INCREASE, _MIN_SLOWDOWN_MILLISECONDS = 0.03, 100
+_HALF_VALUE_MILLISECONDS = 2000
+"""When errors are weighed against latency, a response that takes this long counts as half a failure."""
+_MIN_EXPECTED_REQUESTS = 20
+
+
+class Trend(enum.StrEnum):
+    """How the later measure compares with the earlier one, in order of precedence."""
+
+    WORSE = "Worse"
+    UNKNOWN = "Unknown"
+    BETTER = "Better"
+    UNCHANGED = "Unchanged"
+
+
+class Aspect(enum.StrEnum):
+    """The parts of a measure."""
+
+    PODS = "Pods"
+    ERRORS = "Errors"
+    LATENCY = "Latency"
+    TRAFFIC = "Traffic"
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    """How one workload changed, according to its pods or to one source of metrics."""
+
+    workload: str
+    aspect: Aspect
+    trend: Trend
+    message: str
+    source: str = ""
+    cost: float = 0.0
+    """How many more requests per second are served badly, at the earlier traffic. Negative for an improvement."""
+
+
+@dataclass(frozen=True, slots=True)
+class Comparison:
+    """The differences between two measures."""
+
+    differences: Sequence[Difference]
+
+    @property
+    def trend(self) -> Trend:
+        """Worse if any workload is worse. Otherwise Unknown if data or traffic was lost, or nothing is comparable."""
+        return next((trend for trend in Trend if self.select(trend)), Trend.UNKNOWN)
+
+    @property
+    def message(self) -> str:
+        """The measurements that decide the trend."""
+        messages = {difference.workload: difference.message for difference in self.select(self.trend)}
+        return "; ".join(list(messages.values())[:3]) or "there are no measurements to compare"
+
+    def select(self, trend: Trend) -> list[Difference]:
+        """Return the differences with this trend."""
+        return [difference for difference in self.differences if difference.trend is trend]
+
+
+def compare_service(before: ServiceMeasure, after: ServiceMeasure, min_evidence: float = MIN_EVIDENCE) -> Comparison:
+    """Compare the workloads that both measures have. A difference must be material and unlikely to be chance."""
+    later = {workload.name: workload for workload in after.workloads}
+    pairs = ((workload, later[workload.name]) for workload in before.workloads if workload.name in later)
+    return Comparison([difference for pair in pairs for difference in _compare_workload(*pair, min_evidence)])
+
+
+def _compare_workload(before: WorkloadService, after: WorkloadService, min_evidence: float) -> Iterator[Difference]:
+    name, later = before.name, {counts.source: counts for counts in after.requests}
+    if before.pods and after.pods:
+        message = f"{name} has {after.pods.serving} of {after.pods.desired} pods serving ({before.pods.serving} before)"
+        yield Difference(name, Aspect.PODS, compare_pods(before.pods, after.pods), message)
+    for old in (counts for counts in before.requests if counts.requests):
+        if (new := later.get(old.source)) is None:
+            if not later:
+                yield Difference(name, Aspect.TRAFFIC, Trend.UNKNOWN, f"{name} has no request metrics now", old.source)
+            continue
+        aspect, trend = _compare_requests(old, new, min_evidence)
+        was_undercounted = old.is_self_reported and before.pods is not None and not before.pods.is_healthy
+        if trend is Trend.WORSE and was_undercounted and new.success_rate > old.success_rate:
+            aspect, trend = Aspect.TRAFFIC, Trend.BETTER
+        cost = old.rate * (_score(old) - _score(new))
+        yield Difference(name, aspect, trend, _describe(name, aspect, old, new), old.source, cost)
+
+
+def compare_pods(before: WorkloadState, after: WorkloadState) -> Trend:
+    """Compare a workload's pods. A failing revision is no baseline for another, which may only await a dependency."""
+    has_lost_pods = after.serving < min(before.serving, after.desired)
+    if after.failure and not before.failure and (has_lost_pods or not after.updated_serving):
+        return Trend.WORSE
+    has_stopped_failing = bool(before.failure) and not after.failure and after.serving > 0
+    has_more_pods = after.serving > before.serving and not before.is_healthy
+    return Trend.BETTER if has_stopped_failing or has_more_pods else Trend.UNCHANGED
+
+
+def _compare_requests(old: RequestCounts, new: RequestCounts, min_evidence: float) -> tuple[Aspect, Trend]:
+    if _fails_more(new, old, min_evidence):
+        return Aspect.ERRORS, Trend.WORSE
+    # Failures are often fast, so latency can rise merely because requests succeed again.
+    if _is_slower(new, old, min_evidence) and _score(new) < _score(old):
+        return Aspect.LATENCY, Trend.WORSE
+    # Failures are often retried, so only successful requests show how much traffic to expect.
+    expected = old.success_rate * new.seconds
+    is_silent = not new.requests and old.rate * new.seconds >= _MIN_EXPECTED_REQUESTS
+    if is_silent or (expected >= _MIN_EXPECTED_REQUESTS and new.requests < MIN_TRAFFIC_RATIO * expected):
+        return Aspect.TRAFFIC, Trend.UNKNOWN
+    if _fails_more(old, new, min_evidence):
+        return Aspect.ERRORS, Trend.BETTER
+    if _is_slower(old, new, min_evidence):
+        return Aspect.LATENCY, Trend.BETTER
+    return Aspect.ERRORS if new.requests and new.failures is not None else Aspect.TRAFFIC, Trend.UNCHANGED
+
+
+def _fails_more(high: RequestCounts, low: RequestCounts, min_evidence: float) -> bool:
+    """Return True if the odds of a failure are at least twice as high, by a binomial likelihood ratio test."""
+    if high.failures is None or low.failures is None or not (high.requests and low.requests):
+        return False
+    more, less = high.error_ratio, low.error_ratio
+    if more - less < _MIN_ERROR_INCREASE or more * (1 - less) < _MIN_FACTOR * less * (1 - more):
+        return False
+    pooled = (high.failures + low.failures) / (high.requests + low.requests)
+    return min_evidence <= sum(
+        counts.requests * observed * math.log(observed / expected)
+        for counts in (high, low)
+        for observed, expected in ((counts.error_ratio, pooled), (1 - counts.error_ratio, 1 - pooled))
+        if observed > 0
+    )
+
+
+def _is_slower(high: RequestCounts, low: RequestCounts, min_evidence: float) -> bool:
+    """Return True if the mean latency is at least twice as high, by an exponential likelihood ratio test."""
+    if high.latency_milliseconds is None or low.latency_milliseconds is None or not (high.requests and low.requests):
+        return False
+    slow, fast = high.latency_milliseconds, max(low.latency_milliseconds, 1)
+    if slow < max(_MIN_FACTOR * fast, fast + _MIN_SLOWDOWN_MILLISECONDS):
+        return False
+    pooled = (high.requests * slow + low.requests * fast) / (high.requests + low.requests)
+    return high.requests * math.log(pooled / slow) + low.requests * math.log(pooled / fast) >= min_evidence
+
+
+def _score(counts: RequestCounts) -> float:
+    """Rate the mean request from 0 (failed) to 1 (succeeded instantly)."""
+    return (1 - counts.error_ratio) / (1 + (counts.latency_milliseconds or 0) / _HALF_VALUE_MILLISECONDS)
+
+
+def _describe(name: str, aspect: Aspect, old: RequestCounts, new: RequestCounts) -> str:
+    if aspect is Aspect.ERRORS:
+        return f"{name} fails {new.error_ratio:.0%} of requests ({old.error_ratio:.0%} before)"
+    if aspect is Aspect.LATENCY:
+        return f"{name} takes {new.latency_milliseconds} ms per request ({old.latency_milliseconds} ms before)"
+    return f"{name} gets {new.rate:,.1f} requests/s ({old.rate:,.1f} before)"

@@ -1,0 +1,92 @@
+"""Read the pods and requests of a workload and its callers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from datetime import datetime
+
+from incident_commander.api._effect import MAX_MEASURED_CALLERS, WorkloadState
+from incident_commander.api.meta import TargetRef
+from incident_commander.errors import NotFound
+from incident_commander.evidence._requests import counts
+from incident_commander.evidence._requests.discovery import discover_sources, read_objects
+from incident_commander.evidence._requests.sources import Source
+from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
+from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
+from incident_commander.evidence._workloads.situation import Situation
+from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.evidence.situation import read_situation
+from incident_commander.ports import Cluster, Metrics, Object
+
+_STEP_SECONDS = 15
+
+
+async def read_service(
+    cluster: Cluster,
+    metrics: Metrics | None,
+    workload: TargetRef,
+    start: datetime,
+    now: datetime,
+    *,
+    dependants: Iterable[TargetRef] = (),
+    with_callers: bool = True,
+    changed_at: datetime | None = None,
+) -> ServiceHistory | None:
+    """Read the present pods and the requests since ``start``, or return None if the workload does not exist.
+
+    ``dependants`` in the workload's namespace are measured like callers. With ``changed_at``, restarts count from then,
+    and the sources are those that existed then. Raises ``ClusterError`` or ``MetricsUnavailable``.
+    """
+    try:
+        own = await read_situation(cluster, workload, with_callers=with_callers)
+    except NotFound:
+        return None
+    objects = await read_objects(cluster, workload.namespace or "") if metrics else []
+
+    async def read(situation: Situation) -> WorkloadHistory:
+        series = await read_requests(metrics, situation.target, objects, start, now, changed_at) if metrics else []
+        released_at = max((r.since for r in situation.revision_history.releases if r.since), default=None)
+        return WorkloadHistory(measure_state(situation.target, situation.related, now, changed_at), series, released_at)
+
+    refs = (*dependants, *(build_target_ref(caller.workload) for caller in own.callers))
+    others = {ref.short_ref: ref for ref in refs if ref.kind in MEASURED_KINDS and ref.namespace == workload.namespace}
+    others.pop(workload.short_ref, None)
+    callers = []
+    for ref in list(others.values())[:MAX_MEASURED_CALLERS]:
+        with suppress(NotFound):
+            callers.append(await read(await read_situation(cluster, ref, with_callers=False)))
+    return ServiceHistory(now, await read(own), callers)
+
+
+async def read_requests(
+    metrics: Metrics,
+    workload: Object,
+    objects: Sequence[Object],
+    start: datetime,
+    end: datetime,
+    discovered_at: datetime | None = None,
+) -> list[RequestSeries]:
+    """Read the best source that names pods, and the best that does not: only a proxy sees dropped connections.
+
+    ``objects`` come from ``read_objects``. Raises ``MetricsUnavailable``.
+    """
+    best: dict[bool, Source] = {}
+    for source in await discover_sources(metrics, workload, objects, discovered_at or end):
+        best.setdefault(bool(source.pod_label), source)
+    return [
+        RequestSeries(source, intervals)
+        for source in best.values()
+        if (intervals := await counts.read_counts(metrics, source, start, end, _STEP_SECONDS))
+    ]
+
+
+async def read_state(
+    cluster: Cluster, workload: TargetRef, now: datetime, since: datetime | None = None
+) -> WorkloadState | None:
+    """Read the workload's state, or return None if it was deleted. Raises ``ClusterError``."""
+    try:
+        situation = await read_situation(cluster, workload, with_callers=False)
+    except NotFound:
+        return None
+    return measure_state(situation.target, situation.related, now, since)
