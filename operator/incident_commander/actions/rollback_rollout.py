@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import copy
-from collections.abc import Iterator, Mapping
 from typing import Any
 
 from incident_commander.actions import rollouts
+from incident_commander.actions._restore.diff import diff_or_replace
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
-from incident_commander.actions.fields import ABSENT, pointer, same
+from incident_commander.actions.fields import pointer, same
 from incident_commander.actions.steps import build_patch_step, check, parse_whole_number, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Step
@@ -21,8 +21,6 @@ from incident_commander.ports import Object
 
 _TEMPLATE = pointer("spec", "template")
 _HASH_LABEL = "pod-template-hash"
-_MAX_CHANGED_FIELDS = 24
-"""With more changed fields the whole template is replaced, because a step holds at most 32 operations."""
 
 
 class RollbackRollout(Action):
@@ -41,7 +39,7 @@ class RollbackRollout(Action):
         rollouts.require_rolling(target)
         number = parse_whole_number(request, "toRevision") if "toRevision" in request.parameters else None
         current, previous = select_revisions(request.situation, number)
-        values, pins = _diff_templates(fields.mapping(target, "spec", "template"), get_template(previous))
+        values, pins = diff_or_replace(_TEMPLATE, fields.mapping(target, "spec", "template"), get_template(previous))
         return build_patch_step(
             request,
             values=values,
@@ -87,38 +85,6 @@ def select_revisions(situation: Situation, number: int | None = None) -> tuple[R
 
 def _differ_only_by_restart(left: Revision, right: Revision) -> bool:
     return same(_TEMPLATE, normalise_template(_view_template(left)), normalise_template(_view_template(right)))
-
-
-def _diff_templates(live: Mapping[str, Any], desired: Mapping[str, Any]) -> tuple[dict[str, object], list[str]]:
-    """Return the pod template fields to write, and the paths of the list item names that must not change.
-
-    Writing only the differences keeps plans small. With too many, the whole template is replaced.
-    """
-    pins: list[str] = []
-    values = dict(_iter_differences(_TEMPLATE, live, desired, pins))
-    return (values, pins) if len(values) + len(pins) <= _MAX_CHANGED_FIELDS else ({_TEMPLATE: desired}, [])
-
-
-def _iter_differences(path: str, live: object, desired: object, pins: list[str]) -> Iterator[tuple[str, object]]:
-    """Yield each differing path and its desired value, adding the name paths of changed list items to ``pins``."""
-    if same(path, live, desired):
-        return
-    if isinstance(live, Mapping) and isinstance(desired, Mapping):
-        for key in sorted(live.keys() | desired.keys()):
-            yield from _iter_differences(path + pointer(key), live.get(key), desired.get(key), pins)
-    elif isinstance(live, list) and isinstance(desired, list) and _are_aligned(live, desired):
-        for index, (old, new) in enumerate(zip(live, desired, strict=True)):
-            if not same(path, old, new):
-                pins.append(path + pointer(index, "name"))
-                yield from _iter_differences(path + pointer(index), old, new, pins)
-    else:
-        yield path, ABSENT if desired is None else desired
-
-
-def _are_aligned(live: list[Any], wanted: list[Any]) -> bool:
-    """Return True if both lists have the same item names in the same order."""
-    names = [[fields.text(item, "name") for item in side] for side in (live, wanted)]
-    return names[0] == names[1] and all(names[0])
 
 
 def get_template(revision: Revision) -> dict[str, Any]:

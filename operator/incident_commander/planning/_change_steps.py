@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import count, takewhile
 from typing import NamedTuple
 
+from incident_commander.actions._restore.span import RETRY, VERSIONS, Span
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import RunbookStep
 from incident_commander.api.statement import Hypothesis
+from incident_commander.ports import Version
 
 MEASURED_HARM = "measuredHarm"
 FACT_BY_ACTION: Mapping[ActionName, str] = {
@@ -17,8 +21,9 @@ FACT_BY_ACTION: Mapping[ActionName, str] = {
     ActionName.ROLLBACK_ROLLOUT: "releasedWorkloads",
     ActionName.RESTART_ROLLOUT: "restartedWorkloads",
 }
-PARAMETER_BY_ACTION: Mapping[ActionName, str] = {ActionName.ROLLBACK_ROLLOUT: "toRevision"}
-"""The parameter that differs between the objects of one Runbook step."""
+OWN_PARAMETERS = ("toRevision", VERSIONS, RETRY)
+"""The parameters that differ between the objects of one Runbook step."""
+_MAX_FACT_LENGTH = 256
 
 
 class Reversal(NamedTuple):
@@ -27,24 +32,49 @@ class Reversal(NamedTuple):
     action: ActionName
     target: TargetRef
     argument: str = ""
+    """The stored form of ``parameters``."""
+
+    @classmethod
+    def restore(cls, target: TargetRef, before: Version | None, after: Version | None) -> Reversal:
+        """Return the write that takes back everything between two recorded versions. None means absent."""
+        return cls(ActionName.REVERT_CHANGE, target, str(Span.between(before, after)))
+
+    @classmethod
+    def retry(cls, workload: TargetRef) -> Reversal:
+        """Return the write that ends the backoff of a controller whose pods were refused."""
+        return cls(ActionName.REVERT_CHANGE, workload, RETRY)
+
+    @property
+    def parameters(self) -> dict[str, str]:
+        """The step parameters that are specific to the object."""
+        if self.action is ActionName.ROLLBACK_ROLLOUT:
+            return {"toRevision": self.argument}
+        if self.action is not ActionName.REVERT_CHANGE or not self.argument:
+            return {}
+        return {RETRY: "true"} if self.argument == RETRY else {VERSIONS: self.argument}
 
 
 def encode_reversals(reversals: Sequence[Reversal]) -> dict[str, str]:
     """Return the facts that list the writes, each as ``Kind/name`` or ``Kind/name/argument``."""
-    return {
-        fact: listed
-        for action, fact in FACT_BY_ACTION.items()
-        if (
-            listed := " ".join(
-                f"{r.target.short_ref}/{r.argument}".rstrip("/") for r in reversals if r.action is action
-            )
-        )
-    }
+    facts: dict[str, str] = {}
+    for action in FACT_BY_ACTION:
+        listed = " ".join(f"{r.target.short_ref}/{r.argument}".rstrip("/") for r in reversals if r.action is action)
+        parts = textwrap.wrap(listed, _MAX_FACT_LENGTH, break_long_words=False, break_on_hyphens=False)
+        facts.update(zip(_iter_fact_names(action), parts, strict=False))
+    return facts
+
+
+def _iter_fact_names(action: ActionName) -> Iterable[str]:
+    """Yield the facts over which a long list continues: ``editedObjects``, ``editedObjects2`` and so on."""
+    if fact := FACT_BY_ACTION.get(action):
+        yield fact
+        yield from (f"{fact}{number}" for number in count(2))
 
 
 def decode_reversals(hypothesis: Hypothesis, action: ActionName) -> Iterable[Reversal]:
     """Yield the action's writes. They are always in the namespace of the hypothesis's object."""
-    for entry in hypothesis.facts.get(FACT_BY_ACTION.get(action, ""), "").split():
+    parts = takewhile(bool, (hypothesis.facts.get(fact, "") for fact in _iter_fact_names(action)))
+    for entry in " ".join(parts).split():
         kind_name, name, argument, *_ = [*entry.split("/"), "", ""]
         if (kind := kinds.find_kind_by_name(kind_name)) and name and hypothesis.object is not None:
             namespace = hypothesis.object.namespace
@@ -54,9 +84,8 @@ def decode_reversals(hypothesis: Hypothesis, action: ActionName) -> Iterable[Rev
 
 def expand_step(step: RunbookStep, hypothesis: Hypothesis) -> Iterable[tuple[RunbookStep, TargetRef]]:
     """Yield a copy of the step for each object of the change that its action takes back."""
-    parameter = PARAMETER_BY_ACTION.get(step.action)
     for index, reversal in enumerate(decode_reversals(hypothesis, step.action)):
-        parameters = ({parameter: reversal.argument} if parameter else {}) | step.parameters
+        parameters = reversal.parameters | step.parameters
         yield number_step(step, index).model_copy(update={"parameters": parameters}), reversal.target
 
 

@@ -20,7 +20,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook, RunbookStep
 from incident_commander.errors import Refusal
 from incident_commander.planning import template
-from incident_commander.planning._change_steps import PARAMETER_BY_ACTION, number_step
+from incident_commander.planning._change_steps import OWN_PARAMETERS, number_step
 from incident_commander.planning._custom_fixes import require_offered
 from incident_commander.planning._symptoms import (
     apply_default_target,
@@ -130,7 +130,7 @@ def _pair_parameters(incident: Incident, plan: Plan, expected: RunbookStep, step
     if expected.on == "Change":
         if step.target.namespace != plan.object.namespace:
             raise _build_refusal(plan, f"step {expected.name} acts outside the namespace of {plan.object}")
-        if (own := PARAMETER_BY_ACTION.get(expected.action, "")) not in expected.parameters:
+        for own in set(OWN_PARAMETERS) - expected.parameters.keys():
             parameters.pop(own, None)
     elif (resource := expected.resource) is not None:
         wanted = (ActionName.SET_FIELD, resource.api_version, resource.kind, incident.metadata.namespace)

@@ -1,0 +1,259 @@
+"""The write that reverts recorded changes to one object of any kind."""
+
+from __future__ import annotations
+
+import copy
+import enum
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+import jsonpointer
+
+from incident_commander.actions._restore.diff import diff_fields, is_within
+from incident_commander.actions._restore.merge import Merge, fill_redacted, is_redacted
+from incident_commander.actions._restore.span import Span
+from incident_commander.actions._restore.table import ChangeType, Method, Reverter, find_reverter, get_rules
+from incident_commander.actions.fields import ABSENT, parent, pointer, read
+from incident_commander.actions.json_patch import JSONPatch
+from incident_commander.api import kinds
+from incident_commander.api.kinds import Kind
+from incident_commander.api.names import GROUP
+from incident_commander.errors import Refusal
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.content import get_content
+from incident_commander.evidence.kube.owners import find_controller
+from incident_commander.evidence.redaction.objects import redact_object
+from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.ports import Object, Version
+
+_LIFECYCLE = ("/metadata/ownerReferences", "/metadata/finalizers")
+"""The garbage collector deletes an object whose owner is gone, and controllers add their finalizers again."""
+_BOOKKEEPING = (
+    pointer("spec", "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt"),
+    pointer("metadata", "annotations", "kubernetes.io/change-cause"),
+)
+_OWNERSHIP_PREFIXES = (f"{GROUP}/", "meta.helm.sh/", "argocd.argoproj.io/", "kustomize.toolkit.fluxcd.io/")
+_STOPPED = {Method.SCALE_TO_ZERO: {"replicas": 0}, Method.SUSPEND: {"suspend": True}}
+
+
+class Obstacle(enum.StrEnum):
+    """Why a change cannot be reverted. The values are the reasons that Incidents report."""
+
+    CHANGED_SINCE = "ChangedByOthers"
+    REDACTED = "LooksLikeSecret"
+    SECRET = "DeniedKind"
+    VOLUME = "KeepsData"
+    OVERSIZED = "NotKeptWhole"
+    IMMUTABLE = "Immutable"
+    OWNED = "OwnedByController"
+    NOT_RECORDED = "NothingRemembered"
+    NOTHING_TO_CHANGE = "NothingToChange"
+
+
+class RestoreRefused(Refusal):
+    """A change that cannot be reverted, with the fields that prevent it."""
+
+    def __init__(self, obstacle: Obstacle, message: str, paths: Sequence[str] = ()) -> None:
+        super().__init__(obstacle.value, f"{message}: {format_paths(paths)}" if paths else message)
+        self.obstacle = obstacle
+        self.paths = tuple(paths)
+
+
+@dataclass(frozen=True, slots=True)
+class Restore:
+    """One write. It can contain live secrets, so redact it for display."""
+
+    kind: Kind
+    method: Method
+    live: Object | None
+    result: Object | None
+    """The object after the write, or None after a deletion."""
+    values: Mapping[str, object] = field(default_factory=dict)
+    """The fields that a patch sets, by JSON Pointer."""
+    pins: Sequence[str] = ()
+    skipped: Sequence[str] = ()
+    """Changed fields that are not restored, because they are redacted or outside the allowed paths."""
+
+    @property
+    def hazards(self) -> list[str]:
+        """Warnings for the user who confirms the write."""
+        hazards = [
+            f"not restored: {format_paths(self.skipped)}" if self.skipped else "",
+            "the deletion may have been deliberate" if self.method is Method.CREATE else "",
+            get_rules(self.kind.kind).hazards.get(self.method, ""),
+        ]
+        return list(filter(None, hazards))
+
+    @property
+    def patch(self) -> JSONPatch:
+        """The JSON Patch, which tests the UID and every value that it overwrites."""
+        return self._build_patch(self.live, self.result)
+
+    @property
+    def undo_patch(self) -> JSONPatch:
+        """The JSON Patch that undoes ``patch``."""
+        return self._build_patch(self.result, self.live)
+
+    @property
+    def undo_manifest(self) -> Object:
+        """The manifest that undoes a deletion."""
+        live = self.live or {}
+        return _build_manifest(self.kind, fields.namespace(live), fields.name(live), get_content(self.kind, live))
+
+    def _build_patch(self, old: Object | None, new: Object | None) -> JSONPatch:
+        tested = [path for path in ("/metadata/uid", *self.pins, *self.values) if read(old, path) is not ABSENT]
+        patch: JSONPatch = [{"op": "test", "path": path, "value": read(old, path)} for path in tested]
+        for path in self.values:
+            value = read(new, path)
+            patch.append(
+                {"op": "remove", "path": path} if value is ABSENT else {"op": "add", "path": path, "value": value}
+            )
+        return patch
+
+
+def compute_restore(
+    kind: Kind,
+    live: Object | None,
+    before: Version | None,
+    after: Version | None,
+    *,
+    paths: Sequence[str] = ("",),
+    keep: Sequence[str] = (),
+) -> Restore:
+    """Return the write that takes back everything between two versions, or raise ``RestoreRefused``.
+
+    None or a deletion means that the object did not exist. A patch stays within ``paths`` and outside ``keep``.
+    """
+    before, after = (version if version and version.digest else None for version in (before, after))
+    recorded = [version for version in (before, after) if version is not None]
+    if not recorded:
+        raise RestoreRefused(Obstacle.NOTHING_TO_CHANGE, f"the {kind.kind} existed neither before nor after the change")
+    name = f"{kind.kind}/{recorded[0].name}"
+    _require_restorable(kind, name, recorded, Span.between(before, after).change_type)
+    if fields.text(live, "metadata", "deletionTimestamp"):
+        raise RestoreRefused(Obstacle.CHANGED_SINCE, f"{name} is being deleted; wait for its finalizers")
+    if after is None:
+        if live is not None:
+            raise RestoreRefused(Obstacle.CHANGED_SINCE, f"{name} was created again after its deletion")
+        return _recreate(kind, name, recorded[0])
+    if live is None:
+        raise RestoreRefused(Obstacle.CHANGED_SINCE if before else Obstacle.NOTHING_TO_CHANGE, f"{name} was deleted")
+    if before is None:
+        return _remove(kind, name, live, after, keep)
+    return _revert_edit(kind, name, live, recorded, Merge(paths, [*keep, *_list_kept_paths(kind, recorded)]))
+
+
+def format_paths(paths: Sequence[str]) -> str:
+    """Format the first few JSON Pointers as dotted field names."""
+    names = [".".join(map(jsonpointer.unescape, path.split("/")[1:])) for path in paths[:4]]
+    more = f" and {len(paths) - len(names)} more" if len(paths) > len(names) else ""
+    return ", ".join(name.removeprefix("spec.template.spec.") for name in names) + more
+
+
+def _require_restorable(kind: Kind, name: str, recorded: Sequence[Version], change: ChangeType) -> None:
+    if kind == kinds.SECRET:
+        raise RestoreRefused(Obstacle.SECRET, f"the values of {name} are never recorded; restore it from its source")
+    if find_reverter(kind.kind, recorded[0].namespace, change) is Reverter.NOBODY:
+        raise RestoreRefused(Obstacle.VOLUME, f"{name} holds data that is not recorded; revert the change manually")
+    if not all(version.confirmed for version in recorded):
+        raise RestoreRefused(Obstacle.NOT_RECORDED, f"the change journals disagree about {name}")
+    if any(version.content is None for version in recorded):
+        raise RestoreRefused(Obstacle.OVERSIZED, f"{name} is too large for the change journals; apply its manifest")
+    if change is not ChangeType.EDITED and (owner := find_controller(recorded[0].content or {})):
+        raise RestoreRefused(Obstacle.OWNED, f"{owner.kind}/{owner.name} controls {name}; revert its change instead")
+
+
+def _list_kept_paths(kind: Kind, recorded: Sequence[Version]) -> list[str]:
+    """Return the fields that a patch never restores, because they say how the object is managed."""
+    ownership = (
+        pointer("metadata", part, key)
+        for version in recorded
+        for part in ("labels", "annotations")
+        for key in fields.mapping(version.content, "metadata", part)
+        if key.startswith(_OWNERSHIP_PREFIXES)
+    )
+    return [*_LIFECYCLE, *_BOOKKEEPING, *get_rules(kind.kind).assigned, *ownership]
+
+
+def _revert_edit(kind: Kind, name: str, live: Object, recorded: Sequence[Version], merge: Merge) -> Restore:
+    content = get_content(kind, live)
+    masked = redact_object(kind, content, Redactor()) if any(version.redacted for version in recorded) else content
+    before, after = (fill_redacted(version.content, masked, content) for version in recorded)
+    restore = _build_patch(kind, Method.PATCH, live, merge.revert("", before, after, live))
+    if merge.conflicts:
+        raise RestoreRefused(Obstacle.CHANGED_SINCE, f"the same fields of {name} were changed again", merge.conflicts)
+    frozen = ("/data", "/binaryData", "/immutable") if fields.flag(live, "immutable") else ()
+    immutable = [path for path in restore.values if is_within(path, *frozen, *get_rules(kind.kind).immutable)]
+    if _is_headless(before) not in (_is_headless(after), _is_headless(live)):
+        immutable.append("/spec/clusterIP")
+    if immutable:
+        raise RestoreRefused(Obstacle.IMMUTABLE, f"{name} must be deleted and created again to restore", immutable)
+    if not restore.values and merge.redacted:
+        raise RestoreRefused(Obstacle.REDACTED, f"the previous values of {name} are redacted", merge.redacted)
+    if not restore.values:
+        raise RestoreRefused(Obstacle.NOTHING_TO_CHANGE, f"{name} has no recorded edit that can be reverted")
+    return replace(restore, skipped=[*merge.redacted, *merge.excluded])
+
+
+def _build_patch(kind: Kind, method: Method, live: Object, result: Object) -> Restore:
+    """Return the patch from ``live`` to ``result``, unless it would make Kubernetes delete volumes."""
+    old, new = (fields.integer(obj, "spec", "replicas") or 0 for obj in (live, result))
+    if new < old and fields.text(result, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete":
+        raise RestoreRefused(Obstacle.VOLUME, f"scaling {kind.kind}/{fields.name(live)} down would delete its volumes")
+    return Restore(kind, method, live, result, *diff_fields("", live, result))
+
+
+def _remove(kind: Kind, name: str, live: Object, created: Version, keep: Sequence[str]) -> Restore:
+    if fields.text(live, "metadata", "uid") != created.uid:
+        raise RestoreRefused(Obstacle.CHANGED_SINCE, f"{name} was replaced since")
+    method = get_rules(kind.kind).removal
+    restore = Restore(kind, method, live, None)
+    if method is not Method.DELETE:
+        restore = _build_patch(kind, method, live, live | {"spec": live["spec"] | _STOPPED[method]})
+        if not restore.values:
+            raise RestoreRefused(Obstacle.NOTHING_TO_CHANGE, f"{name} is already stopped")
+    edits, _ = diff_fields("", redact_object(kind, get_content(kind, live), Redactor()), created.content)
+    if edited := [path for path in edits if not is_within(path, "/metadata", *keep)]:
+        raise RestoreRefused(Obstacle.CHANGED_SINCE, f"{name} was edited since", edited)
+    return restore
+
+
+def _recreate(kind: Kind, name: str, last: Version) -> Restore:
+    manifest = _build_manifest(kind, last.namespace, last.name, last.content or {})
+    redacted = _list_redacted("", manifest)
+    # Any other omission could be unsafe: an Ingress annotation may configure authentication, for example.
+    required = [
+        path
+        for path in redacted
+        if kind != kinds.CONFIG_MAP
+        and (parent(path), read(manifest, path)) != ("/metadata/annotations", "[REDACTED:email]")
+    ]
+    if not required:
+        _drop(manifest, redacted)
+    if required or (fields.mapping(last.content, "data") and not manifest["data"]):
+        raise RestoreRefused(Obstacle.REDACTED, f"the last manifest of {name} is redacted", required or redacted)
+    return Restore(kind, Method.CREATE, None, manifest, skipped=redacted)
+
+
+def _list_redacted(path: str, value: object) -> list[str]:
+    if not isinstance(value, dict | list):
+        return [path] if is_redacted(value) else []
+    children = sorted(value.items()) if isinstance(value, dict) else enumerate(value)
+    return [found for key, child in children for found in _list_redacted(path + pointer(key), child)]
+
+
+def _build_manifest(kind: Kind, namespace: str | None, name: str, content: Object) -> Object:
+    manifest = kind.body(**copy.deepcopy(content))
+    manifest.setdefault("metadata", {}).update({"name": name} | ({"namespace": namespace} if namespace else {}))
+    _drop(manifest, [*_LIFECYCLE, *(() if _is_headless(content) else get_rules(kind.kind).assigned)])
+    return manifest
+
+
+def _drop(obj: Object, paths: Sequence[str]) -> None:
+    for path in paths:
+        if isinstance(holder := read(obj, parent(path)), dict):
+            holder.pop(jsonpointer.unescape(path.rpartition("/")[2]), None)
+
+
+def _is_headless(obj: Object) -> bool:
+    return fields.text(obj, "spec", "clusterIP") == "None"
