@@ -81,6 +81,8 @@ class RehearsedJournal:
 
     def _write_heartbeat(self) -> None:
         if not self.away:
+            if not self._journal.waiting:
+                self._flush()  # States that the rate limit held back.
             _run_synchronously(self._store.alive(self._clock.now()))
         self._clock.after(_HEARTBEAT_SECONDS, self._write_heartbeat)
 

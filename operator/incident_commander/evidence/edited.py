@@ -2,18 +2,35 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import cached_property
 from typing import Any
 
+from incident_commander.api import kinds
 from incident_commander.api.kinds import SECRET
 from incident_commander.api.meta import format_time
 from incident_commander.evidence.differences import Difference, diff_values
+from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import get_tool_name
 from incident_commander.evidence.kube.revisions import RESTART_ANNOTATIONS
-from incident_commander.ports import Version
+from incident_commander.evidence.redaction.markers import redact_content
+from incident_commander.evidence.versions import withhold_content
+from incident_commander.ports import Object, Version
+from incident_commander.ports.change_history import Unavailable
+
+MAX_REPLACEMENT_DELAY = timedelta(minutes=1)
+"""A deletion and a creation this close together are one operation, such as ``kubectl replace --force``."""
+_RESTRICTIONS = (
+    kinds.NETWORK_POLICY,
+    kinds.RESOURCE_QUOTA,
+    kinds.LIMIT_RANGE,
+    kinds.VALIDATING_WEBHOOK,
+    kinds.MUTATING_WEBHOOK,
+)
+_RBAC = (kinds.ROLE, kinds.ROLE_BINDING)
 
 
 @dataclass(frozen=True)
@@ -30,10 +47,55 @@ class ObjectChange:
         return "/".join(part for part in (version.kind.kind, version.namespace, version.name) if part)
 
     @property
+    def id(self) -> str:
+        """Twelve hex digits that identify both versions. A repetition of the same edit has the same ID."""
+        version, before = self.version, self.before
+        origin = version.previous if before is None or before.is_deletion else before.fingerprint
+        return version.fingerprint + (origin[:4] or "0000")
+
+    @property
+    def is_recreation(self) -> bool:
+        """Whether the object replaced a deleted one of the same name, whose last manifest is ``before``."""
+        if self.before is None:
+            return self.version.created and bool(self.version.previous)
+        return not (self.before.is_deletion or self.version.is_deletion) and self.before.uid != self.version.uid
+
+    @property
+    def unavailable(self) -> Unavailable | None:
+        """The reason that the journals cannot supply both sides of the change, if any."""
+        sides = [side for side in (self.version, self.before) if side is not None]
+        missing = next(filter(None, (side.missing_content for side in sides)), None)
+        if missing not in (None, Unavailable.WITHHELD):
+            return missing
+        if self.version.gap is not None:
+            return self.version.gap
+        if not all(side.confirmed for side in sides):
+            return Unavailable.UNCONFIRMED
+        is_first = self.before is None or self.before.is_deletion
+        return Unavailable.NOT_RECORDED if is_first and self.change_type != "Created" else missing
+
+    @property
+    def revert_command(self) -> str:
+        """The command that previews and reverts the change, or an empty string if no user could run it."""
+        if self.unavailable not in (None, Unavailable.WITHHELD):
+            return ""
+        scope = ["-n", self.version.namespace] if self.version.namespace else []
+        return shlex.join(["kubectl", "incident", "revert", self.id, *scope])
+
+    def restrict_to(self, namespace: str | None) -> ObjectChange:
+        """Return the change as all users of a namespace may see it: without the content of shared objects and RBAC."""
+        kind = self.version.kind
+        if namespace is None or kind == kinds.NODE or (self.version.namespace == namespace and kind not in _RBAC):
+            return self
+        return ObjectChange(withhold_content(self.version), self.before and withhold_content(self.before))
+
+    @property
     def change_type(self) -> str:
-        """The type of change: Created, Changed, Restarted (rollout restart only) or Deleted."""
-        if self.version.content is None and not self.version.digest:
+        """The type of change: Created, Changed (or re-created), Restarted (rollout restart only) or Deleted."""
+        if self.version.is_deletion:
             return "Deleted"
+        if self.is_recreation:
+            return "Changed"
         if self.version.created:
             return "Created"
         diffs = self.differences
@@ -52,9 +114,8 @@ class ObjectChange:
     @property
     def summary(self) -> str:
         """A summary of the change, such as ``changed by kubectl edit``."""
-        return (
-            self.attribution if self.version.undone_for else f"{self.change_type.lower()} {self.attribution}".rstrip()
-        )
+        verb = "re-created" if self.is_recreation else self.change_type.lower()
+        return self.attribution if self.version.undone_for else f"{verb} {self.attribution}".rstrip()
 
     @cached_property
     def differences(self) -> list[Difference]:
@@ -71,10 +132,16 @@ class ObjectChange:
             return ""
         if self.version.kind == SECRET:
             return "Secret values are never read"
+        if self.version.withheld:
+            return "content not shown"
+        if self.unavailable is Unavailable.EVICTED:
+            return "previous version evicted"
         if self.version.content is None:
             return "too large to record"
         if self.before is None or self.before.content is None:
             return "previous version not recorded"
+        if self.is_recreation and (not self.version.redacted or self.version.changed_redactions == ()):
+            return "the same manifest"
         return "a redacted value changed" if self.version.redacted else "only write metadata changed"
 
     def to_json(self) -> dict[str, Any]:
@@ -96,19 +163,51 @@ class ObjectChange:
                 for d in map(Difference.mask_values, self.differences)
             ],
             "unseen": self.explain_missing_diff(),
+            "id": self.id,
+            "recreated": self.is_recreation,
+            "unavailable": str(self.unavailable or ""),
+            "revertCommand": self.revert_command,
         }
 
 
 def list_edits(versions: Sequence[Version], since: datetime | None = None) -> list[ObjectChange]:
     """Return the changes after ``since``. Both ``versions`` and the result are ordered newest first."""
     changes: list[ObjectChange] = []
-    successor_index: dict[tuple[object, ...], int] = {}
-    for version in versions:
-        key = (version.kind, version.namespace, version.name)
-        if (index := successor_index.pop(key, None)) is not None:
-            changes[index] = ObjectChange(changes[index].version, version)
-        if since is None or version.at > since:
-            successor_index[key] = len(changes)
-            changes.append(ObjectChange(version, None))
-    # An object's oldest recorded version is a change only if it is the creation or was written after `since`.
-    return [edit for edit in changes if edit.before is not None or edit.version.created or since is not None]
+    histories: dict[tuple[object, ...], list[Version]] = {}
+    for version in reversed(versions):
+        earlier = histories.setdefault((version.kind, version.namespace, version.name), [])
+        # An object's oldest recorded version may be only the state before its first recorded change.
+        if version.at > since if since is not None else earlier or version.created or version.gap:
+            changes.append(ObjectChange(version, _find_predecessor(version, earlier)))
+        earlier.append(version)
+    return changes[::-1]
+
+
+def _find_predecessor(version: Version, earlier: Sequence[Version]) -> Version | None:
+    """Return the state that a version replaced, which for a re-created object is its last manifest.
+
+    If a restriction or an unchanged object returns after a while, the change is that it exists again.
+    """
+    if not earlier or version.gap is Unavailable.EVICTED:
+        return None
+    last = earlier[-1]
+    if not last.is_deletion:
+        return last
+    manifest = earlier[-2] if len(earlier) > 1 else None
+    is_return = version.kind in _RESTRICTIONS or (manifest is not None and manifest.digest == version.digest)
+    if is_return and version.at - last.at > MAX_REPLACEMENT_DELAY:
+        return last
+    return manifest
+
+
+def explain_unrecorded(versions: Sequence[Version], live: Object | None) -> Unavailable | None:
+    """Return why an object's newest confirmed version is not its live state, or None if it is."""
+    if not versions:
+        return Unavailable.NOT_RECORDED
+    newest = versions[0]
+    if newest.missing_content is not None:
+        return newest.missing_content
+    state = (fields.text(live, "metadata", "uid"), redact_content(newest.kind, live)) if live else (newest.uid, None)
+    if state == (newest.uid, newest.content):
+        return None
+    return Unavailable.RATE_LIMIT if newest.reached_rate_limit else Unavailable.NOT_RECORDED

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from itertools import count
 from typing import Any
 
-from incident_commander.api.kinds import Kind, find_kind
+from incident_commander.api.kinds import NAMESPACE, Kind, find_kind
 from incident_commander.api.meta import format_time
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.content import compute_digest
 from incident_commander.ports import Version
+from incident_commander.ports.change_history import Unavailable
 
 _MAX_FIELD_LENGTH = 253
+_FINGERPRINT = re.compile("[0-9a-f]{8}")
+_GAPS = {reason.value: reason for reason in Unavailable}
 
 
 def list_versions(versions: Iterable[Version], kind: Kind, namespace: str, name: str) -> list[Version]:
@@ -36,6 +41,27 @@ def select_round_robin(groups: Iterable[Hashable], limit: int) -> list[int]:
     return sorted(index for _, index in ranked[:limit])
 
 
+def withhold_content(version: Version) -> Version:
+    """Return a version that shows only that the object changed, when, and by which tool.
+
+    Its digest is salted with the hidden UID, and ignores metadata other than a namespace's labels.
+    """
+    if version.withheld:
+        return version
+    labels = fields.strings(version.content, "metadata", "labels") if version.kind == NAMESPACE else {}
+    behaviour = version.digest if version.content is None else {**version.content, "metadata": labels}
+    return replace(
+        version,
+        content=None,
+        uid=compute_digest({"uid": version.uid})[-16:],
+        digest=version.digest and compute_digest({version.uid: behaviour}),
+        redacted=False,
+        changed_redactions=None,
+        withheld=version.fingerprint,
+        gap=version.gap or version.missing_content,
+    )
+
+
 def to_json(version: Version) -> dict[str, Any]:
     """Serialise a version, omitting empty fields and a digest that can be recomputed from the content."""
     kind = version.kind
@@ -53,6 +79,12 @@ def to_json(version: Version) -> dict[str, Any]:
         "redacted": version.redacted,
         "created": version.created,
         "unconfirmed": not version.confirmed,
+        "previous": version.previous,
+        "order": version.order,
+        "gap": version.gap and version.gap.value,
+        "reachedRateLimit": version.reached_rate_limit,
+        "changedRedactions": None if version.changed_redactions is None else list(version.changed_redactions),
+        "withheld": version.withheld,
     }
     return {key: value for key, value in data.items() if value not in (None, "", False)}
 
@@ -86,4 +118,17 @@ def from_json(written: Any) -> Version:
         redacted=fields.flag(written, "redacted") is True,
         created=fields.flag(written, "created") is True,
         confirmed=not fields.flag(written, "unconfirmed"),
+        previous=_read_fingerprint(written, "previous"),
+        order=fields.integer(written, "order") or 0,
+        gap=_GAPS.get(fields.text(written, "gap")),
+        reached_rate_limit=fields.flag(written, "reachedRateLimit") is True,
+        changed_redactions=(
+            tuple(fields.get_strings(written, "changedRedactions")) if "changedRedactions" in written else None
+        ),
+        withheld=_read_fingerprint(written, "withheld"),
     )
+
+
+def _read_fingerprint(written: dict[str, Any], key: str) -> str:
+    """Return a fingerprint only if it is well formed, because it becomes part of a command."""
+    return text if _FINGERPRINT.fullmatch(text := fields.text(written, key)) else ""

@@ -2,16 +2,48 @@
 
 from __future__ import annotations
 
+import enum
+import hashlib
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Protocol, runtime_checkable
 
-from incident_commander.api.kinds import Kind
+from incident_commander.api.kinds import SECRET, Kind
 from incident_commander.ports.cluster import Object
 
 ObjectName = tuple[str, str | None, str]
 """An object's ``Kind.resource``, namespace and name."""
+
+
+class Unavailable(enum.StrEnum):
+    """The reason that a version cannot be restored."""
+
+    GAP = "Gap"
+    EVICTED = "Evicted"
+    RATE_LIMIT = "RateLimit"
+    OVERSIZED = "Oversized"
+    UNCONFIRMED = "Unconfirmed"
+    SECRET = "Secret"
+    NOT_RECORDED = "NotRecorded"
+    WITHHELD = "Withheld"
+
+    @property
+    def explanation(self) -> str:
+        """The reason as a clause for users."""
+        return _EXPLANATIONS[self]
+
+
+_EXPLANATIONS = {
+    Unavailable.GAP: "the object changed while the change journals were not watching",
+    Unavailable.EVICTED: "the change journal was full and evicted the previous version",
+    Unavailable.RATE_LIMIT: "the object exceeded the change journal's limit of 20 changes an hour",
+    Unavailable.OVERSIZED: "the object exceeds the change journal's limit of 64 KiB",
+    Unavailable.UNCONFIRMED: "the two change journals do not agree on it",
+    Unavailable.SECRET: "Secret values are never read",
+    Unavailable.NOT_RECORDED: "the change journals have not recorded that version",
+    Unavailable.WITHHELD: "its content is shown only to users who can read the object",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,13 +64,47 @@ class Version:
     digest: str
     """The content's digest, or empty after deletion. It excludes secrets, because short ones could be guessed."""
     redacted: bool = False
-    """Whether anything was redacted. Such a version can be displayed but not restored."""
+    """Whether anything was redacted. The redacted fields cannot be restored."""
     created: bool = False
     """Whether this is the object's first version. Otherwise an earlier one existed, even if unrecorded."""
     confirmed: bool = True
     """Whether all journals agree on this version. Actions restore only confirmed versions."""
     undone_for: str = ""
     """The user whose undo request produced this version. Taken from past attempts, not from the journals."""
+    previous: str = ""
+    """The fingerprint of the manifest that was recorded before this one, even under another UID."""
+    order: int = 0
+    """The position among the object's versions of the same second."""
+    gap: Unavailable | None = None
+    """The reason that versions directly before this one are missing."""
+    reached_rate_limit: bool = False
+    """Whether later changes in the same hour may be unrecorded."""
+    changed_redactions: tuple[str, ...] | None = None
+    """JSON pointers of the redacted fields whose hidden text differs from the previous manifest. None if unknown."""
+    withheld: str = ""
+    """The original's fingerprint, if the content was removed for a reader that may not see it."""
+
+    @property
+    def is_deletion(self) -> bool:
+        """Whether this records the object's deletion."""
+        return self.content is None and not self.digest
+
+    @property
+    def fingerprint(self) -> str:
+        """Eight hex digits that identify the object and its content. Times are left out: the journals' may differ."""
+        identity = f"{self.kind.resource}/{self.namespace or ''}/{self.name}/{self.uid}/{self.digest}"
+        return self.withheld or hashlib.sha256(identity.encode(errors="replace")).hexdigest()[:8]
+
+    @property
+    def missing_content(self) -> Unavailable | None:
+        """The reason that an existing object has no content."""
+        if self.kind == SECRET:
+            return Unavailable.SECRET
+        if self.content is not None or self.is_deletion:
+            return None
+        if self.withheld:
+            return Unavailable.WITHHELD
+        return Unavailable.EVICTED if self.gap is Unavailable.EVICTED else Unavailable.OVERSIZED
 
 
 class ChangeHistory(Protocol):
@@ -47,6 +113,7 @@ class ChangeHistory(Protocol):
     async def versions(self, kind: Kind, namespace: str | None, name: str) -> Sequence[Version]:
         """Return an object's versions, newest first, up to the point where the journals disagree.
 
+        The history continues across deletions and UIDs, and ends where a limit discarded versions.
         The result is empty if the object did not change or the journals disagree on its current state.
         """
         ...

@@ -109,6 +109,7 @@ class Journaling:
                 elif pending_since is None and (
                     self._store.until is None or now - self._store.until >= HEARTBEAT_INTERVAL
                 ):
+                    await self._flush_changes(now)  # States that the rate limit held back.
                     await self._store.alive(now)
             if stop.is_set():
                 await self._flush_changes(self._clock.now())

@@ -7,11 +7,13 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
-from incident_commander.history.changes.packing import Entry, iter_entries
+from incident_commander.history.changes.packing import Entry, Named, iter_entries, match_all
 from incident_commander.ports import Version
 
 _RETENTION = timedelta(seconds=10)
 _MAX_BYTES = 8 * 1024 * 1024
+_MAX_INDEXED_NAMES = 200_000
+_MAX_UNIQUE_NAMES = 30_000
 _ENTRY_OVERHEAD_BYTES = 256
 _PARSED_SIZE_RATIO = 6
 """The approximate memory of parsed JSON, relative to its text."""
@@ -36,22 +38,38 @@ class PackReader:
     def __init__(self, now: Callable[[], datetime]) -> None:
         self._now = now
         self._retained: _Retained | None = None
+        self._names: dict[int, tuple[Named, ...]] = {}
+        """The objects in each pack, by its hash. It outlives the entries, so that other namespaces' packs stay shut."""
+        self._unique_names: dict[Named, Named] = {}
+        self._indexed = 0
 
-    def iter_entries(self, packs: Iterable[bytes]) -> Iterator[Entry]:
-        """Yield the entries of each pack, up to any corruption in it."""
+    def iter_entries(self, packs: Iterable[bytes], wanted: Callable[[Named], bool] = match_all) -> Iterator[Entry]:
+        """Yield the entries of each pack that may have a ``wanted`` object, up to any corruption in it."""
         retained = self._get_retained()
         for packed in packs:
+            if (indexed := self._names.get(hash(packed))) is not None and not any(map(wanted, indexed)):
+                continue
             if (entries := retained.packs.get(packed)) is not None:
                 yield from entries
                 continue
             entries, size = [], len(packed)
+            names = set()
             with suppress(ValueError):
                 for entry in iter_entries(packed):
                     yield entry
+                    names.add(entry.name)
                     if (size := size + len(entry.payload) + _ENTRY_OVERHEAD_BYTES) <= _MAX_BYTES:
                         entries.append(entry)
             if retained.reserve(size):
                 retained.packs[packed] = entries
+            if indexed is None:
+                self._index(packed, names)
+
+    def _index(self, packed: bytes, names: set[Named]) -> None:
+        self._names[hash(packed)] = tuple(self._unique_names.setdefault(name, name) for name in names)
+        self._indexed += len(names) + 16  # A pack's own entry takes as much memory as 16 references.
+        if self._indexed > _MAX_INDEXED_NAMES or len(self._unique_names) > _MAX_UNIQUE_NAMES:
+            self._names, self._unique_names, self._indexed = {}, {}, 0
 
     def parse(self, journals: Iterable[Iterable[Entry]]) -> Iterator[list[Version]]:
         """Yield the valid versions of each journal."""

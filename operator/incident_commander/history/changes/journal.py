@@ -20,21 +20,27 @@ from incident_commander.evidence.bookkeeping import is_store
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import Edit, last_edit
 from incident_commander.evidence.kube.content import compute_digest, get_content
+from incident_commander.evidence.redaction.markers import list_changed_redactions
 from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.ports import Object, Version
+from incident_commander.ports.change_history import Unavailable
 
 MAX_CONTENT_BYTES = 64 * 1024
 """Maximum size of an object's JSON content. For larger objects only the fact of a change is recorded."""
 MAX_OBJECTS = 50_000
 MAX_CHANGES_PER_HOUR = 20
-"""Limit per object, because some applications rewrite a ConfigMap every few seconds."""
+"""Limit per object, because some applications rewrite a ConfigMap every few seconds.
+
+Scalings are counted separately, so that an autoscaler cannot hide a release.
+"""
 MAX_PENDING_VERSIONS = 20_000
 """Maximum number of versions buffered while writes to the API server fail."""
 _SYSTEM_CONFIG_MAPS = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt"})
 """ConfigMaps that the cluster creates in every namespace."""
 _MAX_WATCH_LAG = timedelta(seconds=10)
 """Allowance for a change made just before the journal's last write, whose watch event had not yet arrived."""
+_MAX_DELETIONS = 5000
 _SAME_SECOND = timedelta(seconds=2)
 
 
@@ -52,6 +58,12 @@ class Known(NamedTuple):
     uid: str
     at: datetime
     digest: str
+    order: int = 0
+
+    @classmethod
+    def of(cls, version: Version) -> Known:
+        """Summarise a version."""
+        return cls(version.uid, version.at, version.digest, version.order)
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,6 +75,12 @@ class _ObjectState:
     """Hash of the unredacted content. It is never stored."""
     packed: bytes | None
     created: bool
+    order: int = 0
+    previous: str = ""
+    gap: Unavailable | None = None
+    changed_redactions: tuple[str, ...] | None = None
+    is_dropped: bool = False
+    """Whether the rate limit has so far prevented this state from being recorded."""
 
 
 class Journal:
@@ -73,9 +91,11 @@ class Journal:
         self._stored: dict[Key, Known] = {}
         self._stored_until: datetime | None = None
         self._waiting: list[Version] = []
-        self._newest_pending: dict[Key, tuple[datetime, str]] = {}
-        """Time and UID of each object's newest pending version."""
-        self._hourly_counts: Counter[Key] = Counter()
+        self._newest_pending: dict[Key, Known] = {}
+        self._deleted: dict[Key, tuple[Version, _ObjectState | None]] = {}
+        """Recent deletions with each object's last state, which a re-created object is compared with."""
+        self._hourly_counts: Counter[tuple[Key, bool]] = Counter()
+        """Changes by object, and by whether they only scaled it."""
         self._hour: datetime | None = None
         self.dropped = 0
         """The number of changes dropped because a limit was reached."""
@@ -99,17 +119,24 @@ class Journal:
         key = key_of_object(kind, obj)
         if _is_ignored(key):
             return
+        self._start_hour(now)
         before = self._objects.get(key)
+        if before is not None and key.namespace and _is_terminating(obj, before):
+            return  # Finalizers come and go during a deletion, and must not become part of the last manifest.
         current = _capture_state(kind, obj, before, now.replace(microsecond=0))
         if before is not None and (before.uid, before.seal) == (current.uid, current.seal):
             return
         if before is None and len(self._objects) >= MAX_OBJECTS:
             self.dropped += 1
             return
-        self._objects[key] = current
-        if before is None and listed and not self._has_missed_change(key, current):
+        stored = self._stored.pop(key, None)
+        if before is None and listed and not self._has_missed_change(key, current, stored):
+            self._objects[key] = replace(current, at=stored.at, order=stored.order) if stored else current
             return
-        self._record(key, before, current, now)
+        if last := before or (self._deleted[key][0] if key in self._deleted else stored):
+            # The server dates edits, but this process dates removals and deletions.
+            current = replace(current, at=last.at, order=last.order + 1) if current.at <= last.at else current
+        self._record(key, before, replace(current, gap=Unavailable.GAP) if listed else current)
 
     def record_deletion(self, kind: Kind, obj: Object, now: datetime) -> None:
         """Record the deletion of an object."""
@@ -123,13 +150,7 @@ class Journal:
 
     def take(self, now: datetime) -> list[Version]:
         """Remove and return the pending versions, in the order observed."""
-        if self._hour is None or now - self._hour >= timedelta(hours=1):
-            # Record the final state of objects that hit the rate limit.
-            for key, count in self._hourly_counts.items():
-                if count > MAX_CHANGES_PER_HOUR and key in self._objects:
-                    self._append(key, self._objects[key])
-            self._hourly_counts.clear()
-            self._hour = now
+        self._start_hour(now)
         versions, self._waiting = self._waiting, []
         self._newest_pending.clear()
         return versions
@@ -140,36 +161,62 @@ class Journal:
         self.dropped += max(0, len(pending) - MAX_PENDING_VERSIONS)
         self._waiting = pending[-MAX_PENDING_VERSIONS:]
 
-    def _has_missed_change(self, key: Key, current: _ObjectState) -> bool:
+    def _start_hour(self, now: datetime) -> None:
+        """Reset the rate limits on the hour, as the other journal does, and record the states that they held back."""
+        if (hour := now.replace(minute=0, second=0, microsecond=0)) == self._hour:
+            return
+        for key, _ in self._hourly_counts:
+            if (state := self._objects.get(key)) is not None and state.is_dropped:
+                self._objects[key] = replace(state, is_dropped=False)
+                self._append(key, state)
+        self._hourly_counts.clear()
+        self._hour = hour
+        self._deleted = {key: last for key, last in self._deleted.items() if now - last[0].at < timedelta(days=1)}
+
+    def _has_missed_change(self, key: Key, current: _ObjectState, stored: Known | None) -> bool:
         """Return True if the object changed while the journal was not running."""
-        stored = self._stored.pop(key, None)
         if stored is not None:
             return (stored.uid, stored.digest) != (current.uid, _build_version(key, current).digest)
         return self._stored_until is not None and current.at > self._stored_until - _MAX_WATCH_LAG
 
     def _record_deletion(self, key: Key, now: datetime) -> None:
         before, stored = self._objects.pop(key, None), self._stored.pop(key, None)
-        uid = before.uid if before is not None else stored.uid if stored is not None and stored.digest else ""
-        if not uid:
+        if (last := before or (stored if stored is not None and stored.digest else None)) is None:
             return
-        if before is not None:
-            self._append(key, before)
-        self._put(key, Version(*key, uid=uid, at=now.replace(microsecond=0), by="", content=None, digest=""))
+        at = max(now.replace(microsecond=0), last.at)
+        deletion = Version(*key, last.uid, at, "", None, "", order=last.order + 1 if at == last.at else 0)
+        if before is None:
+            deletion = replace(deletion, gap=Unavailable.GAP)
+        else:
+            deletion = replace(deletion, previous=self._append(key, before).fingerprint)
+        self._put(key, deletion)
+        self._deleted[key] = deletion, before
+        if len(self._deleted) > _MAX_DELETIONS:
+            del self._deleted[next(iter(self._deleted))]
 
-    def _record(self, key: Key, before: _ObjectState | None, current: _ObjectState, now: datetime) -> None:
+    def _record(self, key: Key, before: _ObjectState | None, current: _ObjectState) -> None:
         """Queue an object's previous and current versions, unless it exceeded its hourly change limit."""
-        self._hourly_counts[key] += 1
-        if self._hourly_counts[key] > MAX_CHANGES_PER_HOUR:
+        deletion, last = self._deleted.pop(key, (None, before))
+        old, new = _unpack(last), _unpack(current)
+        counter = key, before is not None and _is_scaling(old, new)
+        self._hourly_counts[counter] += 1
+        if self._hourly_counts[counter] > MAX_CHANGES_PER_HOUR:
+            self._objects[key] = replace(current, gap=Unavailable.RATE_LIMIT, is_dropped=True)
             self.dropped += 1
             return
-        if before is not None:
-            self._append(key, before)
-        self._put(key, _build_version(key, current))
+        previous = self._append(key, before).fingerprint if before else deletion.previous if deletion else ""
+        version = _build_version(key, current)
+        changed = list_changed_redactions(key.kind, old, new) if version.redacted and old and new else None
+        self._objects[key] = replace(current, previous=previous, changed_redactions=changed)
+        is_last = self._hourly_counts[counter] == MAX_CHANGES_PER_HOUR
+        self._put(key, replace(version, previous=previous, changed_redactions=changed, reached_rate_limit=is_last))
 
-    def _append(self, key: Key, present: _ObjectState) -> None:
-        """Queue a version unless it is already the object's newest pending one."""
-        if (present.at, present.uid) != self._newest_pending.get(key):
-            self._put(key, _build_version(key, present))
+    def _append(self, key: Key, present: _ObjectState) -> Version:
+        """Queue a version unless it is already the object's newest pending one, and return it."""
+        version = _build_version(key, present)
+        if Known.of(version) != self._newest_pending.get(key):
+            self._put(key, version)
+        return version
 
     def _put(self, key: Key, version: Version) -> None:
         """Queue an object version for storage, or count it as dropped if the buffer is full."""
@@ -177,7 +224,7 @@ class Journal:
             self.dropped += 1
             return
         self._waiting.append(version)
-        self._newest_pending[key] = (version.at, version.uid)
+        self._newest_pending[key] = Known.of(version)
 
 
 def key_of_object(kind: Kind, obj: Object) -> Key:
@@ -188,6 +235,20 @@ def key_of_object(kind: Kind, obj: Object) -> Key:
 def _is_ignored(key: Key) -> bool:
     """Return True for system ConfigMaps and the operator's state ConfigMaps, which are not journaled."""
     return is_store(key.kind, key.name) or (key.kind == CONFIG_MAP and key.name in _SYSTEM_CONFIG_MAPS)
+
+
+def _is_terminating(obj: Object, state: _ObjectState) -> bool:
+    return bool(fields.text(obj, "metadata", "deletionTimestamp")) and fields.text(obj, "metadata", "uid") == state.uid
+
+
+def _is_scaling(old: Object | None, new: Object | None) -> bool:
+    if old is None or new is None:
+        return False
+    return {**old, "spec": fields.mapping(old, "spec") | {"replicas": fields.value(new, "spec", "replicas")}} == new
+
+
+def _unpack(state: _ObjectState | None) -> Object | None:
+    return json.loads(zlib.decompress(state.packed)) if state is not None and state.packed is not None else None
 
 
 def _capture_state(kind: Kind, obj: Object, before: _ObjectState | None, now: datetime) -> _ObjectState:
@@ -213,9 +274,9 @@ def _capture_state(kind: Kind, obj: Object, before: _ObjectState | None, now: da
 def _build_version(key: Key, present: _ObjectState) -> Version:
     """Build a redacted version. Redaction is deferred to this point because most objects never change."""
     version = Version(*key, uid=present.uid, at=present.at, by=present.author, content=None, digest="")
-    version = replace(version, created=present.created)
-    if present.packed is None:
+    version = replace(version, created=present.created, order=present.order, previous=present.previous)
+    version = replace(version, gap=present.gap, changed_redactions=present.changed_redactions)
+    if (original := _unpack(present)) is None:
         return replace(version, digest=compute_digest({"at": present.at.isoformat(), "by": present.author}))
-    original: Object = json.loads(zlib.decompress(present.packed))
     redacted = redact_object(key.kind, original, Redactor())
     return replace(version, content=redacted, digest=compute_digest(redacted), redacted=redacted != original)

@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 from difflib import SequenceMatcher
+from itertools import takewhile
 
 from incident_commander.api.kinds import CONFIG_MAP, Kind
 from incident_commander.api.meta import format_time
@@ -17,12 +18,13 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.versions import select_round_robin
 from incident_commander.history.changes._pack_reader import PackReader
 from incident_commander.history.changes._revision_log import find_common_records
-from incident_commander.history.changes.journal import Key
+from incident_commander.history.changes.journal import Key, Known
 from incident_commander.history.changes.packing import Entry, Named
 from incident_commander.history.changes.store import Part, get_key, read_parts
 from incident_commander.history.changes.watched import WRITERS, store_names
 from incident_commander.ports import Cluster, Version
 from incident_commander.ports._revision_records import RevisionRecords
+from incident_commander.ports.change_history import Unavailable
 from incident_commander.ports.freshness import may_reuse, stamp_new_reads
 
 STALE_AFTER = timedelta(minutes=12)
@@ -30,9 +32,10 @@ STALE_AFTER = timedelta(minutes=12)
 _CACHE_TTL = timedelta(seconds=5)
 _MAX_TIME_SKEW = timedelta(minutes=1)
 """A field removal has no server timestamp, so each journal records its own time for it."""
+_LIMITS = (Unavailable.EVICTED, Unavailable.RATE_LIMIT)
 
-_Signature = tuple[str, str, bool]
-"""The fields that journals must agree on: UID, digest and redaction flag. Observed deletion times may differ."""
+_Signature = tuple[str, str, bool, str]
+"""The fields that journals must agree on: UID, digest and what was hidden. Observed deletion times may differ."""
 
 
 class Memory:
@@ -79,7 +82,8 @@ class Memory:
             if version.at > moment:
                 needs_baseline.add(key)
             elif key in needs_baseline:
-                needs_baseline.remove(key)
+                if not version.is_deletion:  # A re-created object is compared with its last manifest.
+                    needs_baseline.remove(key)
             else:
                 continue
             selected.append(version)
@@ -133,7 +137,7 @@ class Memory:
         unique: dict[Entry, Entry] = {}  # A version is stored again with the next change, and in both journals.
         for parts in [await self._read(writer) for writer in WRITERS]:
             ordered = sorted(parts, key=lambda part: max(part.packs, default=""))
-            entries = self._packs.iter_entries(packed for part in ordered for packed in part.packs.values())
+            entries = self._packs.iter_entries((packed for part in ordered for packed in part.packs.values()), wanted)
             journals.append([unique.setdefault(entry, entry) for entry in entries if wanted(entry.name)])
         return journals
 
@@ -160,11 +164,14 @@ def merge_journals(one: Sequence[Version], other: Sequence[Version]) -> list[Ver
         first, second = first_journal.get(key, []), second_journal.get(key, [])
         left, right = [_get_signature(version) for version in first], [_get_signature(version) for version in second]
         same = {
-            block.a + index
+            block.a + index: second[block.b + index]
             for block in SequenceMatcher(None, left, right, autojunk=False).get_matching_blocks()
             for index in range(block.size)
         }
-        merged += [replace(version, confirmed=index in same) for index, version in enumerate(first)]
+        merged += [
+            _combine(version, same[index]) if index in same else replace(version, confirmed=False)
+            for index, version in enumerate(first)
+        ]
         merged += [
             replace(version, confirmed=False)
             for version, signature in zip(second, right, strict=True)
@@ -179,25 +186,67 @@ def _iter_common_versions(first: Sequence[Version], second: Sequence[Version]) -
 
     A faulty journal can therefore hide versions but cannot reorder them.
     """
-    for version, counterpart in zip(reversed(first), reversed(second), strict=False):
-        if _get_signature(version) != _get_signature(counterpart) or abs(version.at - counterpart.at) > _MAX_TIME_SKEW:
-            return
+    pairs = list(takewhile(_is_agreed, zip(reversed(first), reversed(second), strict=False)))
+    for count, pair in enumerate(pairs, 1):
+        version = _combine(*pair)
+        if count == len(pairs) < max(len(first), len(second)):
+            version = replace(version, gap=version.gap or Unavailable.UNCONFIRMED)
         yield version
+        if version.gap in _LIMITS:
+            return
+
+
+def _is_agreed(pair: tuple[Version, Version]) -> bool:
+    one, other = pair
+    return _get_signature(one) == _get_signature(other) and abs(one.at - other.at) <= _MAX_TIME_SKEW
+
+
+def _combine(one: Version, other: Version) -> Version:
+    """Return what both journals support about one version. Either can prevent a restore, but not widen it."""
+    if one is other:
+        return one
+    # A journal that kept watching covers the other's downtime.
+    gap = next((v.gap for v in (one, other) if v.gap in _LIMITS), one.gap and other.gap)
+    changed, also_changed = one.changed_redactions, other.changed_redactions
+    return replace(
+        one,
+        content=None if other.content is None else one.content,
+        confirmed=True,
+        created=one.created and other.created,
+        previous=one.previous or other.previous,
+        gap=gap if one.created == other.created else Unavailable.UNCONFIRMED,
+        reached_rate_limit=one.reached_rate_limit or other.reached_rate_limit,
+        changed_redactions=changed if changed == also_changed else None,
+    )
 
 
 def _group_by_object(versions: Sequence[Version]) -> dict[Key, list[Version]]:
     """Group versions by object, oldest first, dropping the copy of the previous state stored with each change."""
     grouped: dict[Key, list[Version]] = {}
-    for version in sorted(versions, key=lambda version: version.at):
+    for version in sorted(versions, key=lambda version: (version.at, version.order)):
         history = grouped.setdefault(get_key(version), [])
-        if not history or (_get_signature(history[-1]), history[-1].at) != (_get_signature(version), version.at):
+        if history and Known.of(history[-1]) == Known.of(version):
+            if history[-1].gap is Unavailable.EVICTED:
+                history[-1] = version
+        elif version.is_deletion and len(history) > 1 and history[-2].uid == version.uid != history[-1].uid:
+            # Earlier releases could date a deletion after the creation that followed it.
+            history.insert(-1, replace(version, at=history[-1].at))
+        else:
             history.append(version)
-    return grouped
+    return {key: list(_mark_evictions(history)) for key, history in grouped.items()}
+
+
+def _mark_evictions(history: Sequence[Version]) -> Iterator[Version]:
+    """Mark each version whose recorded predecessor is no longer stored."""
+    previous = ""
+    for version in history:
+        yield version if version.previous in ("", previous) else replace(version, gap=Unavailable.EVICTED)
+        previous = previous if version.is_deletion else version.fingerprint
 
 
 def _get_signature(version: Version) -> _Signature:
     """Return the fields that must be equal for two journals to agree on an object version."""
-    return version.uid, version.digest, version.redacted
+    return version.uid, version.digest, version.redacted, version.withheld
 
 
 def _format_to_second(at: datetime) -> str:

@@ -16,6 +16,8 @@ from incident_commander.ports.change_history import ObjectName
 
 MAX_VERSIONS_PER_PACK = 1000
 """Maximum number of versions in a pack. Similar objects compress best together."""
+_MAX_PACK_BYTES = 128 * 1024
+"""A pack must fit into a ConfigMap beside the versions that were carried over."""
 _MAX_UNPACKED_BYTES = 64 * 1024 * 1024
 _FILTERS = [{"id": lzma.FILTER_LZMA2, "preset": 1, "dict_size": 4 * 1024 * 1024}]
 _TIME = re.compile(rb'"at":"([-+.:0-9TZ]+)"')
@@ -32,11 +34,18 @@ def match_all(_: Named) -> bool:
 
 def pack(versions: Sequence[Version]) -> bytes:
     """Compress versions as lines of tab-separated JSON: the object's name, then the version."""
-    lines = "\n".join(
-        f"{json.dumps(_get_name(version))}\t{json.dumps(to_json(version), sort_keys=True, separators=(',', ':'))}"
-        for version in versions
-    )
-    return lzma.compress(lines.encode(), format=lzma.FORMAT_XZ, check=lzma.CHECK_CRC32, filters=_FILTERS)
+    return pack_lines(map(format_line, versions))
+
+
+def format_line(version: Version) -> bytes:
+    """Serialise a version as one line of a pack."""
+    payload = json.dumps(to_json(version), sort_keys=True, separators=(",", ":"))
+    return f"{json.dumps(_get_name(version))}\t{payload}".encode()
+
+
+def pack_lines(lines: Iterable[bytes]) -> bytes:
+    """Compress serialised versions."""
+    return lzma.compress(b"\n".join(lines), format=lzma.FORMAT_XZ, check=lzma.CHECK_CRC32, filters=_FILTERS)
 
 
 def parse_version(payload: bytes) -> Version:
@@ -98,7 +107,11 @@ def iter_packed_batches(versions: Sequence[Version]) -> Iterable[tuple[Sequence[
     """Split versions into batches, and yield each batch with its compressed form."""
     for start in range(0, len(versions), MAX_VERSIONS_PER_PACK):
         part = versions[start : start + MAX_VERSIONS_PER_PACK]
-        yield part, pack(part)
+        if len(packed := pack(part)) <= _MAX_PACK_BYTES or len(part) == 1:
+            yield part, packed
+        else:
+            yield from iter_packed_batches(part[: len(part) // 2])
+            yield from iter_packed_batches(part[len(part) // 2 :])
 
 
 def _get_name(version: Version) -> Named:

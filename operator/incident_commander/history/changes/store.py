@@ -1,6 +1,6 @@
 """Journal storage: a ring of four ConfigMaps, of which the oldest is overwritten when all are full.
 
-On rotation, each object's two newest versions are carried over if space allows. The ``complete since`` annotation gives
+On rotation, the last day's changes are carried over as far as space allows. The ``complete since`` annotation gives
 the time after which no version was discarded.
 """
 
@@ -18,6 +18,7 @@ from incident_commander.api.names import GROUP
 from incident_commander.api.role import Role
 from incident_commander.errors import AlreadyExists, NotFound
 from incident_commander.evidence.kube import fields
+from incident_commander.history.changes._retention import select_carry_over
 from incident_commander.history.changes.journal import Key, Known
 from incident_commander.history.changes.packing import Named, iter_packed_batches, match_all, parse_version, unpack
 from incident_commander.history.changes.watched import LABEL, PARTS, store_names
@@ -139,51 +140,21 @@ class Store:
             old = Part.of(await self._cluster.get(CONFIG_MAP, self._namespace, self._names[oldest]))
         except NotFound:
             old = Part()
-        retained, lost = self._select_carry_over(old, now)
-        fresh: list[bytes] = []
-        for part, packed in reversed(list(iter_packed_batches(retained))):
-            if sum(map(len, fresh)) + len(packed) <= _MAX_CARRY_OVER_BYTES:
-                fresh.insert(0, packed)
-                continue
-            for version in part:
-                self._evict_version(version)
-                lost.append(version.at)
-        self.complete_since = max([*lost, *filter(None, [self.complete_since])], default=None)
+        since = now - MAX_CARRY_OVER_AGE
+        fresh, lost_until, forgotten = select_carry_over(old.versions(), self.known, since, _MAX_CARRY_OVER_BYTES)
+        for key in forgotten:
+            del self.known[key]
+        self.complete_since = max(filter(None, (lost_until, self.complete_since)), default=None)
         self._active = oldest
         await self._write({**dict.fromkeys(old.packs), **{self._allocate_serial(): packed for packed in fresh}}, now)
         self._sizes[oldest] = sum(map(len, fresh))
 
-    def _select_carry_over(self, old: Part, now: datetime) -> tuple[list[Version], list[datetime]]:
-        """Return the object versions to retain when a journal ConfigMap is reused, and the times of the others.
-
-        An object's last two versions are carried over if they are recent and no later part has a newer one.
-        """
-        last: dict[Key, list[Version]] = {}
-        lost: list[datetime] = []
-        for version in old.versions():
-            pair = last.setdefault(get_key(version), [])
-            if not pair or _summarise_version(pair[-1]) != _summarise_version(version):
-                pair.append(version)
-            if len(pair) > 2:
-                lost.append(pair.pop(0).at)
-        retained = []
-        for key, pair in last.items():
-            if self.known.get(key) == _summarise_version(pair[-1]) and now - pair[-1].at < MAX_CARRY_OVER_AGE:
-                retained.append(pair)
-            else:
-                lost += [version.at for version in pair]
-                self._evict_version(pair[-1])
-        retained.sort(key=lambda pair: pair[-1].at)
-        return [version for pair in retained for version in pair], lost
-
     def _index_version(self, version: Version) -> None:
-        """Record a version as the latest stored one of its object."""
-        self.known[get_key(version)] = _summarise_version(version)
-
-    def _evict_version(self, version: Version) -> None:
-        """Remove an object from the index if this is its latest stored version."""
-        if self.known.get(get_key(version)) == _summarise_version(version):
-            del self.known[get_key(version)]
+        """Record a version as the latest stored one of its object, unless it is an older one that was carried over."""
+        key, summary = get_key(version), Known.of(version)
+        newest = self.known.get(key, summary)
+        if (summary.at, summary.order) >= (newest.at, newest.order):
+            self.known[key] = summary
 
     def _allocate_serial(self) -> str:
         self._next += 1
@@ -223,10 +194,6 @@ async def read_parts(cluster: ObjectStore, namespace: str, writer: Role) -> list
 def get_key(version: Version) -> Key:
     """Return the key of the object that a version belongs to."""
     return Key(version.kind, version.namespace, version.name)
-
-
-def _summarise_version(version: Version) -> Known:
-    return Known(version.uid, version.at, version.digest)
 
 
 def _parse_serial(key: str) -> int:

@@ -53,7 +53,7 @@ async def test_the_oldest_goes_first_and_what_an_object_was_before_last(monkeypa
     quiet = await memory.versions(CONFIG_MAP, "shop", "quiet")
     assert [v.content["data"]["size"] for v in quiet] == ["2", "1"]
     busy = await memory.versions(CONFIG_MAP, "shop", "busy")
-    assert 2 < len(busy) < 100
+    assert 2 < len(busy) < 150
     assert busy[0].content["data"]["size"] == "200"
     assert any("may be incomplete before 2026-01-31T1" in finding for finding in await memory.findings(NOON))
 
