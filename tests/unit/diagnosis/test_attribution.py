@@ -103,6 +103,47 @@ async def test_a_dependencys_release_is_found_from_a_link_without_an_expression(
     assert summarise(top) == (Cause.HARMFUL_CHANGE, "api", True)
 
 
+@pytest.mark.parametrize(
+    ("name", "effect", "is_measured"),
+    [
+        ("valkey", {"error_ratio": 0.3}, False),
+        ("memcached", {"delay_seconds": 0.9}, False),
+        ("lookup", {"delay_seconds": 0.9}, False),
+        ("lookup", {"error_ratio": 1.0}, True),
+    ],
+)
+async def test_harm_that_restarting_a_dependency_explains_is_not_measured(name, effect, is_measured):
+    shop = Shop()
+    dependency = shop.add(name)
+    client = replace(shop.web, env={**shop.web.env, "STORE_URL": f"tcp://{name}:8080"})
+    shop.world.edit(kinds.DEPLOYMENT, "shop", "web", spec=client.build_deployment()["spec"])
+    shop.wait(720)
+    dependency.roll_out(tag="harmless")
+    for _, container in shop.world.kubelet.running():
+        if container.name == "web":
+            container.behaviour = replace(container.behaviour, **effect)
+    top, *_ = await shop.diagnose()
+    assert summarise(top) == (Cause.HARMFUL_CHANGE, name, is_measured)
+    assert ("alone could explain it" in top.summary) != is_measured
+
+
+@pytest.mark.parametrize("field", ["delay_seconds", "error_ratio"])
+async def test_a_slow_warm_up_is_not_measured_harm(field):
+    shop = Shop()
+    released_at = shop.world.clock.elapsed()
+
+    def warm_up():
+        remaining = 0.7 * 0.5 ** ((shop.world.clock.elapsed() - released_at) / 500)
+        for pod, container in shop.world.kubelet.running():
+            if pod["spec"]["containers"][0]["image"].endswith("harmless"):
+                container.behaviour = replace(container.behaviour, **{field: remaining})
+
+    shop.world.clock.every(5, warm_up)
+    shop.web.roll_out(tag="harmless")
+    top, *_ = await shop.diagnose()
+    assert (summarise(top), "already recovering" in top.summary) == ((Cause.HARMFUL_CHANGE, "web", False), True)
+
+
 async def test_two_close_suspects_need_approval():
     shop = Shop()
     shop.api.roll_out(tag="harmless")
@@ -239,6 +280,10 @@ async def test_recorded_symptoms_replay_unchanged():
     [
         ([0.5] * 4, 0.03, "fewer than"),
         ([0.6, 0.6, 0.5, 0.4, 0.3, 0.2], 10, "recovering"),
+        ([0.5 * 0.97**n for n in range(8)], 10, "recovering"),
+        ([0.5 * 0.97**n for n in range(8)], 0.5, ""),
+        ([0.9, 0.8, 0.7, 0.6] + [0.5] * 6, 10, ""),
+        ([0.3, 0.7] + [1.0] * 4, 10, ""),
         ([0.9] * 2 + [0.4] * 8, 10, ""),
         ([0.5, 0.2] * 6, 10, ""),
         ([0.1, 0.2, 0.3, 0.3], 1, ""),

@@ -5,12 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime
+from itertools import pairwise
+from math import sqrt
 
+from incident_agents.diagnosis._attribution.outages import Outage
+from incident_agents.diagnosis.topology.stores import detect_datastore
+from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence._symptoms.steps import Step, average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 
 _MIN_AFFECTED_REQUESTS = 5
 _FADED_FRACTION = 0.6
+_MIN_DECLINE, _MIN_DECLINING_SAMPLES, _MAX_REBOUND = 0.03, 3, 0.1
+_MAX_REFILL_SECONDS = 900
+"""After this long without any recovery, a cold start no longer explains slowness."""
 _MIN_ERROR_RATIO_DECREASE = 0.05
 _OUTAGE_SECONDS, _CHRONIC_SECONDS = 60, 3600
 
@@ -23,8 +31,19 @@ def iter_caveats(symptom: Symptom, step: Step) -> Iterator[str]:
         share = step.after - step.before if symptom.quantity.is_ratio else 1
         if rate * share * (symptom.points[-1][0] - step.last_normal_at) < _MIN_AFFECTED_REQUESTS:
             yield f"fewer than {_MIN_AFFECTED_REQUESTS} requests were affected"
-    if _is_fading(symptom, step):
+    if _is_fading(symptom, step) or _is_declining_steadily(symptom, step):
         yield "it is already recovering, as after a warm-up"
+
+
+def iter_restart_effects(outage: Outage, restarted: Workload) -> Iterator[str]:
+    """Describe how replacing the workload's pods could do the harm, whatever changed. A revert replaces them again."""
+    symptom, restart = outage.symptom, f"the restart of {restarted.short_ref} alone could explain it"
+    if datastore := detect_datastore(restarted):
+        yield f"{restart}, because {datastore} loses its cached data and connections"
+    is_slowness = symptom.quantity not in (Quantity.ERROR_RATIO, Quantity.AVAILABILITY)
+    is_recent = symptom.points[-1][0] - outage.step.first_bad_at < _MAX_REFILL_SECONDS
+    if is_slowness and is_recent and all(restarted.ref not in (r.subject, r.exporter) for r in outage.stepped):
+        yield f"{restart}: only its callers are known to be slower, as when a cache refills"
 
 
 def was_in_outage(symptom: Symptom, at: float) -> bool:
@@ -54,3 +73,21 @@ def _is_fading(symptom: Symptom, step: Step) -> bool:
     (peak_at, peak), (now, current) = max(levels, key=lambda point: point[1]), levels[-1]
     earlier = [level for at, level in levels if peak_at <= at <= now - symptom.window_seconds]
     return current < _FADED_FRACTION * peak and current < 0.9 * min(earlier, default=peak)
+
+
+def _is_declining_steadily(symptom: Symptom, step: Step) -> bool:
+    """Return True if the series has only improved since its peak, however slowly, and by more than sampling noise."""
+    since_onset = [point for point in symptom.points if point[0] >= step.first_bad_at]
+    (peak_at, peak), (now, current) = max(since_onset, key=lambda point: step.scale(point[1])), since_onset[-1]
+    moves = [(at, step.scale(b) - step.scale(a)) for (_, a), (at, b) in pairwise(since_onset) if at > peak_at]
+    decline = step.scale(peak) - step.scale(current)
+    if decline < _MIN_DECLINE or sum(move for _, move in moves if move > 0) > _MAX_REBOUND * decline:
+        return False
+    if symptom.quantity.is_ratio and (rate := average(symptom.traffic or (), peak_at)):
+        variance = sum(abs(ratio * (1 - ratio)) for ratio in (peak, current)) / (rate * symptom.window_seconds)
+        if abs(peak - current) < 2 * sqrt(variance):
+            return False
+    if "histogram_quantile" in symptom.promql and step.scale(current) < _FADED_FRACTION * step.scale(peak):
+        return True  # A quantile falls one bucket at a time, and is level in between.
+    falls = [at for at, move in moves if move < -_MAX_REBOUND * decline / len(moves)]
+    return len(falls) >= _MIN_DECLINING_SAMPLES and now - falls[-1] <= symptom.scrape_seconds

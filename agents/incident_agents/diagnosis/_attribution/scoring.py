@@ -7,7 +7,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
 
-from incident_agents.diagnosis._attribution.caveats import has_recovered_since, iter_caveats, was_in_outage
+from incident_agents.diagnosis._attribution.caveats import (
+    has_recovered_since,
+    iter_caveats,
+    iter_restart_effects,
+    was_in_outage,
+)
 from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph
 from incident_agents.diagnosis._attribution.replicas import AFFECTED, Replicas, iter_replicas
 from incident_agents.diagnosis._attribution.traffic import find_traffic_change, has_usual_load, is_traffic_known
@@ -107,6 +112,10 @@ def _apply_caveats(case: Case, outage: Outage, suspect: Suspect) -> Suspect:
         for reading in outage.compared
         if reading.subject in outage.path and has_recovered_since(reading.symptom, suspect.change.at)
     )
+    if suspect.change.kind is not ChangeKind.RESTART:
+        restarted = {str(edit.object) for edit in suspect.change.edits if edit.revision} & outage.path
+        for ref in sorted(restarted.intersection(case.by_ref)):
+            caveats += iter_restart_effects(outage, case.by_ref[ref])
     caveats += _iter_hidden_dependencies(case, outage)
     return replace(suspect, standing=Standing.PLAUSIBLE, reason=caveats[0]) if caveats else suspect
 
