@@ -353,6 +353,11 @@ spec:
                       minimum: 30
                       maximum: 86400
                       default: 900
+                    forMeasuredHarm:
+                      description: >-
+                        Requires approval in mode Auto for a rollback or revert that rests on measured errors or latency.
+                        Rollbacks of failing pods stay automatic.
+                      type: boolean
                 consensus:
                   description: Voting requirements, which may only be stricter than the defaults.
                   type: object
@@ -408,6 +413,11 @@ spec:
                   description: >-
                     Lets mode Auto revert a valid edit whose harm the agents measured. Edits of credentials, database or external
                     addresses, access control and maintenance switches, and scaling to zero, still need approval.
+                  type: boolean
+                restoreLastWorkingState:
+                  description: >-
+                    Lets mode Auto restore a recorded version of an object, for example across several changes or after the
+                    object was re-created. The harm must be measured, and all other approval rules still apply.
                   type: boolean
                 networkPolicies:
                   description: >-

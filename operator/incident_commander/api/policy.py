@@ -149,6 +149,10 @@ class ApprovalPolicy(Model):
 
     expires_after_seconds: Annotated[int, Field(ge=30, le=86400)] = 900
     """Seconds until an approval request expires. An expired plan is not executed."""
+    for_measured_harm: bool = False
+    """Requires approval in mode Auto for a rollback or revert that rests on measured errors or latency. Rollbacks of
+    failing pods stay automatic.
+    """
 
 
 @Rule(
@@ -264,6 +268,10 @@ class RemediationPolicySpec(Model):
     revert_harmful_edits: bool = False
     """Lets mode Auto revert a valid edit whose harm the agents measured. Edits of credentials, database or external
     addresses, access control and maintenance switches, and scaling to zero, still need approval.
+    """
+    restore_last_working_state: bool = False
+    """Lets mode Auto restore a recorded version of an object, for example across several changes or after the object
+    was re-created. The harm must be measured, and all other approval rules still apply.
     """
     network_policies: NetworkPolicies = NetworkPolicies.UNKNOWN
     detection: Detection = Detection.ALERTS

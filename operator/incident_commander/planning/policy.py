@@ -154,7 +154,8 @@ def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> R
         limits=_merge_limits(left.limits, right.limits),
         verification=_merge_verification(left.verification, right.verification),
         approval=ApprovalPolicy(
-            expires_after_seconds=min(left.approval.expires_after_seconds, right.approval.expires_after_seconds)
+            expires_after_seconds=min(left.approval.expires_after_seconds, right.approval.expires_after_seconds),
+            for_measured_harm=left.approval.for_measured_harm or right.approval.for_measured_harm,
         ),
         consensus=_merge_consensus(left.consensus, right.consensus),
         network_policies=NetworkPolicies.UNKNOWN
@@ -166,6 +167,7 @@ def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> R
         git_ops=min(left.git_ops, right.git_ops, key=list(GitOps).index),
         user_edits=left.user_edits if left.user_edits is right.user_edits else UserEdits.REQUIRE_APPROVAL,
         revert_harmful_edits=left.revert_harmful_edits and right.revert_harmful_edits,
+        restore_last_working_state=left.restore_last_working_state and right.restore_last_working_state,
     )
 
 

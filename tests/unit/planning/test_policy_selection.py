@@ -45,6 +45,8 @@ specs = st.builds(
     git_ops=st.sampled_from(list(GitOps)),
     user_edits=st.sampled_from(list(UserEdits)),
     revert_harmful_edits=st.booleans(),
+    restore_last_working_state=st.booleans(),
+    approval=st.builds(ApprovalPolicy, for_measured_harm=st.booleans()),
     detection=st.sampled_from(list(Detection)),
 )
 
@@ -75,6 +77,8 @@ def test_adding_a_policy_never_allows_more(found: list[RemediationPolicySpec], a
     assert before.spec.detection is Detection.WATCH or after.spec.detection is Detection.ALERTS
     assert before.spec.user_edits is UserEdits.OVERRIDE or after.spec.user_edits is UserEdits.REQUIRE_APPROVAL
     assert before.spec.revert_harmful_edits or not after.spec.revert_harmful_edits
+    assert before.spec.restore_last_working_state or not after.spec.restore_last_working_state
+    assert after.spec.approval.for_measured_harm or not before.spec.approval.for_measured_harm
 
 
 @given(st.permutations(["a", "b", "c"]), st.lists(specs, min_size=3, max_size=3))
@@ -157,7 +161,8 @@ EVERY_FIELD = RemediationPolicySpec(
         poll_seconds=11,
         promql=[PromQLCheck(name="up", query="up", operator="==", threshold="1")],
     ),
-    approval=ApprovalPolicy(expires_after_seconds=77),
+    approval=ApprovalPolicy(expires_after_seconds=77, for_measured_harm=True),
+    restore_last_working_state=True,
     consensus=ConsensusPolicy(min_quorum=5, required_roles=[Role.DIAGNOSIS], round_seconds=77, max_rounds=4),
     git_ops=GitOps.PATCH,
     user_edits=UserEdits.OVERRIDE,
