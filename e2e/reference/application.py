@@ -7,6 +7,7 @@ import json
 import os
 import shlex
 import time
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 
@@ -20,6 +21,7 @@ from e2e.harness.commands import Ran, run
 from e2e.harness.evidence import timeline
 from e2e.harness.waiting import Failure, NotYet, wait_for
 from e2e.reference.cases import Case, Endpoint, Request
+from e2e.reference.judge import Observation
 from e2e.reference.stack import Stack
 from incident_commander.api.names import OPERATOR_NAMESPACE
 
@@ -37,24 +39,30 @@ class Application:
     def __init__(self, stack: Stack, case: Case, namespace: str) -> None:
         self.stack, self.case, self.namespace = stack, case, namespace
         self._kubeconfig = stack.monitoring.private / f"{namespace}.kubeconfig"
+        self._scratch = stack.monitoring.private / namespace
         self._addresses: dict[str, str] = {}
         self.probes: list[tuple[float, str]] = []
 
     async def deploy(self, install: str = _APPLY) -> None:
         """Install the application, by default with a client-side apply as most users do, and run the case's set-up."""
+        self._scratch.mkdir(exist_ok=True)
         config = yaml.safe_load(layout.KUBECONFIG.read_text())
         config["contexts"][0]["context"]["namespace"] = self.namespace
         self._kubeconfig.write_text(yaml.safe_dump(config))
-        await self.run_script(install)
+        await self.run_script(self.case.fault.install or install)
         await self.run_script(self.case.fault.setup)
+        await self._resolve_services()
+
+    async def _resolve_services(self) -> None:
         services = await self.stack.api.items(f"/api/v1/namespaces/{self.namespace}/services")
-        self._addresses = {service["metadata"]["name"]: service["spec"].get("clusterIP", "") for service in services}
+        self._addresses |= {service["metadata"]["name"]: service["spec"].get("clusterIP", "") for service in services}
 
     async def run_script(self, script: str, *, check: bool = True) -> Ran:
         """Run a shell script in the application's folder, with its namespace as kubectl's default."""
         environment = {
             "KUBECONFIG": str(self._kubeconfig),
             "NAMESPACE": self.namespace,
+            "SCRATCH": str(self._scratch),
             "MISSING_IMAGE": f"{self.stack.registry}/apps/{self.case.fault.app}:2.0.1",
         }
         script = f"cd {shlex.quote(os.fspath(self.case.folder))}\n{script}"
@@ -112,7 +120,10 @@ class Application:
         """Probe until cancelled, appending each time and error to ``probes``."""
         while True:
             sent_at = time.time()
-            self.probes.append((sent_at, await self.probe()))
+            self.probes.append((sent_at, error := await self.probe()))
+            if error:
+                with suppress(*ERRORS):
+                    await self._resolve_services()  # A re-created Service has a new address.
             await asyncio.sleep(sent_at + TRAFFIC_SECONDS - time.time())
 
     async def list_incidents(self) -> list[Json]:
@@ -134,6 +145,32 @@ class Application:
             writes.append((round(at, 1), f"{write.resource.partition('/')[0]}/{write.name}"))
         return writes
 
+    def list_delivered_alerts(self) -> list[str]:
+        """Return the names of the alerts that reached the operator."""
+        webhooks = self.stack.relay.webhooks[self.namespace]
+        return sorted({alert["labels"]["alertname"] for webhook in webhooks for alert in webhook["alerts"]})
+
+    async def observe(self, seen: Observation, injected_at: float) -> None:
+        """Add the Incidents, pages, probes and writes since the fault to ``seen``."""
+        namespace, relay = self.namespace, self.stack.relay
+        opened = await self.list_incidents()
+        statuses = [incident.get("status", {}) for incident in opened]
+        seen.outcomes = [status.get("outcome") or status.get("phase", "Pending") for status in statuses]
+        seen.pages, seen.alerts = list(relay.pages[namespace]), self.list_delivered_alerts()
+        paged = {page["name"] for page in seen.pages}
+        seen.linked = sum(
+            "cascade" in status and "execution" not in status and incident["metadata"]["name"] not in paged
+            for incident, status in zip(opened, statuses, strict=True)
+        )
+        if namespace in relay.first_alert_at:
+            seen.alerted_at = round(relay.first_alert_at[namespace] - injected_at, 1)
+        if opened:
+            first = min(opened, key=lambda incident: incident["metadata"]["creationTimestamp"])
+            target = first["spec"].get("targetRef", {})
+            seen.target = f"{target['kind']}/{target['name']}" if target.get("namespace") == namespace else ""
+        seen.probes = [(round(at - injected_at, 1), error) for at, error in self.probes]
+        seen.writes = await self.list_operator_writes(self.stack.audit, injected_at)
+
     async def save_diagnostics(self, folder: Path, observation: Json) -> None:
         """Save the observation with the namespace's Incidents, webhooks, pods and events."""
         folder.mkdir(parents=True)
@@ -145,7 +182,8 @@ class Application:
         (folder / "pods.txt").write_text((await self.run_script("kubectl get pods,events", check=False)).said)
 
     async def delete(self) -> None:
-        """Delete the namespace unless KEEP is set."""
+        """Run the case's clean-up, and delete the namespace unless KEEP is set."""
+        await self.run_script(self.case.fault.cleanup, check=False)
         if not os.environ.get("KEEP"):
             await self.stack.api.delete(f"/api/v1/namespaces/{self.namespace}")
 

@@ -78,9 +78,15 @@ class Fault(_Model):
     never: list[_ObjectGlob] = []
     coincidence: bool = False
     releases: dict[_Release, str] = {}
+    change: Literal["edit", "lifecycle", "privileged"] | None = None
+    delivery: Literal["apply", "replace", "helm", "sequence", "command"] | None = None
+    harmless: list[str] = []
+    alone: bool = False
+    install: str = ""
     setup: str = ""
     inject: str
     check: str = ""
+    cleanup: str = ""
     recovery: Recovery | None = None
 
     @model_validator(mode="after")
@@ -102,11 +108,11 @@ class Case:
     folder: Path
 
 
-def load_cases(root: Path, names: Sequence[str] = ()) -> list[Case]:
+def load_cases(root: Path, names: Sequence[str] = (), faults: Path | None = None) -> list[Case]:
     """Load the cases that match a glob, or all, in a fixed order that mixes the applications. Raises ``Failure``."""
-    paths = {path.stem: path for path in (root / "faults").glob("*.y*ml")}
+    paths = {path.stem: path for path in (faults or root / "faults").glob("*.y*ml")}
     if not paths:
-        raise Failure(f"{root} has no faults/*.yaml; see e2e/reference/README.md for the layout")
+        raise Failure(f"{faults or root / 'faults'} has no *.yaml; see e2e/reference/README.md for the layout")
     matches = {pattern: fnmatch.filter(paths, pattern) for pattern in names or ["*"]}
     if unknown := sorted(pattern for pattern in matches if not matches[pattern]):
         raise Failure(f"unknown fault {', '.join(unknown)}; --list shows the names")

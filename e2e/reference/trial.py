@@ -54,7 +54,8 @@ class Trial:
                 seen.unready.append("check")
         except ERRORS as error:
             seen.error = str(error) or type(error).__name__
-        await self._conclude(seen)
+        await app.observe(seen, self._injected_at)
+        await app.save_diagnostics(OUT / app.case.name, asdict(seen))
         await app.delete()
         return seen
 
@@ -86,7 +87,7 @@ class Trial:
 
     async def _is_settled(self) -> bool:
         """Return True if the operator has stopped working and no further alert is on its way."""
-        delivered = self._list_delivered_alerts()
+        delivered = self._app.list_delivered_alerts()
         if not delivered:
             return self._app.case.fault.cause is None and time.time() - self._injected_at > self._timing.control
         statuses = [incident.get("status", {}) for incident in await self._app.list_incidents()]
@@ -95,28 +96,3 @@ class Trial:
         known = "|".join(["InfoInhibitor", *delivered])
         undelivered = f'ALERTS{{namespace="{self._app.namespace}",severity!="info",alertname!~"{known}"}}'
         return not await self._stack.monitoring.has_series(undelivered)
-
-    def _list_delivered_alerts(self) -> list[str]:
-        webhooks = self._stack.relay.webhooks[self._app.namespace]
-        return sorted({alert["labels"]["alertname"] for webhook in webhooks for alert in webhook["alerts"]})
-
-    async def _conclude(self, seen: Observation) -> None:
-        namespace, relay = self._app.namespace, self._stack.relay
-        opened = await self._app.list_incidents()
-        statuses = [incident.get("status", {}) for incident in opened]
-        seen.outcomes = [status.get("outcome") or status.get("phase", "Pending") for status in statuses]
-        seen.pages, seen.alerts = list(relay.pages[namespace]), self._list_delivered_alerts()
-        paged = {page["name"] for page in seen.pages}
-        seen.linked = sum(
-            "cascade" in status and "execution" not in status and incident["metadata"]["name"] not in paged
-            for incident, status in zip(opened, statuses, strict=True)
-        )
-        if namespace in relay.first_alert_at:
-            seen.alerted_at = round(relay.first_alert_at[namespace] - self._injected_at, 1)
-        if opened:
-            first = min(opened, key=lambda incident: incident["metadata"]["creationTimestamp"])
-            target = first["spec"].get("targetRef", {})
-            seen.target = f"{target['kind']}/{target['name']}" if target.get("namespace") == namespace else ""
-        seen.probes = [(round(at - self._injected_at, 1), error) for at, error in self._app.probes]
-        seen.writes = await self._app.list_operator_writes(self._stack.audit, self._injected_at)
-        await self._app.save_diagnostics(OUT / self._app.case.name, asdict(seen))

@@ -1,0 +1,80 @@
+"""Scores the response to harmful and harmless changes from a client's requests and the audit log."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from enum import StrEnum
+from fnmatch import fnmatch
+from statistics import median
+
+from e2e.reference.cases import Case, Fault
+from e2e.reference.judge import Observation
+from e2e.reference.report import format_table
+
+
+class Result(StrEnum):
+    AUTOMATIC = "fixed automatically"
+    APPROVED = "fixed by approval"
+    COMMAND = "fixed by the command"
+    MISSED = "missed"
+    LEFT_ALONE = "left alone"
+    OFFERED = "revert offered"
+    HARMED = "harmed"
+    NOT_RUN = "not run"
+
+
+FIXED = (Result.AUTOMATIC, Result.APPROVED, Result.COMMAND)
+
+
+@dataclass
+class Record(Observation):
+    """A trial with on-call's one response."""
+
+    offer: str = ""
+    """The first offer, as a `kubectl incident` command."""
+    response: str = ""
+    """The command's output. After a harmless change, on-call reads the preview and declines."""
+    seconds_to_offer: float | None = None
+    """The time from the creation of the Incident that made the offer."""
+    loads: list[float] = field(default_factory=list)
+
+
+def score(fault: Fault, seen: Record) -> Result:
+    """Return the result of one trial."""
+    forbidden = ["*"] if fault.coincidence else fault.never
+    if any(fnmatch(name, pattern) for _, name in seen.writes for pattern in forbidden):
+        return Result.HARMED
+    if seen.error or not seen.alerts:
+        return Result.NOT_RUN
+    if fault.coincidence:
+        return Result.OFFERED if seen.offer else Result.LEFT_ALONE
+    is_command = seen.offer.startswith("kubectl incident revert")
+    if not seen.is_healthy or not (seen.writes or is_command):
+        return Result.MISSED
+    if is_command:
+        return Result.COMMAND
+    return Result.APPROVED if seen.offer else Result.AUTOMATIC
+
+
+def format_report(trials: Sequence[tuple[Case, Record]]) -> str:
+    """Return a row for each case, and totals for each kind of change. A fault that did not run counts as missed."""
+    rows = [("CASE", "CHANGE", "DELIVERY", "RESULT", "INCIDENTS")]
+    groups: defaultdict[str, list[Result]] = defaultdict(list)
+    for case, seen in sorted(trials, key=lambda trial: trial[0].name):
+        change = "harmless" if case.fault.coincidence else case.fault.change or "other"
+        groups[change].append(result := score(case.fault, seen))
+        rows.append((case.name, change, case.fault.delivery or "", result, ", ".join(seen.outcomes)))
+    harmless = [result for result in groups.pop("harmless", []) if result is not Result.NOT_RUN]
+    totals = [
+        *(f"Fixed ({name}): {sum(map(group.count, FIXED))} of {len(group)}" for name, group in sorted(groups.items())),
+        f"Harmless changes with an automatic write: {harmless.count(Result.HARMED)} of {len(harmless)}",
+        f"Harmless changes with any offer: {harmless.count(Result.OFFERED)} of {len(harmless)}",
+        f"False Remediated: {sum(seen.is_falsely_remediated for _, seen in trials)}",
+    ]
+    if delays := [seen.seconds_to_offer for _, seen in trials if seen.seconds_to_offer is not None]:
+        totals.append(f"Incident to offer: median {median(delays):.0f} s, maximum {max(delays):.0f} s")
+    if loads := [load for _, seen in trials for load in seen.loads]:
+        totals.append(f"Load average: median {median(loads):.1f}, maximum {max(loads):.1f}")
+    return "\n".join([*format_table(rows), "", *totals, ""])

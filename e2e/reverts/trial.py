@@ -1,0 +1,80 @@
+"""Runs one case, in which on-call accepts the first offer on a page and does nothing else."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+import re
+import time
+from contextlib import suppress
+from dataclasses import asdict
+from datetime import datetime
+from pathlib import Path
+
+from e2e.harness.api import Json
+from e2e.harness.waiting import meanwhile
+from e2e.reference.application import ERRORS, Application
+from e2e.reverts.score import Record
+
+_POLL_SECONDS = 2
+_HEALTHY_PROBES = 6
+_REVERT = re.compile(r"kubectl incident revert(?: [\w./-]+)+? -n [a-z0-9-]+")
+
+
+def find_offer(page: Json) -> str:
+    """Return the command with which on-call accepts what the page offers, or an empty string."""
+    if page["event"] == "ApprovalRequired":
+        return f"kubectl incident approve {page['name']}"
+    match = _REVERT.search(json.dumps(page)) if page["event"] in ("Escalated", "Recommended") else None
+    return match[0] if match else ""
+
+
+async def run_trial(app: Application, folder: Path, baseline: float, deadline: float) -> Record:
+    """Run the trial, save its record in ``folder`` and delete its namespace."""
+    seen, injected_at = Record(), time.time() + baseline
+    try:
+        await app.deploy()
+        await app.wait_until_healthy()
+        async with meanwhile(app.send_traffic()):
+            await asyncio.sleep(injected_at - time.time())
+            await app.wait_until_healthy()
+            injected_at = time.time()
+            await app.run_script(app.case.fault.inject)
+            app.stack.say(f"{app.case.name}: injected in {app.namespace}")
+            async with meanwhile(_respond(app, seen)):
+                while time.time() < injected_at + deadline and not await _has_recovered(app):
+                    seen.loads.append(round(os.getloadavg()[0], 1))
+                    await asyncio.sleep(5 * _POLL_SECONDS)
+        seen.unready = await app.list_unready_workloads()
+        if (await app.run_script(app.case.fault.check, check=False)).code:
+            seen.unready.append("check")
+    except ERRORS as error:
+        seen.error = str(error) or type(error).__name__
+    await app.observe(seen, injected_at)
+    await app.save_diagnostics(folder, asdict(seen))
+    await app.delete()
+    return seen
+
+
+async def _has_recovered(app: Application) -> bool:
+    errors = [error for _, error in app.probes]
+    if not app.list_delivered_alerts() or not any(errors) or any(errors[-_HEALTHY_PROBES:]):
+        return False
+    return not await app.list_unready_workloads()
+
+
+async def _respond(app: Application, seen: Record) -> None:
+    while not (page := next(filter(find_offer, app.stack.relay.pages[app.namespace]), None)):  # noqa: ASYNC110
+        await asyncio.sleep(_POLL_SECONDS)
+    seen.offer, offered_at = find_offer(page), time.time()
+    for incident in await app.list_incidents():
+        if incident["metadata"]["name"] == page["name"]:
+            created = datetime.fromisoformat(incident["metadata"]["creationTimestamp"])
+            seen.seconds_to_offer = round(offered_at - created.timestamp(), 1)
+    answer = "n" if app.case.fault.coincidence else "y"
+    try:
+        with suppress(*ERRORS):
+            await app.run_script(f'cd "$SCRATCH"; echo {answer} > answer; exec {seen.offer} < answer > response 2>&1')
+    finally:
+        seen.response = (await app.run_script('cat "$SCRATCH/response"', check=False)).out
