@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from datetime import datetime
 
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import ChangeHistory, Version
 from incident_commander.ports._revision_records import RevisionRecords, read_revision_records
-from incident_commander.ports.change_history import ObjectName, read_versions_except
+from incident_commander.ports.change_history import ObjectName, read_matching_versions, read_versions_except
 
 
 class SerialHistory:
@@ -35,6 +35,11 @@ class SerialHistory:
         """See ``SelectiveHistory``."""
         async with self._lock:
             return await read_versions_except(self._history, namespace, moment, skipped)
+
+    async def read_matching(self, moment: datetime, wanted: Callable[[ObjectName], bool]) -> Sequence[Version]:
+        """See ``SearchableHistory``."""
+        async with self._lock:
+            return await read_matching_versions(self._history, moment, wanted)
 
     async def findings(self, moment: datetime) -> Sequence[str]:
         """See ``ports.ChangeHistory``."""

@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from itertools import pairwise
-from typing import Any
 
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.consensus.canonical import compute_digest
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.edits import EditReader
 from incident_commander.evidence._workloads.writes import list_writes
-from incident_commander.evidence.differences import MAX_TEXT, Difference, diff_values
-from incident_commander.evidence.edited import ObjectChange, list_edits
+from incident_commander.evidence.differences import (
+    MAX_TEXT,
+    describe_differences,
+    summarise_differences,
+)
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.revisions import Revision, list_revisions
+from incident_commander.evidence.kube.revisions import Revision
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object
 
@@ -43,7 +47,6 @@ _EDITABLE_KINDS: tuple[Kind, ...] = (
 
 _WITH_REVISIONS = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
 
-_MAX_DIFF, _MAX_TEXT = 6, MAX_TEXT
 _HASH_LENGTH = 10
 """Characters shown of a content hash."""
 
@@ -76,7 +79,9 @@ class Change:
 def build_timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
     """Return the changes and symptoms in the ``window`` before capture, oldest first, without duplicates."""
     since = evidence.captured_at - window
-    entries = [c for c in _collect_entries(evidence) if since <= c.at <= evidence.captured_at + timedelta(minutes=5)]
+    entries = [
+        c for c in _collect_entries(evidence, since) if since <= c.at <= evidence.captured_at + timedelta(minutes=5)
+    ]
     entries.sort(key=lambda change: (change.at, change.symptom, change.ref))
     seen: dict[tuple[str, str], Change] = {}
     for change in entries:
@@ -87,12 +92,13 @@ def build_timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Chang
     return list(seen.values())
 
 
-def _collect_entries(evidence: Evidence) -> Iterator[Change]:
+def _collect_entries(evidence: Evidence, since: datetime) -> Iterator[Change]:
     """Yield unsorted timeline entries for rollouts, edits, node conditions, crashes, Events and alerts."""
+    reader = EditReader(evidence, since)
     for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET):
         for workload in evidence.list_objects(kind):
-            yield from _list_rollouts(workload, list_revisions(workload, evidence.objects))
-    journal_edits = list_edits(evidence.versions)
+            yield from _list_rollouts(workload, reader.list_revisions(workload))
+    journal_edits = reader.list_recorded()
     for edit in journal_edits:
         if text := _describe_journal_edit(edit):
             yield Change(edit.version.at, edit.ref, text, edit=edit.change_type != "Created")
@@ -124,24 +130,14 @@ def _list_rollouts(workload: Object, history: list[Revision]) -> Iterator[Change
         yield Change(history[-1].since, reference(workload), text, rollout=number > 1)
 
 
-def describe_differences(old: Any, new: Any) -> list[str]:
-    """Describe up to six differences between two pod templates as ``path: old → new``, with secrets redacted."""
-    was, now = ({"annotations": fields.strings(template, "metadata", "annotations")} for template in (old, new))
-    spec = diff_values(fields.mapping(old, "spec"), fields.mapping(new, "spec"))
-    return summarise_differences([*spec, *diff_values(was, now)])
-
-
-def summarise_differences(changes: Iterable[Difference]) -> list[str]:
-    """Format the first six differences, followed by the number omitted."""
-    texts = [text for difference in changes if (text := str(difference))]
-    return texts if len(texts) <= _MAX_DIFF else [*texts[:_MAX_DIFF], f"and {len(texts) - _MAX_DIFF} more"]
-
-
 def _describe_journal_edit(edit: ObjectChange) -> str:
     """Describe an edit from the change journal. Pod template changes are omitted, since rollouts report them."""
-    by = citing.redact_and_truncate(edit.version.by, _MAX_TEXT)
+    by = citing.redact_and_truncate(edit.version.by, MAX_TEXT)
     if edit.change_type in ("Created", "Deleted"):
         return f"{edit.change_type.lower()}{f' by {by}' if by else ''}"
+    if edit.is_recreation or edit.version.withheld:
+        detail = ", ".join(summarise_differences(edit.differences)) or edit.explain_missing_diff()
+        return f"{'re-created' if edit.is_recreation else 'edited'} by {by or 'an unknown client'}: {detail}"
     diffs = [difference for difference in edit.differences if not difference.path.startswith("spec.template.")]
     detail = ", ".join(summarise_differences(diffs)) or (
         edit.explain_missing_diff() if edit.version.kind.kind not in _WITH_REVISIONS else ""
@@ -155,7 +151,7 @@ def _list_edits(obj: Object) -> Iterator[Change]:
         return
     created = fields.created(obj)
     writes = [
-        (write.at, citing.redact_and_truncate(write.author, _MAX_TEXT) or "an unknown client")
+        (write.at, citing.redact_and_truncate(write.author, MAX_TEXT) or "an unknown client")
         for write in list_writes(obj)
         if write.verb == "edited"
     ]
@@ -186,7 +182,7 @@ def _list_node_transitions(node: Object) -> Iterator[Change]:
         unhealthy = status != ("True" if type_ == "Ready" else "False")
         citation = citing.cite_object(node, f"status.conditions[{index}].status")
         yield Change(
-            at, reference(node), citing.redact_and_truncate(f"{type_} became {status}", _MAX_TEXT), unhealthy, citation
+            at, reference(node), citing.redact_and_truncate(f"{type_} became {status}", MAX_TEXT), unhealthy, citation
         )
     if fields.flag(node, "spec", "unschedulable"):
         for taint in fields.items(node, "spec", "taints"):
@@ -204,7 +200,7 @@ def _list_terminations(pod: Object) -> Iterator[Change]:
         reason = fields.text(termination[1], "reason") or "Error"
         code = fields.integer(termination[1], "exitCode")
         text = citing.redact_and_truncate(
-            f"container {container.name} terminated: {reason}, exit code {code}", 2 * _MAX_TEXT
+            f"container {container.name} terminated: {reason}, exit code {code}", 2 * MAX_TEXT
         )
         yield Change(
             at, reference(pod), text, symptom=True, evidence=citing.cite_object(pod, f"{termination[0]}.reason")
@@ -220,6 +216,6 @@ def _convert_event(event: Object) -> Iterator[Change]:
         return
     citation = citing.cite_event(event)
     symptom = warning and reason not in _CHANGE_REASONS
-    message, limit = f"{reason}: {citation.value}", 3 * _MAX_TEXT
+    message, limit = f"{reason}: {citation.value}", 3 * MAX_TEXT
     text = citing.redact_and_truncate(message, limit)
     yield Change(first, citation.ref, text, symptom, citation, is_truncated=len(message) > limit == len(text))

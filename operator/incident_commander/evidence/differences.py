@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from difflib import SequenceMatcher
 from typing import Any, NamedTuple
 
@@ -14,6 +14,7 @@ from incident_commander.evidence.kube.revisions import CHECKSUM_ANNOTATION, REST
 from incident_commander.evidence.redaction.settings import mask_field, split_path
 
 MAX_TEXT = 80
+_MAX_DIFF = 6
 _MAX_DEPTH = 12
 _POD_SPEC_PREFIX = re.compile(r"^spec\.(?:jobTemplate\.spec\.)?template\.spec\.")
 """The pod template prefix, omitted from displayed paths."""
@@ -52,6 +53,19 @@ class Difference(NamedTuple):
             text = f"{label}: {new} (new)" if self.before is None else f"{label}: removed, it was {old}"
             return citing.redact_and_truncate(text, 4 * MAX_TEXT)
         return citing.redact_and_truncate(f"{label}: {old} → {new}", 4 * MAX_TEXT)
+
+
+def describe_differences(old: Any, new: Any) -> list[str]:
+    """Describe up to six differences between two pod templates as ``path: old → new``, with secrets redacted."""
+    was, now = ({"annotations": fields.strings(template, "metadata", "annotations")} for template in (old, new))
+    spec = diff_values(fields.mapping(old, "spec"), fields.mapping(new, "spec"))
+    return summarise_differences([*spec, *diff_values(was, now)])
+
+
+def summarise_differences(changes: Iterable[Difference]) -> list[str]:
+    """Format the first six differences, followed by the number omitted."""
+    texts = [text for difference in changes if (text := str(difference))]
+    return texts if len(texts) <= _MAX_DIFF else [*texts[:_MAX_DIFF], f"and {len(texts) - _MAX_DIFF} more"]
 
 
 def diff_values(old: Any, new: Any, path: str = "", key: str = "", depth: int = 0) -> Iterator[Difference]:

@@ -84,8 +84,7 @@ class ObjectChange:
 
     def restrict_to(self, namespace: str | None) -> ObjectChange:
         """Return the change as all users of a namespace may see it: without the content of shared objects and RBAC."""
-        kind = self.version.kind
-        if namespace is None or kind == kinds.NODE or (self.version.namespace == namespace and kind not in _RBAC):
+        if not is_shared(self.version.kind, self.version.namespace, namespace):
             return self
         return ObjectChange(withhold_content(self.version), self.before and withhold_content(self.before))
 
@@ -168,6 +167,11 @@ class ObjectChange:
             "unavailable": str(self.unavailable or ""),
             "revertCommand": self.revert_command,
         }
+
+
+def is_shared(kind: kinds.Kind, namespace: str | None, audience: str | None) -> bool:
+    """Return True if the users of the namespace ``audience`` may learn only that an object changed."""
+    return audience is not None and kind != kinds.NODE and (namespace != audience or kind in _RBAC)
 
 
 def list_edits(versions: Sequence[Version], since: datetime | None = None) -> list[ObjectChange]:

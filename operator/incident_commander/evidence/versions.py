@@ -57,6 +57,7 @@ def withhold_content(version: Version) -> Version:
         digest=version.digest and compute_digest({version.uid: behaviour}),
         redacted=False,
         changed_redactions=None,
+        bound_to=(),
         withheld=version.fingerprint,
         gap=version.gap or version.missing_content,
     )
@@ -84,6 +85,7 @@ def to_json(version: Version) -> dict[str, Any]:
         "gap": version.gap and version.gap.value,
         "reachedRateLimit": version.reached_rate_limit,
         "changedRedactions": None if version.changed_redactions is None else list(version.changed_redactions),
+        "boundTo": list(version.bound_to) or None,
         "withheld": version.withheld,
     }
     return {key: value for key, value in data.items() if value not in (None, "", False)}
@@ -125,6 +127,7 @@ def from_json(written: Any) -> Version:
         changed_redactions=(
             tuple(fields.get_strings(written, "changedRedactions")) if "changedRedactions" in written else None
         ),
+        bound_to=tuple(fields.get_strings(written, "boundTo")),
         withheld=_read_fingerprint(written, "withheld"),
     )
 

@@ -53,11 +53,15 @@ def may_recall(past: Pattern, present: Pattern) -> bool:
 
 
 def select_visible_edits(edits: Sequence[ObjectChange], incident: Incident) -> list[ObjectChange]:
-    """Return edits in the target's namespace, and edits of cluster-scoped objects that the Incident involves."""
+    """Return edits in the target's namespace, and those of the shared objects involved, without their content."""
     target = incident.spec.target_ref
     namespace = target.namespace if target is not None else incident.metadata.namespace
     related = {edit.ref for edit in select_related_edits(edits, incident)}
-    return [e for e in edits if (e.version.namespace == namespace if e.version.namespace else e.ref in related)]
+    return [
+        edit.restrict_to(namespace)
+        for edit in edits
+        if (edit.version.namespace == namespace if edit.version.namespace else edit.ref in related)
+    ]
 
 
 def select_related_edits(edits: Sequence[ObjectChange], incident: Incident) -> list[ObjectChange]:

@@ -67,7 +67,7 @@ def _describe_edit(edit: ObjectChange, started_at: datetime) -> str:
         if edit.change_type == "Restarted"
         else describe_changes(changes)
         if changes
-        else "its labels or annotations"
+        else edit.explain_missing_diff() or "its labels or annotations"
     )
     return f"{summary}, {by}{when}"
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 import hashlib
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Protocol, runtime_checkable
@@ -81,6 +81,8 @@ class Version:
     """Whether later changes in the same hour may be unrecorded."""
     changed_redactions: tuple[str, ...] | None = None
     """JSON pointers of the redacted fields whose hidden text differs from the previous manifest. None if unknown."""
+    bound_to: tuple[str, ...] = ()
+    """A ClusterRole's subjects. Only the journals can read the ClusterRoleBindings that name them."""
     withheld: str = ""
     """The original's fingerprint, if the content was removed for a reader that may not see it."""
 
@@ -121,7 +123,7 @@ class ChangeHistory(Protocol):
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
         """Return the versions after ``moment``, newest first, plus each changed object's preceding version.
 
-        A ``namespace`` of None means all namespaces. Cluster-scoped objects are always included.
+        A ``namespace`` of None means all namespaces. Cluster-scoped objects are included, except other Namespaces.
         """
         ...
 
@@ -139,6 +141,22 @@ class SelectiveHistory(Protocol):
     ) -> Sequence[Version]:
         """Return the result of ``ChangeHistory.since`` without the ``skipped`` objects."""
         ...
+
+
+@runtime_checkable
+class SearchableHistory(Protocol):
+    """A change history that can read objects of several namespaces in one pass."""
+
+    async def read_matching(self, moment: datetime, wanted: Callable[[ObjectName], bool]) -> Sequence[Version]:
+        """Return the result of ``ChangeHistory.since`` for the ``wanted`` objects."""
+        ...
+
+
+async def read_matching_versions(
+    history: ChangeHistory, moment: datetime, wanted: Callable[[ObjectName], bool]
+) -> Sequence[Version]:
+    """Return the recent versions of the ``wanted`` objects, or none if the history cannot search for them."""
+    return await history.read_matching(moment, wanted) if isinstance(history, SearchableHistory) else ()
 
 
 async def read_versions_except(

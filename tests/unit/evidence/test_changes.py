@@ -11,7 +11,8 @@ from hypothesis import strategies as st
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.evidence.changes import build_timeline, describe_differences
+from incident_commander.evidence.changes import build_timeline
+from incident_commander.evidence.differences import describe_differences
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.kube.content import compute_digest
 from incident_commander.ports import Object, Version

@@ -16,7 +16,13 @@ from incident_commander.evidence.addressing import is_host_key
 from incident_commander.evidence.evidence import Evidence, Log, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube._cache import cached_per_version
-from incident_commander.evidence.kube.mounts import iter_env_references, iter_volume_references, skip_identical_replicas
+from incident_commander.evidence.kube.mounts import (
+    get_sources,
+    iter_env_references,
+    iter_volume_references,
+    pod_spec,
+    skip_identical_replicas,
+)
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object
 
@@ -64,6 +70,31 @@ def find_configured_calls(topology: Topology, services: Iterable[Object]) -> Ite
     by_name, distinct_pods = _index(services), _list_distinct_pods(topology)
     yield from _find_container_calls(distinct_pods, topology, by_name)
     yield from _find_config_map_calls(distinct_pods, topology, by_name)
+
+
+def list_configured_services(workload: Object, topology: Topology) -> set[tuple[str, str]]:
+    """Return the namespace and name of each Service in a workload's settings, whether or not it exists."""
+    namespace, hosts = fields.namespace(workload), list(_list_template_hosts(workload))
+    for kind, name in get_sources(workload):
+        if kind == kinds.CONFIG_MAP and (config_map := topology.find(kind, namespace, name)):
+            hosts += _list_config_hosts(config_map)
+    return {parse_service_host(host, namespace) for host in hosts} - {("", "")}
+
+
+@cached_per_version
+def _list_template_hosts(workload: Object) -> tuple[str, ...]:
+    pod = {"spec": {"containers": list(pods.all_containers(pod_spec(workload)))}}
+    return tuple(host for _, host in _list_container_hosts(pod))
+
+
+@cached_per_version
+def _list_config_hosts(config_map: Object) -> tuple[str, ...]:
+    hosts: list[str] = []
+    for key, text in fields.strings(config_map, "data").items():
+        for line in text.splitlines()[:_MAX_LINES]:
+            trimmed = _TRIMMED_ADDRESS.match(line)
+            hosts += [trimmed["name"] + trimmed["domain"]] if trimmed else _parse_setting(key, line)
+    return tuple(hosts)
 
 
 def _index(services: Iterable[Object]) -> _Services:

@@ -16,7 +16,7 @@ from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.helm_upgrade import MAX_UPGRADE_DURATION
 from incident_commander.evidence.kube.authors import get_tool_name
 
-__all__ = ["Change", "ChangeKind", "Interval", "ObjectEdit", "list_changes"]
+__all__ = ["Change", "ChangeKind", "Interval", "ObjectEdit", "list_all_changes", "list_changes"]
 
 _MAX_APPLY_DURATION = timedelta(seconds=10)
 _MAX_DESCRIPTION_LENGTH = 360
@@ -69,6 +69,11 @@ class Change:
         return frozenset(ref for edit in self.edits for ref in edit.workloads)
 
     @property
+    def callers(self) -> frozenset[str]:
+        """The workloads that call a changed Service, or a created or deleted workload."""
+        return frozenset(ref for edit in self.edits for ref in edit.callers)
+
+    @property
     def effective(self) -> tuple[Interval, ...]:
         """The disjoint periods in which the change took effect, oldest first. Empty if no pod has loaded it."""
         merged: list[Interval] = []
@@ -92,8 +97,16 @@ class Change:
 
 
 def list_changes(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
-    """Return the changes in the ``window`` before the capture, oldest first."""
-    edits = EditReader(evidence, evidence.captured_at - window).read()
+    """Return the recent changes of existing workloads, their configuration and their routing, oldest first."""
+    return _build_changes(EditReader(evidence, evidence.captured_at - window).read())
+
+
+def list_all_changes(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
+    """Return the recent changes, including all creations, deletions, policies and shared objects, oldest first."""
+    return _build_changes(EditReader(evidence, evidence.captured_at - window, is_complete=True).read())
+
+
+def _build_changes(edits: Sequence[ObjectEdit]) -> list[Change]:
     return [Change(tuple(edits[index] for index in sorted(group))) for group in sorted(_group_edits(edits), key=min)]
 
 
@@ -114,6 +127,8 @@ def _group_edits(edits: Sequence[ObjectEdit]) -> list[set[int]]:
 def _is_same_apply(earlier: ObjectEdit, later: ObjectEdit) -> bool:
     if earlier.helm_release and earlier.helm_release == later.helm_release:
         return later.at - earlier.at <= MAX_UPGRADE_DURATION and earlier.object.namespace == later.object.namespace
+    if any(edit.is_shared or edit.kind is ChangeKind.QUOTA for edit in (earlier, later)):
+        return False  # These affect every workload, so a common workload does not show a common origin.
     if later.at - earlier.at > _MAX_APPLY_DURATION or earlier.workloads.isdisjoint(later.workloads):
         return False
     # Each kubectl command has its own field manager, and a removal has none.

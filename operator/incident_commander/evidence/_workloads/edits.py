@@ -15,18 +15,17 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence._workloads.backends import list_backend_names
-from incident_commander.evidence._workloads.ownership import get_helm_release, selects_template
+from incident_commander.evidence._workloads.dependents import CLUSTER_DNS, WORKLOAD_KINDS, Dependents, build_stub
+from incident_commander.evidence._workloads.ownership import get_helm_release
 from incident_commander.evidence._workloads.writes import Write, find_scaling, list_writes
-from incident_commander.evidence.changes import describe_differences, summarise_differences
 from incident_commander.evidence.config_state import readiness_changed_at
-from incident_commander.evidence.edited import ObjectChange, list_edits
+from incident_commander.evidence.differences import describe_differences, diff_values, summarise_differences
+from incident_commander.evidence.edited import MAX_REPLACEMENT_DELAY, ObjectChange, is_shared, list_edits
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.authors import CREATION_WINDOW, last_alteration
-from incident_commander.evidence.kube.mounts import Source, get_sources, is_updated_in_place, keys_read, pod_spec
+from incident_commander.evidence.kube.mounts import Source, is_updated_in_place, pod_spec
 from incident_commander.evidence.kube.revisions import Revision, has_same_template, list_revisions, pods_of_revision
-from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object
 
@@ -39,13 +38,15 @@ _MAX_ROLLOUT_PAUSE = timedelta(minutes=1)
 _MAX_REVISION_LAG = timedelta(minutes=2)
 """With the Recreate strategy, a ReplicaSet appears only after the old pods have stopped."""
 _CONTROLLER_MANAGER = "kube-controller-manager"
-_WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT)
+_REVISED_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT)
 
 
 class ChangeKind(enum.Enum):
     """The kind of edit. A change of several objects has the first of their kinds in this order."""
 
     RELEASE = enum.auto()
+    WORKLOAD = enum.auto()
+    """A workload's creation or deletion, or an edit that no revision shows."""
     CONFIG = enum.auto()
     SECRET = enum.auto()
     SCALING = enum.auto()
@@ -53,6 +54,12 @@ class ChangeKind(enum.Enum):
     SERVICE = enum.auto()
     ROUTE = enum.auto()
     NETWORK_POLICY = enum.auto()
+    QUOTA = enum.auto()
+    ACCESS = enum.auto()
+    ADMISSION = enum.auto()
+    NAMESPACE = enum.auto()
+    PRIORITY = enum.auto()
+    DNS = enum.auto()
     RESTART = enum.auto()
 
 
@@ -64,6 +71,16 @@ _EDITED_KINDS = {
     kinds.INGRESS: ChangeKind.ROUTE,
     kinds.HTTP_ROUTE: ChangeKind.ROUTE,
     kinds.NETWORK_POLICY: ChangeKind.NETWORK_POLICY,
+}
+_ALL_KINDS = {
+    **_EDITED_KINDS,
+    **dict.fromkeys(WORKLOAD_KINDS, ChangeKind.WORKLOAD),
+    **dict.fromkeys((kinds.RESOURCE_QUOTA, kinds.LIMIT_RANGE), ChangeKind.QUOTA),
+    **dict.fromkeys((kinds.SERVICE_ACCOUNT, kinds.ROLE, kinds.ROLE_BINDING), ChangeKind.ACCESS),
+    **dict.fromkeys((kinds.CLUSTER_ROLE, kinds.CLUSTER_ROLE_BINDING), ChangeKind.ACCESS),
+    **dict.fromkeys((kinds.VALIDATING_WEBHOOK, kinds.MUTATING_WEBHOOK), ChangeKind.ADMISSION),
+    kinds.NAMESPACE: ChangeKind.NAMESPACE,
+    kinds.PRIORITY_CLASS: ChangeKind.PRIORITY,
 }
 _ACTIVE_ON_CREATION = (ChangeKind.ROUTE, ChangeKind.NETWORK_POLICY)
 
@@ -85,7 +102,7 @@ class ObjectEdit:
     author: str
     """The field manager, or empty if unknown."""
     verb: str
-    """``released``, ``restarted``, ``scaled``, ``edited``, ``created`` or ``deleted``."""
+    """``released``, ``restarted``, ``scaled``, ``edited``, ``created``, ``re-created`` or ``deleted``."""
     detail: str
     """The redacted differences, or empty if unknown."""
     citation: Citation = field(hash=False)
@@ -100,15 +117,24 @@ class ObjectEdit:
     previous_revision: Revision | None = field(default=None, compare=False)
     recorded: ObjectChange | None = field(default=None, compare=False)
     """The change journal's entry."""
+    callers: frozenset[str] = frozenset()
+    """The workloads that call this Service, or a Service of this created or deleted workload."""
+    is_shared: bool = False
+    """Whether the namespace's users may learn only that the object changed. ``recorded`` then has no content."""
 
 
 class EditReader:
-    """The edits in one Evidence snapshot."""
+    """The edits in one Evidence snapshot. An object that was installed with its workloads did not change them.
 
-    def __init__(self, evidence: Evidence, since: datetime) -> None:
-        self._evidence, self._since = evidence, since
+    By default, these are the edits of existing workloads, their configuration and their routing. ``is_complete`` adds
+    all creations and deletions, policies and shared objects.
+    """
+
+    def __init__(self, evidence: Evidence, since: datetime, *, is_complete: bool = False) -> None:
+        self._evidence, self._since, self._is_complete = evidence, since, is_complete
         self._topology = Topology(evidence.objects)
-        self._workloads = {reference(obj): obj for kind in _WORKLOAD_KINDS for obj in evidence.list_objects(kind)}
+        self._dependents = Dependents(evidence, self._topology)
+        self._workloads = {reference(obj): obj for kind in _REVISED_KINDS for obj in evidence.list_objects(kind)}
         self._journal: dict[str, list[ObjectChange]] = {}
         for entry in list_edits(evidence.versions):
             self._journal.setdefault(entry.ref, []).append(entry)
@@ -117,12 +143,37 @@ class EditReader:
         """Return the edits, oldest first."""
         edits = [rollout for rollouts in self._rollouts.values() for rollout in rollouts]
         edits += (scaling for workload in self._workloads.values() for scaling in self._read_scalings(workload))
-        for kind in _EDITED_KINDS:
+        if self._is_complete:  # The journal shows other namespaces' workloads, without their content.
+            edits = [edit for edit in edits if self._is_local(edit.object.namespace)]
+        for kind in _ALL_KINDS if self._is_complete else _EDITED_KINDS:
             live = {reference(obj): obj for obj in self._evidence.list_objects(kind)}
             recorded = (ref for ref, entries in self._journal.items() if entries[0].version.kind == kind)
             for ref in {*live, *recorded}:
                 edits += self._read_object(kind, live.get(ref), self._journal.get(ref, []))
         return sorted((e for e in edits if e.at >= self._since), key=lambda e: (e.at, e.kind.value, str(e.object)))
+
+    def list_recorded(self) -> list[ObjectChange]:
+        """Return the journal's entries on the namespace and on what it depends on, as its users may see them."""
+        entries = (entry for entries in self._journal.values() for entry in entries if entry.version.at >= self._since)
+        return [entry.restrict_to(self._evidence.namespace) for entry in entries if self._is_relevant(entry)]
+
+    def list_revisions(self, workload: Object) -> list[Revision]:
+        """Return the workload's revisions, newest first, each dated by its rollout."""
+        owned = {k.resource: self._topology.list_owned(workload, k) for k in (kinds.REPLICA_SET, kinds.POD)}
+        revisions = list_revisions(workload, {**self._evidence.objects, **owned})
+        if revisions and revisions[0].reactivated:  # The age of a reused revision does not date its rollout.
+            written = (entry.version.at for entry in self._list_template_writes(workload)[:1])
+            revisions[0] = replace(revisions[0], since=max(filter(None, (revisions[0].since, *written)), default=None))
+        return revisions
+
+    def _is_local(self, namespace: str | None) -> bool:
+        return self._evidence.namespace in (None, namespace)
+
+    def _is_relevant(self, entry: ObjectChange) -> bool:
+        kind, obj = entry.version.kind, _rebuild(entry)
+        if self._is_local(entry.version.namespace) or entry.version.withheld or kind not in _ALL_KINDS:
+            return True
+        return bool(self._dependents.find_affected(kind, obj, entry) or self._dependents.find_callers(kind, obj, entry))
 
     @cached_property
     def _rollouts(self) -> dict[str, list[ObjectEdit]]:
@@ -130,16 +181,12 @@ class EditReader:
 
     def _read_rollouts(self, workload: Object) -> Iterator[ObjectEdit]:
         """Yield the workload's releases and restarts, newest first."""
-        owned = {k.resource: self._topology.list_owned(workload, k) for k in (kinds.REPLICA_SET, kinds.POD)}
-        revisions, is_current = list_revisions(workload, {**self._evidence.objects, **owned}), True
-        if revisions and revisions[0].reactivated:  # The age of a reused revision does not date its rollout.
-            written = (at for at, _ in self._list_template_writes(workload)[:1])
-            revisions[0] = replace(revisions[0], since=max(filter(None, (revisions[0].since, *written)), default=None))
-        for new, old in pairwise(revisions):
+        is_current = True
+        for new, old in pairwise(self.list_revisions(workload)):
             is_restart = has_same_template(new, old)
             if new.since is not None and new.since >= self._since:
                 at, author = self._find_template_write(workload, new.since)
-                members = pods_of_revision(new, owned[kinds.POD.resource])
+                members = pods_of_revision(new, self._topology.list_owned(workload, kinds.POD))
                 yield ObjectEdit(
                     kind=ChangeKind.RESTART if is_restart else ChangeKind.RELEASE,
                     object=build_target_ref(workload),
@@ -154,16 +201,26 @@ class EditReader:
                     helm_release=_get_helm_release(workload, author),
                     revision=new,
                     previous_revision=old,
+                    recorded=self._find_template_entry(workload, at, new),
                 )
             is_current = is_current and is_restart
 
-    def _list_template_writes(self, workload: Object) -> list[tuple[datetime, str]]:
-        """Return the time and field manager of each recorded write to the pod template, newest first."""
+    def _list_template_writes(self, workload: Object) -> list[ObjectChange]:
+        """Return the recorded edits of the pod template, newest first."""
         return [
-            (entry.version.at, entry.version.by)
+            entry
             for entry in self._journal.get(reference(workload), ())
-            if any(difference.path.startswith("spec.template") for difference in entry.differences)
+            if not entry.is_recreation and any(d.path.startswith("spec.template") for d in entry.differences)
         ]
+
+    def _find_template_entry(self, workload: Object, at: datetime, revision: Revision) -> ObjectChange | None:
+        """Return the journal's entry for a rollout. Edits of the same second are told apart by their content."""
+        close = [e for e in self._list_template_writes(workload) if abs(e.version.at - at) <= CREATION_WINDOW]
+
+        def count_differences(entry: ObjectChange) -> int:
+            return len(list(diff_values(fields.mapping(entry.version.content, "spec", "template"), revision.template)))
+
+        return min(close, key=count_differences, default=None)
 
     def _find_template_write(self, workload: Object, revised_at: datetime) -> tuple[datetime, str]:
         """Return the time and field manager of the write that produced a revision."""
@@ -172,9 +229,10 @@ class EditReader:
             for entry in fields.items(workload, "metadata", "managedFields")
             if (at := fields.moment(entry, "time")) and not entry.get("subresource")
         ]
+        recorded = ((entry.version.at, entry.version.by) for entry in self._list_template_writes(workload))
         writes = (
             (at, author)
-            for at, author in (*self._list_template_writes(workload), *managed)
+            for at, author in (*recorded, *managed)
             if author != _CONTROLLER_MANAGER and -CREATION_WINDOW <= revised_at - at <= _MAX_REVISION_LAG
         )
         at, author = min(writes, key=lambda write: abs(revised_at - write[0]), default=(revised_at, ""))
@@ -196,6 +254,8 @@ class EditReader:
         is_current = True
         for entry in self._journal.get(reference(workload), ()):
             version, scaled = entry.version, find_scaling(entry)
+            if entry.is_recreation:
+                return
             if scaled is None:
                 continue
             if scaled.after == 0 or not (version.by == _CONTROLLER_MANAGER or self._topology.autoscalers(workload)):
@@ -219,61 +279,93 @@ class EditReader:
             is_current = False
 
     def _read_object(self, kind: Kind, live: Object | None, entries: Sequence[ObjectChange]) -> Iterator[ObjectEdit]:
-        """Yield the edits of an object that is not a workload, newest first."""
-        for index, write in enumerate(_select_writes(live, entries)):
-            at, author, verb, entry = write.at, write.author, write.verb, write.recorded
-            if at < self._since or (verb == "created" and _EDITED_KINDS[kind] not in _ACTIVE_ON_CREATION):
+        """Yield the edits of an object other than its rollouts and scalings, newest first."""
+        obj = live or _rebuild(entries[0])
+        namespace, name, last = fields.namespace(obj), fields.name(obj), last_alteration(live)
+        is_local = self._is_local(namespace)
+        if not (is_local or self._is_complete):
+            return
+        is_dns = self._is_complete and (kind, namespace, name) in CLUSTER_DNS and self._evidence.namespace != namespace
+        change_kind = ChangeKind.DNS if is_dns else _ALL_KINDS[kind]
+        shared = is_shared(kind, namespace, self._evidence.namespace)
+        writes = (w for w in _select_writes(live, entries) if not (is_local and self._is_read_elsewhere(kind, obj, w)))
+        for index, write in enumerate(writes):
+            at, verb, entry = write.at, write.verb, write.recorded
+            if at < self._since or (
+                verb == "created" and not self._is_complete and change_kind not in _ACTIVE_ON_CREATION
+            ):
                 continue
-            obj, last = live or _build_stub(entries[0]), last_alteration(live)
-            # An object that was installed together with a workload did not change it.
-            affected = [
-                workload
-                for workload in self._find_affected(kind, obj, entry)
-                if verb != "created" or (fields.created(workload) or at) + _MAX_ROLLOUT_PAUSE < at
-            ]
-            if verb == "created" and not affected:
+            if (dependents := self._find_dependents(kind, obj, write)) is None:
                 continue
-            effective = {Interval(at, at)}
-            if kind in (kinds.CONFIG_MAP, kinds.SECRET):
-                effective = {i for w in affected for i in self._list_loads(w, (kind, fields.name(obj)), at)}
+            affected, callers = dependents
+            entry = entry and entry.restrict_to(self._evidence.namespace)
             yield ObjectEdit(
-                kind=_EDITED_KINDS[kind],
+                kind=change_kind,
                 object=build_target_ref(obj),
                 at=at,
-                author=author,
+                author=write.author,
                 verb=verb,
                 detail=", ".join(summarise_differences(entry.differences)) if entry else "",
                 citation=citing.cite_object(obj, last.path if last is not None and not index else "metadata.name"),
                 workloads=frozenset(map(reference, affected)),
-                effective=tuple(sorted(effective)),
+                effective=tuple(sorted(self._list_effects(change_kind, (kind, name), at, affected))),
                 is_current=not index,
-                helm_release=_get_helm_release(obj, author),
+                helm_release="" if shared and not is_local else _get_helm_release(obj, write.author),
                 recorded=entry,
+                callers=frozenset(map(reference, callers)),
+                is_shared=shared,
             )
 
-    def _find_affected(self, kind: Kind, obj: Object, entry: ObjectChange | None) -> list[Object]:
-        """Return the workloads that depend on the object before or after an edit."""
-        namespace, source = fields.namespace(obj), (kind, fields.name(obj))
-        local = [workload for workload in self._workloads.values() if fields.namespace(workload) == namespace]
-        if kind in (kinds.CONFIG_MAP, kinds.SECRET):
-            keys = {d.key for d in entry.differences} if entry and not entry.version.redacted else set()
-            readers = ((w, keys_read(pod_spec(w), source)) for w in local if source in get_sources(w))
-            return [workload for workload, read in readers if read is None or not keys or read & keys]
-        if kind == kinds.HORIZONTAL_POD_AUTOSCALER:
-            return list(filter(None, [self._topology.scale_target(obj)]))
-        states = [v.content for v in (entry.before, entry.version) if v and v.content] if entry else [obj]
-        if kind == kinds.NETWORK_POLICY:
-            labelled = [(w, fields.strings(w, "spec", "template", "metadata", "labels")) for w in local]
-            selectors = [fields.mapping(state, "spec", "podSelector") for state in states]
-            return [w for w, labels in labelled if any(matches_selector(labels, s) for s in selectors)]
-        if kind != kinds.SERVICE:
-            names = {name for state in states for name in list_backend_names(state)}
-            states = list(filter(None, (self._topology.find(kinds.SERVICE, namespace, name) for name in names)))
-        return [w for w in local if any(selects_template(state, w) for state in states)]
+    def _is_read_elsewhere(self, kind: Kind, obj: Object, write: Write) -> bool:
+        """Return True if a write may be only a rollout or a scaling."""
+        if kind not in _REVISED_KINDS or write.verb != "edited":
+            return False
+        entry = write.recorded
+        if entry is None or all(d.path.startswith(("spec.replicas", "metadata")) for d in entry.differences):
+            return True
+        return any(rollout.recorded == entry for rollout in self._rollouts.get(reference(obj), ()))
+
+    def _find_dependents(self, kind: Kind, obj: Object, write: Write) -> tuple[list[Object], list[Object]] | None:
+        """Return a write's affected workloads and callers, or None for an installation or an unrelated object."""
+
+        def select(workloads: Sequence[Object]) -> list[Object]:
+            return [
+                workload
+                for workload in workloads
+                if self._is_local(fields.namespace(workload))
+                and (self._is_complete or reference(workload) in self._workloads)
+                and (write.verb != "created" or (fields.created(workload) or write.at) + _MAX_ROLLOUT_PAUSE < write.at)
+            ]
+
+        if write.verb == "created" and write.at <= self._installed_at + _MAX_ROLLOUT_PAUSE:
+            return None
+        affected = select(self._dependents.find_affected(kind, obj, write.recorded))
+        callers = select(self._dependents.find_callers(kind, obj, write.recorded)) if self._is_complete else []
+        is_local = self._is_local(fields.namespace(obj))
+        if kind in WORKLOAD_KINDS and is_local:
+            affected.append(obj)
+        return (affected, callers) if affected or callers or (is_local and write.verb != "created") else None
+
+    @cached_property
+    def _installed_at(self) -> datetime:
+        """The creation of the oldest workload."""
+        created = map(fields.created, self._dependents.list_workloads(self._evidence.namespace))
+        return min(filter(None, created), default=self._evidence.captured_at)
+
+    def _list_effects(
+        self, kind: ChangeKind, source: Source, at: datetime, affected: Sequence[Object]
+    ) -> set[Interval]:
+        """Return the periods in which an edit of ``source`` reached the affected workloads."""
+        if kind in (ChangeKind.CONFIG, ChangeKind.SECRET):
+            return {interval for workload in affected for interval in self._list_loads(workload, source, at)}
+        if kind is ChangeKind.WORKLOAD:
+            added = [p for w in affected for p in self._topology.pods_of(w) if (fields.created(p) or at) >= at]
+            return {Interval(at, self._find_rollout_end(at, added))}
+        return {Interval(at, at + _MAX_VOLUME_REFRESH if kind is ChangeKind.DNS else at)}
 
     def _list_loads(self, workload: Object, source: Source, at: datetime) -> Iterator[Interval]:
         """Yield the periods in which the workload's pods may have loaded an edit: a volume refresh, then a start."""
-        later = [edit for edit in self._rollouts[reference(workload)] if edit.at >= at - CREATION_WINDOW]
+        later = [edit for edit in self._rollouts.get(reference(workload), ()) if edit.at >= at - CREATION_WINDOW]
         if is_updated_in_place(pod_spec(workload), source):
             replaced_at = (max(at, rollout.effective[0].end) for rollout in later[-1:])
             yield Interval(at, min((at + _MAX_VOLUME_REFRESH, *replaced_at)))
@@ -294,7 +386,8 @@ class EditReader:
 def _select_writes(live: Object | None, entries: Sequence[ObjectChange]) -> Iterator[Write]:
     """Yield the recorded writes, preceded by the last one if the journal lacks that.
 
-    A write whose only visible differences are in metadata is omitted, even if some values are redacted.
+    A write whose only visible differences are in metadata is omitted, even if some values are redacted. So is the
+    deletion that begins a replacement.
     """
     versions = [*(entry.version for entry in entries), *(entry.before for entry in entries[-1:] if entry.before)]
     writes = list_writes(live, versions)
@@ -302,18 +395,20 @@ def _select_writes(live: Object | None, entries: Sequence[ObjectChange]) -> Iter
         yield writes[0]
     elif not entries and (created := fields.created(live)):
         yield Write(created, "", "created")
+    replaced_at = [write.at for write in writes if write.verb == "re-created"]
     for write in writes:
-        if write.recorded and (
-            write.alters_behaviour or (write.alters_behaviour is None and not write.recorded.differences)
-        ):
+        if (entry := write.recorded) is None:
+            continue
+        if write.verb == "deleted" and any(write.at <= at <= write.at + MAX_REPLACEMENT_DELAY for at in replaced_at):
+            continue
+        # Even with the same manifest, a new UID replaces a workload's pods and invalidates an account's tokens.
+        is_disruptive = entry.is_recreation and entry.version.kind in (*WORKLOAD_KINDS, kinds.SERVICE_ACCOUNT)
+        if is_disruptive or write.alters_behaviour or (write.alters_behaviour is None and not entry.differences):
             yield write
 
 
-def _build_stub(entry: ObjectChange) -> Object:
-    """Rebuild an object that was deleted, or that only the change journal shows."""
-    version, content = entry.version, entry.version.content or {}
-    identity = {"name": version.name, "namespace": version.namespace, "uid": version.uid or None}
-    return version.kind.body(metadata=fields.mapping(content, "metadata") | identity, spec=content.get("spec"))
+def _rebuild(entry: ObjectChange) -> Object:
+    return build_stub(entry.before if entry.version.is_deletion and entry.before else entry.version)
 
 
 def _get_helm_release(obj: Object, author: str) -> str:

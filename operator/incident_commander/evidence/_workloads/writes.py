@@ -19,6 +19,11 @@ from incident_commander.ports import Object, Version
 
 MAX_JOURNAL_DELAY = timedelta(seconds=40)
 """On a busy cluster the journals store changes every 30 seconds, and readers cache them for five."""
+_INERT_METADATA = {
+    kinds.INGRESS: ("metadata.labels", "metadata.finalizers"),  # Annotations configure its controller.
+    kinds.SERVICE_ACCOUNT: ("metadata.labels", "metadata.finalizers"),  # Annotations choose a cloud identity.
+    kinds.NAMESPACE: ("metadata.annotations", "metadata.finalizers"),  # Labels select policies and webhooks.
+}
 _DATA = ("data", "binaryData")
 
 
@@ -30,7 +35,7 @@ class Write:
     author: str
     """The field manager, or empty if unknown."""
     verb: str
-    """``created``, ``edited`` or ``deleted``."""
+    """``created``, ``re-created``, ``edited`` or ``deleted``."""
     alters_behaviour: bool | None = None
     """False if only metadata changed; None if the journal does not show every value."""
     recorded: ObjectChange | None = None
@@ -60,9 +65,10 @@ def list_writes(live: Object | None, versions: Sequence[Version] = ()) -> list[W
 def _read_journal(versions: Sequence[Version], created: datetime | None) -> Iterator[Write]:
     for entry in list_edits(versions):
         verb = "edited" if entry.change_type in ("Changed", "Restarted") else entry.change_type.lower()
+        verb = "re-created" if entry.is_recreation else verb
         yield Write(entry.version.at, entry.version.by, verb, _alters_behaviour(entry), entry)
     for oldest in versions[-1:]:
-        if oldest.digest and not oldest.created:
+        if oldest.digest and not oldest.created and not oldest.gap:
             yield Write(oldest.at, oldest.by, _infer_verb(oldest.at, created))
 
 
@@ -71,14 +77,18 @@ def _infer_verb(at: datetime, created: datetime | None) -> str:
 
 
 def _alters_behaviour(entry: ObjectChange) -> bool | None:
-    """Return whether more than metadata changed. An Ingress's annotations configure its controller."""
+    """Return whether more than inert metadata changed."""
     new, old = entry.version, entry.before
+    if old is not None and new.withheld:
+        return old.digest != new.digest
     if old is None or old.content is None or new.content is None:
         return None
     if new.kind == kinds.CONFIG_MAP and not new.redacted:
         return not has_same_data(new, old)
-    ignored = ("metadata.labels", "metadata.finalizers") if new.kind == kinds.INGRESS else ("metadata",)
+    ignored = _INERT_METADATA.get(new.kind, ("metadata",))
     if any(not difference.path.startswith(ignored) for difference in entry.differences):
+        return True
+    if any(not pointer.startswith("/metadata/") for pointer in new.changed_redactions or ()):
         return True
     return None if new.redacted else False
 

@@ -13,6 +13,7 @@ from incident_commander.api.incident import Alert
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.recording import decode_symptoms
+from incident_commander.evidence._workloads.dependents import list_foreign_dependencies
 from incident_commander.evidence.collect import ingress_controllers
 from incident_commander.evidence.collect._metric_reader import MetricReader
 from incident_commander.evidence.collect._object_reader import ObjectReader
@@ -26,9 +27,10 @@ from incident_commander.evidence.collect.trace_reader import read_traces
 from incident_commander.evidence.dependants import WORKLOAD_KINDS
 from incident_commander.evidence.evidence import Evidence, Log, Note
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.topology import Topology
 from incident_commander.evidence.lines import clean_line, clean_lines
 from incident_commander.evidence.log_summaries import summarised_logs
-from incident_commander.evidence.versions import limit_versions
+from incident_commander.evidence.versions import limit_versions, withhold_content
 from incident_commander.ports import (
     ChangeHistory,
     Clock,
@@ -41,7 +43,7 @@ from incident_commander.ports import (
     Version,
 )
 from incident_commander.ports._revision_records import RevisionRecords, read_revision_records
-from incident_commander.ports.change_history import read_versions_except
+from incident_commander.ports.change_history import read_matching_versions, read_versions_except
 from incident_commander.ports.log_store import LogStore
 
 _JOURNAL_LOOKBACK = timedelta(hours=24)
@@ -204,7 +206,7 @@ class _Gathering:
     async def read_versions(self, history: ChangeHistory) -> None:
         """Read recent versions from the change journal, newest first. An empty journal is not a gap."""
         now, source = self._calls.started, "change journal"
-        read = partial(read_versions_except, history, self._namespace, now - _JOURNAL_LOOKBACK, self.reader.omitted)
+        read = partial(self._read_journal, history, now - _JOURNAL_LOOKBACK)
         self._versions = limit_versions(await self._calls.run(source, read) or (), self._limits.versions)
         for finding in await self._calls.run(source, lambda: history.findings(now)) or () if self._versions else ():
             self._gaps.add(finding, source)
@@ -212,6 +214,15 @@ class _Gathering:
         uids = [fields.text(obj, "metadata", "uid") for obj in workloads]
         if self._versions:  # Without a recent change, there is no release to roll back.
             self._revision_records = await self._calls.run(source, partial(read_revision_records, history, uids)) or {}
+
+    async def _read_journal(self, history: ChangeHistory, since: datetime) -> Sequence[Version]:
+        """Read the namespace's versions, and those of its dependencies elsewhere without their content."""
+        versions = await read_versions_except(history, self._namespace, since, self.reader.omitted)
+        if self._namespace is None:
+            return versions
+        names = list_foreign_dependencies(Topology(self.reader.objects), self._namespace)
+        foreign = map(withhold_content, await read_matching_versions(history, since, names.__contains__))
+        return sorted((*versions, *foreign), key=lambda version: version.at, reverse=True)
 
     async def read_logs(self, recording: Recording | None) -> None:
         """Read all logs of a recording, or the most relevant current and previous logs of a live cluster."""

@@ -15,7 +15,8 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
-from incident_commander.api.kinds import CONFIG_MAP, SECRET, Kind
+from incident_commander.api.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, CONFIG_MAP, SECRET, Kind
+from incident_commander.evidence._workloads.dependents import list_subjects
 from incident_commander.evidence.bookkeeping import is_store
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import Edit, last_edit
@@ -40,6 +41,7 @@ _SYSTEM_CONFIG_MAPS = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt"}
 """ConfigMaps that the cluster creates in every namespace."""
 _MAX_WATCH_LAG = timedelta(seconds=10)
 """Allowance for a change made just before the journal's last write, whose watch event had not yet arrived."""
+_MAX_SUBJECTS = 500
 _MAX_DELETIONS = 5000
 _SAME_SECOND = timedelta(seconds=2)
 
@@ -96,6 +98,8 @@ class Journal:
         """Recent deletions with each object's last state, which a re-created object is compared with."""
         self._hourly_counts: Counter[tuple[Key, bool]] = Counter()
         """Changes by object, and by whether they only scaled it."""
+        self._bindings: dict[Key, tuple[str, list[str]]] = {}
+        """Each ClusterRoleBinding's role and built-in subjects, such as ServiceAccounts."""
         self._hour: datetime | None = None
         self.dropped = 0
         """The number of changes dropped because a limit was reached."""
@@ -120,6 +124,9 @@ class Journal:
         if _is_ignored(key):
             return
         self._start_hour(now)
+        if kind == CLUSTER_ROLE_BINDING:
+            subjects = [name for name in list_subjects(obj) if name.startswith("system:")]
+            self._bindings[key] = fields.text(obj, "roleRef", "name"), subjects
         before = self._objects.get(key)
         if before is not None and key.namespace and _is_terminating(obj, before):
             return  # Finalizers come and go during a deletion, and must not become part of the last manifest.
@@ -180,6 +187,7 @@ class Journal:
         return self._stored_until is not None and current.at > self._stored_until - _MAX_WATCH_LAG
 
     def _record_deletion(self, key: Key, now: datetime) -> None:
+        self._bindings.pop(key, None)
         before, stored = self._objects.pop(key, None), self._stored.pop(key, None)
         if (last := before or (stored if stored is not None and stored.digest else None)) is None:
             return
@@ -223,6 +231,9 @@ class Journal:
         if len(self._waiting) >= MAX_PENDING_VERSIONS:
             self.dropped += 1
             return
+        if key.kind == CLUSTER_ROLE:
+            subjects = {name for role, names in self._bindings.values() if role == key.name for name in names}
+            version = replace(version, bound_to=tuple(sorted(subjects))[:_MAX_SUBJECTS])
         self._waiting.append(version)
         self._newest_pending[key] = Known.of(version)
 

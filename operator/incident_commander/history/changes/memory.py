@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from difflib import SequenceMatcher
 from itertools import takewhile
 
-from incident_commander.api.kinds import CONFIG_MAP, Kind
+from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE, Kind
 from incident_commander.api.meta import format_time
 from incident_commander.api.role import Role
 from incident_commander.errors import NotFound
@@ -69,9 +69,11 @@ class Memory:
         self, namespace: str | None, moment: datetime, skipped: Collection[Named]
     ) -> Sequence[Version]:
         """Return the result of ``since`` without the ``skipped`` objects."""
-        journals = await self._read_entries(
-            lambda named: (namespace is None or named[1] in (None, namespace)) and named not in skipped
-        )
+        return await self.read_matching(moment, lambda named: _is_in_scope(named, namespace) and named not in skipped)
+
+    async def read_matching(self, moment: datetime, wanted: Callable[[Named], bool]) -> Sequence[Version]:
+        """Return the result of ``since`` for the ``wanted`` objects of any namespace."""
+        journals = await self._read_entries(wanted)
         changed = {name for entries in journals for name in _select_changed(entries, moment, self._limit)}
         versions = merge_journals(*self._packs.parse([e for e in entries if e.name in changed] for entries in journals))
         selected: list[Version] = []
@@ -140,6 +142,11 @@ class Memory:
             entries = self._packs.iter_entries((packed for part in ordered for packed in part.packs.values()), wanted)
             journals.append([unique.setdefault(entry, entry) for entry in entries if wanted(entry.name)])
         return journals
+
+
+def _is_in_scope(named: Named, namespace: str | None) -> bool:
+    """Return True for the namespace, its objects and other cluster-scoped objects."""
+    return namespace is None or (named[2] if named[0] == NAMESPACE.resource else named[1]) in (None, namespace)
 
 
 def _select_changed(entries: Sequence[Entry], moment: datetime, limit: int | None) -> set[Named]:

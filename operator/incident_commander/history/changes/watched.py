@@ -31,6 +31,9 @@ WATCHED: tuple[Kind, ...] = (
     kinds.NODE,
     kinds.VALIDATING_WEBHOOK,
     kinds.MUTATING_WEBHOOK,
+    kinds.SERVICE_ACCOUNT,
+    kinds.NAMESPACE,
+    kinds.PRIORITY_CLASS,
 )
 
 STORE = "incident-commander-changes-"

@@ -1,0 +1,195 @@
+"""Which workloads depend on an object, including a deleted or shared one. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import cached_property
+
+from incident_commander.api import kinds
+from incident_commander.api.kinds import Kind
+from incident_commander.evidence._workloads.backends import list_backend_names
+from incident_commander.evidence._workloads.calls import find_calls, list_configured_services, parse_service_host
+from incident_commander.evidence._workloads.ownership import selects_template
+from incident_commander.evidence.edited import ObjectChange
+from incident_commander.evidence.evidence import Evidence, reference
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.mounts import get_sources, keys_read, pod_spec
+from incident_commander.evidence.kube.selectors import matches_selector
+from incident_commander.evidence.kube.topology import Topology
+from incident_commander.ports import Object, Version
+from incident_commander.ports.change_history import ObjectName
+
+WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT, kinds.CRON_JOB)
+CLUSTER_DNS = (
+    *((kinds.CONFIG_MAP, "kube-system", name) for name in ("coredns", "coredns-custom", "kube-dns", "node-local-dns")),
+    *((kind, "kube-system", name) for kind in (kinds.DEPLOYMENT, kinds.SERVICE) for name in ("coredns", "kube-dns")),
+    (kinds.DAEMON_SET, "kube-system", "node-local-dns"),
+    (kinds.CONFIG_MAP, "openshift-dns", "dns-default"),
+)
+_BINDINGS = (kinds.ROLE_BINDING, kinds.CLUSTER_ROLE_BINDING)
+_POD_RESOURCES = frozenset({"*", "*/*", "pods", "replicasets", "jobs"})
+
+
+class Dependents:
+    """The dependencies in one Evidence snapshot."""
+
+    def __init__(self, evidence: Evidence, topology: Topology) -> None:
+        self._evidence, self._topology = evidence, topology
+        self._workloads = [obj for kind in WORKLOAD_KINDS for obj in evidence.list_objects(kind)]
+
+    def find_affected(self, kind: Kind, obj: Object, entry: ObjectChange | None) -> list[Object]:
+        """Return the workloads that depend on the object before or after an edit."""
+        namespace, name, states = fields.namespace(obj), fields.name(obj), _list_states(obj, entry)
+        if (kind, namespace, name) in CLUSTER_DNS:
+            return [w for w in self._workloads if fields.text(pod_spec(w), "dnsPolicy") != "Default"]
+        local = self.list_workloads(namespace or self._evidence.namespace)
+        if kind in (kinds.CONFIG_MAP, kinds.SECRET):
+            keys = {d.key for d in entry.differences} if entry and not entry.version.redacted else set()
+            readers = ((w, keys_read(pod_spec(w), (kind, name))) for w in local if (kind, name) in get_sources(w))
+            return [workload for workload, read in readers if read is None or not keys or read & keys]
+        if kind == kinds.HORIZONTAL_POD_AUTOSCALER:
+            return list(filter(None, [self._topology.scale_target(obj)]))
+        if kind in (kinds.ROLE, kinds.CLUSTER_ROLE, *_BINDINGS):
+            bindings = states if kind in _BINDINGS else self._list_bindings(kind, namespace, name)
+            subjects = {subject for binding in bindings for subject in list_subjects(binding, namespace)}
+            subjects.update(entry.version.bound_to if entry else ())
+            return [workload for workload in local if subjects & _list_identities(workload)]
+        if kind in (kinds.SERVICE, kinds.INGRESS, kinds.HTTP_ROUTE, *WORKLOAD_KINDS):
+            services = self._list_services(kind, namespace, states)
+            return [w for w in local if any(selects_template(service, w) for service in services)]
+        return [w for w in local if any(self._applies_to(kind, name, state, w) for state in states)]
+
+    def find_callers(self, kind: Kind, obj: Object, entry: ObjectChange | None) -> list[Object]:
+        """Return the workloads that call a Service, or any Service of a workload."""
+        namespace, services = fields.namespace(obj), [obj] if kind == kinds.SERVICE else []
+        if kind in WORKLOAD_KINDS:
+            services = self._list_services(kind, namespace, _list_states(obj, entry))
+        refs = {ref for service in services for ref in self._callers.get((namespace, fields.name(service)), ())}
+        return [workload for workload in self._workloads if reference(workload) in refs] if refs else []
+
+    def list_workloads(self, namespace: str | None) -> list[Object]:
+        """Return the existing workloads of a namespace, or of all."""
+        return [workload for workload in self._workloads if namespace in (None, fields.namespace(workload))]
+
+    def _applies_to(self, kind: Kind, name: str, state: Object, workload: Object) -> bool:
+        """Return True if a policy or an identity applies to the workload's pods."""
+        match kind:
+            case kinds.NETWORK_POLICY:
+                return matches_selector(_get_pod_labels(workload), fields.mapping(state, "spec", "podSelector"))
+            case kinds.SERVICE_ACCOUNT:
+                return name == _get_account(workload)
+            case kinds.NAMESPACE:
+                return name == fields.namespace(workload)
+            case kinds.PRIORITY_CLASS:
+                chosen = fields.text(pod_spec(workload), "priorityClassName")
+                return chosen == name if chosen else fields.flag(state, "globalDefault") is True
+            case kinds.VALIDATING_WEBHOOK | kinds.MUTATING_WEBHOOK:
+                return any(self._intercepts(webhook, workload) for webhook in fields.items(state, "webhooks"))
+        return kind in (kinds.RESOURCE_QUOTA, kinds.LIMIT_RANGE)
+
+    def _intercepts(self, webhook: Object, workload: Object) -> bool:
+        """Return True if the creation of the workload's pods may pass through the webhook."""
+        rules = (r for r in fields.items(webhook, "rules") if {"*", "CREATE"} & {*fields.get_strings(r, "operations")})
+        namespace = self._topology.find(kinds.NAMESPACE, None, fields.namespace(workload))
+        labels = fields.strings(namespace, "metadata", "labels")
+        return (
+            any(_POD_RESOURCES.intersection(fields.get_strings(rule, "resources")) for rule in rules)
+            and matches_selector(_get_pod_labels(workload), fields.mapping(webhook, "objectSelector"))
+            and (namespace is None or matches_selector(labels, fields.mapping(webhook, "namespaceSelector")))
+        )
+
+    def _list_bindings(self, kind: Kind, namespace: str, name: str) -> list[Object]:
+        return [
+            binding
+            for binding_kind in _BINDINGS
+            for binding in self._evidence.list_objects(binding_kind)
+            if (fields.text(binding, "roleRef", "kind"), fields.text(binding, "roleRef", "name")) == (kind.kind, name)
+            and namespace in ("", fields.namespace(binding))
+        ]
+
+    def _list_services(self, kind: Kind, namespace: str, states: list[Object]) -> list[Object]:
+        """Return the Services behind a route or in front of a workload."""
+        if kind == kinds.SERVICE:
+            return states
+        local = (service for service in self._services if fields.namespace(service) == namespace)
+        if kind in WORKLOAD_KINDS:
+            return [service for service in local if any(selects_template(service, state) for state in states)]
+        names = {name for state in states for name in list_backend_names(state)}
+        return [service for service in local if fields.name(service) in names]
+
+    @cached_property
+    def _services(self) -> list[Object]:
+        """The live Services, and those that only the change journal shows."""
+        recorded = (build_stub(v) for v in reversed(self._evidence.versions) if v.kind == kinds.SERVICE and v.digest)
+        return list({reference(obj): obj for obj in (*recorded, *self._evidence.list_objects(kinds.SERVICE))}.values())
+
+    @cached_property
+    def _callers(self) -> dict[tuple[str, str], set[str]]:
+        """The callers of each Service, directly or through an ExternalName."""
+        evidence = replace(self._evidence, objects={**self._evidence.objects, kinds.SERVICE.resource: self._services})
+        callers: dict[tuple[str, str], set[str]] = {}
+        for call in find_calls(evidence, self._topology):
+            callers.setdefault((fields.namespace(call.service), fields.name(call.service)), set()).add(call.caller)
+        for workload in self._workloads:
+            for key in list_configured_services(workload, self._topology):
+                callers.setdefault(key, set()).add(reference(workload))
+        for service in self._services:
+            direct = callers.get((fields.namespace(service), fields.name(service)), ())
+            callers.setdefault(_resolve_alias(service), set()).update(direct)
+        return callers
+
+
+def list_foreign_dependencies(topology: Topology, namespace: str) -> set[ObjectName]:
+    """Return the cluster's DNS objects, and the Services that a namespace may call, if they are outside it."""
+    local = (w for kind in WORKLOAD_KINDS for w in topology.list_objects(kind) if fields.namespace(w) == namespace)
+    called = {key for workload in local for key in list_configured_services(workload, topology)}
+    called.update(map(_resolve_alias, topology.list_objects(kinds.SERVICE)))
+    services = [(kinds.SERVICE, *key) for key in called]
+    return {(kind.resource, ns, name) for kind, ns, name in (*CLUSTER_DNS, *services) if ns != namespace}
+
+
+def list_subjects(binding: Object, namespace: str = "") -> list[str]:
+    """Return the user and group names to which a role binding applies."""
+    default = fields.namespace(binding) or namespace
+    return [
+        f"system:serviceaccount:{fields.text(subject, 'namespace') or default}:{fields.text(subject, 'name')}"
+        if fields.text(subject, "kind") == kinds.SERVICE_ACCOUNT.kind
+        else fields.text(subject, "name")
+        for subject in fields.items(binding, "subjects")
+    ]
+
+
+def build_stub(version: Version) -> Object:
+    """Rebuild an object that was deleted, or that only the change journal shows."""
+    content = version.content or {}
+    identity = {
+        "name": version.name,
+        "namespace": version.namespace,
+        "uid": None if version.withheld else version.uid or None,
+    }
+    return version.kind.body(metadata=fields.mapping(content, "metadata") | identity, spec=content.get("spec"))
+
+
+def _list_states(obj: Object, entry: ObjectChange | None) -> list[Object]:
+    sides: Sequence[Version | None] = (entry.before, entry.version) if entry else ()
+    return [side.content for side in sides if side and side.content] or [obj]
+
+
+def _resolve_alias(service: Object) -> tuple[str, str]:
+    return parse_service_host(fields.text(service, "spec", "externalName"), "")
+
+
+def _get_pod_labels(workload: Object) -> dict[str, str]:
+    holder = fields.mapping(workload, "spec", "jobTemplate") or workload
+    return fields.strings(holder, "spec", "template", "metadata", "labels")
+
+
+def _get_account(workload: Object) -> str:
+    return fields.text(pod_spec(workload), "serviceAccountName") or "default"
+
+
+def _list_identities(workload: Object) -> set[str]:
+    namespace = fields.namespace(workload)
+    groups = {"system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{namespace}"}
+    return {f"system:serviceaccount:{namespace}:{_get_account(workload)}", *groups}
