@@ -14,7 +14,7 @@ from incident_commander.doctor._prometheus import PrometheusReader
 from incident_commander.evidence import namespace_queries
 from incident_commander.evidence._requests.catalogue import FAMILIES
 from incident_commander.evidence._requests.counts import read_counts
-from incident_commander.evidence._requests.discovery import discover_sources
+from incident_commander.evidence._requests.discovery import discover_sources, survey_sources
 from incident_commander.evidence._requests.expressions import build_condition, format_signal
 from incident_commander.evidence._requests.namespace import read_other_sources
 from incident_commander.evidence._requests.sources import RequestSignal
@@ -110,6 +110,21 @@ HISTORIES = {
     "two-jobs": ({f"{OK} job={job} service={job}": count(10) for job in "ab"}, {OLD: (360, 0)}),
     "sibling": ({OK: count(10), "pod=web-api-5d8f7c9b6-ccccc code=500": count(9)}, {OLD: (360, 0)}),
 }
+# The series, a profile's failure selector, and the flaw.
+SURVEYS = {
+    "words": ("http_requests_total", ["status=done", "status=broken"], "", 'status="broken"'),
+    "some-words": ("http_requests_total", ["status=200", "status=timeout"], "", 'status="timeout"'),
+    "label-dropped": ("http_requests_total", ["code=200", "rc=500"], "", "add the label code"),
+    "upper-case": ("grpc_server_handled_total", ["grpc_code=OK", "grpc_code=INTERNAL"], "", "INTERNAL"),
+    "clusters": ("http_requests_total", [f"code=200 cluster={c} instance={c}" for c in "ab"], "", "LABELS=cluster="),
+    "upstreams": ("http_requests_total", [f"code=200 cluster={c} instance=a" for c in "ab"], "", "^$"),
+    "wrong-metric": ("orders_total", ["result=ok"], "ordres_total", "failures matches no.*ordres_total"),
+    "wrong-label": ("orders_total", ["result=ok"], 'orders_total{reslut="error"}', "reslut"),
+    "wrong-value": ("orders_total", ["result=ok", "result=failed"], 'orders_total{result="error"}', "matches no"),
+    "unquoted": ("orders_total", ["result=ok"], "orders_total{result=error}", "failures: .*needs quotes"),
+    "no-selector": ("orders_total", ["result=ok"], "sum(orders_total)", "failures must be a metric name"),
+    "never-failed": ("orders_total", ["result=ok"], 'orders_total{result="error"}', "^$"),
+}
 
 
 def get_namespace(case):
@@ -138,6 +153,10 @@ def list_series():
             rows += iter_family(case.split("/")[0], labels.replace("NS", get_namespace(case) + tenant))
     for name, (series, _) in HISTORIES.items():
         rows += [("http_requests_total", f"namespace={name} {labels}", values) for labels, values in series.items()]
+    for name, (metric, series, _, _) in SURVEYS.items():
+        rows += [(metric, f"namespace={name} pod={OLD} {labels}", count(1)) for labels in series]
+    for metric, value in (("probe_success", 0), ("probe_http_status_code", 403)):
+        rows.append((metric, "instance=web.denied:80", count(0, initial=value)))
     return [(metric, dict(pair.split("=") for pair in labels.split()), values) for metric, labels, values in rows]
 
 
@@ -253,3 +272,19 @@ async def test_doctor_names_what_is_missing(url, namespace, objects, problem):
         PrometheusReader(SimpleNamespace(get=get), url), [deployment(namespace)], objects
     )
     assert re.search(problem, result.problem)
+
+
+@pytest.mark.parametrize("name", SURVEYS)
+async def test_a_source_that_could_miss_a_failure_says_why(metrics, name):
+    *_, failures, flaw = SURVEYS[name]
+    declared = profile(name, failures=failures)
+    del declared["spec"]["requestMetrics"]["durationSeconds"]
+    survey = await survey_sources(metrics, deployment(name), [declared] if failures else [], at(STEPS))
+    assert re.search(flaw, survey.flaw)
+
+
+@pytest.mark.parametrize(("namespace", "expected"), [("httppod", (60, 15, 15)), ("denied", (0, 0, 1))])
+async def test_client_errors_are_counted_apart(metrics, namespace, expected):
+    (source,) = await discover(metrics, namespace)
+    (interval,) = await read_counts(metrics, source, at(20), at(21))
+    assert (interval.requests, interval.failures, interval.client_errors) == expected

@@ -46,6 +46,8 @@ RULES = {
     ),
     "Probe": ("check == 0", "availability fell from 100% to 0%"),
     "ProbeAverage": ("avg_over_time(check[10m]) * 100 < 99", "availability fell from 100% to 0%"),
+    "SumOfRatios": ('sum(rate(calls_total{code="500"}[5m]) / rate(calls_total[5m])) > 0.05', FAILING),
+    "Pushed": ('sum(rate(pages_total{code!="200"}[5m])) / sum(rate(pages_total[5m])) > 0.05', FAILING),
     "Pool": ("sum(sessions) > 80", "sessions rose from 10 to 95"),
 }
 
@@ -63,6 +65,15 @@ def iter_samples():
         values['sessions{namespace="shop",client="web"}'] = 5
         values['sessions{namespace="shop",client="export"}'] = 90 if bad else 5
         values['calls_total{namespace="bank",job="web",code="500"}'] = 100 * age
+        for code, count in ((200, 5 * age - bad), (404, bad)):
+            values[f'pages_total{{k8s_namespace_name="shop",code="{code}"}}'] = count
+        values['attempt_errors_total{namespace="shop"}'] = 40 * bad
+        for cluster, count in (("east", bad), ("west", 0)):
+            values[f'sync_errors_total{{namespace="shop",cluster="{cluster}"}}'] = count
+            values[f'sync_total{{namespace="shop",cluster="{cluster}"}}'] = 5 * age
+        for code in (401, 503):
+            values[f'probe_success{{namespace="shop",job="p{code}"}}'] = int(not bad)
+            values[f'probe_http_status_code{{namespace="shop",job="p{code}"}}'] = code if bad else 200
         yield from (f"{series} {value} {ONSET + at}\n" for series, value in values.items())
 
 
@@ -120,3 +131,20 @@ async def test_other_namespaces_series_are_not_read(prometheus_url, name, tenant
 async def test_an_unreadable_expression_is_a_gap(prometheus_url, linked):
     symptoms, (gap,) = await measure(prometheus_url, "Odd", linked=linked)
     assert (symptoms, "alert Odd" in gap) == ([], True)
+
+
+@pytest.mark.parametrize(
+    ("linked", "quantity", "is_refusal"),
+    [
+        (RULES["Plain"][0], "ErrorRatio", False),
+        (RULES["Pushed"][0], "ErrorRatio", True),
+        ('sum(rate(pages_total{code="200"}[5m])) / sum(rate(pages_total[5m])) < 0.9', "ErrorRatio", True),
+        ('probe_success{job="p401"} == 0', "Availability", True),
+        ('probe_success{job="p503"} == 0', "Availability", False),
+        ("sum(rate(attempt_errors_total[5m])) / sum(rate(calls_total[5m])) > 0.1", "Gauge", False),
+        ("sum(rate(sync_errors_total[5m])) / sum(rate(sync_total[5m])) > 0.05", "Gauge", False),
+    ],
+)
+async def test_the_data_decides_whether_a_step_is_harm(prometheus_url, linked, quantity, is_refusal):
+    (symptom, *_), _ = await measure(prometheus_url, "Linked", linked=linked)
+    assert (symptom.quantity, symptom.is_refusal, bool(symptom.step)) == (quantity, is_refusal, True)

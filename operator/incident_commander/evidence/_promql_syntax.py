@@ -123,6 +123,7 @@ _PRECEDENCE = {"or": 1, "and": 2, "unless": 2, "==": 3, "!=": 3, "<": 3, "<=": 3
 _PRECEDENCE |= {"+": 4, "-": 4, "*": 5, "/": 5, "%": 5, "^": 6}
 _DURATION = re.compile(r"(\d+(?:\.\d+)?)(ms|[smhdwy])")
 _UNITS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0, "w": 604800.0, "y": 31536000.0}
+_QUOTES = ('"', "'", "`")
 _ESCAPES = {"n": "\n", "r": "\r", "t": "\t", "\\": "\\", '"': '"', "'": "'"}
 
 
@@ -200,11 +201,18 @@ class _Parser:
         self.take("(")
         names = []
         while self.peek() != ")":
-            names.append(self.take())
+            names.append(self._take_name())
             if self.peek() == ",":
                 self.take()
         self.take(")")
         return tuple(names)
+
+    def _take_name(self) -> str:
+        """Consume a label name, which Prometheus 3 allows in quotes."""
+        token = self.take()
+        if not token.startswith(_QUOTES) and not token.isidentifier():
+            raise PromQLError(f"expected a label name, found {token!r} in {self._text!r}")
+        return _unquote(token) if token.startswith(_QUOTES) else token
 
     def _parse_unary(self) -> Node:
         """Parse an operand with an optional sign. ``^`` binds tighter than the sign, so ``-2^2`` is -4."""
@@ -248,7 +256,7 @@ class _Parser:
             return inner
         if token == "{":
             return Selector(self._parse_matchers())
-        if token[:1] in ('"', "'", "`"):
+        if token.startswith(_QUOTES):
             return Text(_unquote(self.take()))
         if re.fullmatch(r"\d+\.?\d*([eE][+-]?\d+)?|\.\d+", token):
             return Number(float(self.take()))
@@ -297,14 +305,21 @@ class _Parser:
         self.take("{")
         matchers = []
         while self.peek() != "}":
-            label, operator = self.take(), self.take()
-            if operator not in ("=", "!=", "=~", "!~"):
-                raise PromQLError(f"unexpected {operator!r} after label {label!r} in {self._text!r}")
-            matchers.append(Matcher(label, operator, _unquote(self.take())))
+            matchers.append(self._parse_matcher())
             if self.peek() == ",":
                 self.take()
         self.take("}")
         return tuple(matchers)
+
+    def _parse_matcher(self) -> Matcher:
+        if self.peek().startswith(_QUOTES) and self.peek(1) in (",", "}"):
+            return Matcher("__name__", "=", self._take_name())
+        label, operator = self._take_name(), self.take()
+        if operator not in ("=", "!=", "=~", "!~"):
+            raise PromQLError(f"unexpected {operator!r} after label {label!r} in {self._text!r}")
+        if not self.peek().startswith(_QUOTES):
+            raise PromQLError(f"the value of label {label!r} needs quotes in {self._text!r}")
+        return Matcher(label, operator, _unquote(self.take()))
 
 
 def parse_duration(text: str) -> float:

@@ -14,6 +14,7 @@ from incident_commander.evidence._requests.sources import list_candidates
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.namespace_queries import build_namespace_queries
+from incident_commander.ports import Series
 from tests.unit.cli.doctor.test_preview import deploy, workload
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
@@ -126,3 +127,17 @@ async def test_evidence_includes_only_the_namespaces_backends_of_a_shared_proxy(
         namespace="shop",
     )
     assert [(s.labels["service"], s.points[-1][1]) for s in evidence.series["request_error_ratio"]] == [("web", 1)]
+
+
+def test_an_ingress_host_selects_no_probe_of_another_team():
+    probe = {"instance": "https://a.example/"}
+    assert is_selected([service(), *ROUTES], probe | {"namespace": "monitoring"})
+    assert not is_selected([service(), *ROUTES], probe | {"namespace": "bank"})
+
+
+async def test_points_that_the_store_copied_are_not_counted():
+    parts = {"clock": (15, 30, 30, 30), "continued": (1, 1, 1, 1), "failures": (0, 9, 9, 9)}
+    results = [Series({"request_part": k}, tuple(zip((15, 30, 45, 60), v, strict=True))) for k, v in parts.items()]
+    metrics = AsyncMock(**{"query_range.return_value": results})
+    intervals = await read_counts(metrics, list_candidates(deployment(), [])[0], NOW - timedelta(minutes=1), NOW)
+    assert [(interval.end, interval.failures) for interval in intervals] == [(15, 0), (30, 9)]

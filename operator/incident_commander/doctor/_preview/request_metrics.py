@@ -6,16 +6,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from incident_commander.doctor._prometheus import PrometheusReader
-from incident_commander.evidence._promql_syntax import PromQLError
 from incident_commander.evidence._requests.catalogue import FAMILIES
-from incident_commander.evidence._requests.discovery import format_discovery, parse_discovery
+from incident_commander.evidence._requests.discovery import build_survey, format_discovery, parse_discovery
 from incident_commander.evidence._requests.names import Server
 from incident_commander.evidence._requests.sources import (
     PROFILE,
     RequestSignal,
     Source,
     list_candidates,
-    list_profile_sources,
 )
 from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.evidence.queries import matches
@@ -51,18 +49,13 @@ async def read_request_coverage(
     for workload in workloads:
         candidates = [c for c in list_candidates(workload, objects) if c.metric in present or c.family == PROFILE]
         sources = candidates and parse_discovery(candidates, await prometheus.list_series(format_discovery(candidates)))
-        summaries = [SourceSummary(s.name, s.metric, sorted(s.signals), bool(s.pod_label)) for s in sources]
-        coverage.append(RequestCoverage(summaries, _describe_problem(workload, objects, sources)))
+        survey = build_survey(workload, objects, sources)
+        summaries = [SourceSummary(s.name, s.metric, sorted(s.signals), bool(s.pod_label)) for s in survey.sources]
+        coverage.append(RequestCoverage(summaries, survey.flaw or _describe_problem(workload, objects, survey.sources)))
     return coverage
 
 
 def _describe_problem(workload: Object, objects: Sequence[Object], sources: Sequence[Source]) -> str:
-    try:
-        declared = list_profile_sources(workload, objects)
-    except PromQLError as error:
-        return str(error)
-    if declared and all(source.family != PROFILE for source in sources):
-        return f"{declared[0].title}: spec.requestMetrics.requests matches no series of the workload in its namespace"
     if not sources:
         hint = (
             "scrape the pods or their ingress controller"
@@ -71,6 +64,4 @@ def _describe_problem(workload: Object, objects: Sequence[Object], sources: Sequ
         )
         return f"{hint}, or set spec.requestMetrics in a ServiceProfile"
     signals = {signal for source in sources for signal in source.signals}
-    if RequestSignal.ERRORS not in signals:
-        return f"errors are not measured: add the label {sources[0].status_labels[0]} to {sources[0].metric}"
     return "" if RequestSignal.LATENCY in signals else "latency is not measured: export a request duration histogram"

@@ -6,12 +6,14 @@ import enum
 from dataclasses import dataclass
 
 from incident_commander.evidence._promql_syntax import Matcher
+from incident_commander.evidence._symptoms.outcomes import GRPC_CLIENT_ERROR_NUMBERS
 
 HEALTH_PATHS = (
     "(GET )?(/api|/v[0-9]|/-|/q)*"
     "/(health(z|y|-?check|/live|/ready)?|livez|readyz?|(live|readi)ness|ping|metrics|actuator.*)/?"
 )
 """Conventional routes of health checks and scrapes. The slash is required: a scrape adds ``endpoint="metrics"``."""
+PROBE_SUCCESS, PROBE_STATUS = "probe_success", "probe_http_status_code"
 
 
 class Naming(enum.Enum):
@@ -50,6 +52,8 @@ class Status:
     label: str
     failure: str = "5.."
     client_error: str = "4.."
+    other: str = "[0-4][0-9xX]{2}|0|other|UNKNOWN"
+    """The remaining known values. Any further value could be a failure that is not counted."""
 
 
 class Shape(enum.Enum):
@@ -104,12 +108,13 @@ _ENVOY = (
     Identity("gateway", "", "envoy_cluster_name", Naming.ENVOY),
     Identity("local", "namespace", "envoy_cluster_name", Naming.SERVICE),
 )
-_ENVOY_CLASS = Status("envoy_response_code_class", "5", "4")
+_ENVOY_CLASS = Status("envoy_response_code_class", "5", "4", "[1-4]")
 GRPC_FAILURE_NUMBERS, GRPC_FAILURE_NAMES = "2|4|13|14|15", "Unknown|DeadlineExceeded|Internal|Unavailable|DataLoss"
-_GRPC_NUMBERS = GRPC_FAILURE_NUMBERS, "1|3|5|6|7|9|11|16"
+_GRPC_NUMBERS = GRPC_FAILURE_NUMBERS, GRPC_CLIENT_ERROR_NUMBERS, "[0-9]+"
 _GRPC_NAMES = (
     GRPC_FAILURE_NAMES,
     "Canceled|InvalidArgument|NotFound|AlreadyExists|PermissionDenied|FailedPrecondition|OutOfRange|Unauthenticated",
+    "OK|ResourceExhausted|Aborted|Unimplemented",
 )
 _GRPC_HEALTH = "grpc.health.v1.Health"
 _LIBRARY_STATUSES = (Status("code"), Status("status"), Status("status_code"))
@@ -195,7 +200,7 @@ FAMILIES = (
         "Linkerd",
         "response_total",
         "response_latency_ms",
-        (Status("classification", "failure", ""), Status("status_code")),
+        (Status("classification", "failure", "", "success"), Status("status_code")),
         tuple(
             Identity(
                 kind,
@@ -283,7 +288,7 @@ FAMILIES = (
     Family(
         "blackbox",
         "Blackbox exporter",
-        "probe_success",
+        PROBE_SUCCESS,
         "probe_duration_seconds",
         (),
         (

@@ -14,7 +14,7 @@ from datetime import UTC, datetime
 
 from incident_commander.errors import QueryRefused
 from incident_commander.evidence._promql_syntax import Matcher
-from incident_commander.evidence._requests.catalogue import Shape
+from incident_commander.evidence._requests.catalogue import PROBE_STATUS, Shape
 from incident_commander.evidence._requests.expressions import add_label, format_settled, list_scrape_labels
 from incident_commander.evidence._requests.sources import Matchers, RequestSignal, Source
 from incident_commander.evidence.promql import METRIC_NAME
@@ -39,6 +39,8 @@ class Interval:
     latency_seconds: float = 0.0
     """The total duration of ``timed`` requests."""
     timed: float = 0.0
+    client_errors: float = 0.0
+    """The 4xx responses, which are not among ``requests``."""
 
 
 async def read_counts(
@@ -78,14 +80,19 @@ def _iter_parts(source: Source, step: int) -> Iterator[tuple[str, str]]:
         return f"sum {by} (({deltas}) and {current(served)})"
 
     everything = (Matcher(METRIC_NAME, "=", source.metric),)
+    yield "clock", "vector(time())"
     yield "continued", f"count {by} ({current(everything)} and {previous(everything)})"
     if source.shape is Shape.PROBE:
         probes = current(source.requests, "count")
         yield "requests", f"sum {by} ({probes})"
         yield "failures", f"sum {by} ({probes} - {current(source.requests, 'sum')})"
+        status = current((Matcher(METRIC_NAME, "=", PROBE_STATUS),))
+        yield "refused_probes", f"sum {by} (({probes} - {current(source.requests, 'sum')}) and {status} >= 400 < 500)"
     else:
         yield "requests", increase(source.requests)
         yield "failures", increase(*source.failures)
+        if source.client_errors:
+            yield "client_errors", increase(*source.client_errors)
     if source.latency and RequestSignal.LATENCY in source.signals:
         if source.shape is Shape.COUNTERS:
             yield "latency", increase(source.latency)
@@ -97,12 +104,14 @@ def _iter_parts(source: Source, step: int) -> Iterator[tuple[str, str]]:
 
 def _build_intervals(source: Source, results: Sequence[Series]) -> list[Interval]:
     exporters: dict[tuple[str, str], dict[tuple[str, ...], _Scrape]] = defaultdict(lambda: defaultdict(dict))
-    for series in results:
+    # VictoriaMetrics replaces the points of the last 30 s by copies of an earlier one, which then shows the wrong time.
+    copied = {at for s in results if s.labels.get(_PART) == "clock" for at, value in s.points if abs(at - value) >= 1}
+    for series in (series for series in results if series.labels.get(_PART) != "clock"):
         labels = series.labels
         scrapes = exporters[labels.get(source.pod_label, ""), labels.get("instance", "")]
         scrape = scrapes[tuple(labels.get(label, "") for label in list_scrape_labels(source))]
         for at, value in series.points:
-            if math.isfinite(value):
+            if math.isfinite(value) and at not in copied:
                 scrape.setdefault(at, {})[labels.get(_PART, "")] = value
     monitored = {at for series in results if series.labels.get(_PART) == "continued" for at, _ in series.points}
     rows = defaultdict(list)
@@ -124,8 +133,10 @@ def _deduplicate(scrapes: Mapping[tuple[str, ...], _Scrape]) -> _Scrape:
     return merged
 
 
-def _convert_parts(parts: Mapping[str, float], seconds_per_unit: float) -> tuple[float, float, float, float]:
+def _convert_parts(parts: Mapping[str, float], seconds_per_unit: float) -> tuple[float, ...]:
     requests, failures, latency, timed = (parts.get(name, 0.0) for name in ("requests", "failures", "latency", "timed"))
+    refused = parts.get("refused_probes", 0.0)
+    requests, failures = requests - refused, failures - refused
     if "gauge" in parts:
         latency, timed = parts["gauge"] * requests, requests
-    return max(requests, failures), failures, latency * seconds_per_unit, timed
+    return max(requests, failures), failures, latency * seconds_per_unit, timed, parts.get("client_errors", refused)

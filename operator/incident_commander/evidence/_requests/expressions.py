@@ -6,6 +6,7 @@ from incident_commander.evidence._promql_syntax import Matcher, parse
 from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.sources import Matchers, RequestSignal, Source
 from incident_commander.evidence._symptoms.signals import Condition
+from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.evidence.queries import RATE_WINDOW_SECONDS, escape
 
@@ -63,4 +64,5 @@ def format_signal(source: Source, signal: RequestSignal, by: str = "") -> str:
 
 def build_condition(source: Source, signal: RequestSignal) -> Condition:
     """Return the signal in the form that ``SymptomReader.read`` measures. It is already confined to the workload."""
-    return Condition(parse(format_signal(source, signal)), 1, None)
+    quantity = Quantity.ERROR_RATIO if signal is RequestSignal.ERRORS else Quantity.LATENCY
+    return Condition(parse(format_signal(source, signal)), 1, None, quantity)

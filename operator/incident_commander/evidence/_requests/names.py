@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from itertools import groupby
 
 from incident_commander.evidence._requests.catalogue import Naming
+from incident_commander.evidence._symptoms.tenancy import is_public_host
 from incident_commander.evidence._workloads.backends import iter_route_backends
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import selects
@@ -53,7 +54,7 @@ class Server:
                 return pod_pattern(self.kind, self.name)
             case Naming.URL:
                 address = rf"(?:{services})\.{self.namespace}(?:\.svc(?:\.[a-z0-9.-]+)?)?{_PORT_AND_PATH}"
-                urls = match_any(self._iter_ingress_urls())
+                urls = match_any(self.iter_ingress_urls())
                 return services and f"{_SCHEME}(?:{address}{urls and f'|(?:{urls})/?'})"
             case Naming.LOCAL_URL:
                 return services and f"{_SCHEME}(?:{services}){_PORT_AND_PATH}"
@@ -98,12 +99,15 @@ class Server:
                 if self._is_only_backend([backend.ref for backend in backends]):
                     yield f"httproute/{self.namespace}/{fields.name(route)}/rule/{index}"
 
-    def _iter_ingress_urls(self) -> Iterator[str]:
+    def iter_ingress_urls(self) -> Iterator[str]:
         """Yield each rule's own host and path. A longer path may be routed to another namespace."""
+        namespaces = set(map(fields.name, _select(self.objects, "Namespace", "")))
         for ingress in _select(self.objects, "Ingress", self.namespace):
             for backend in iter_route_backends(ingress):
                 if backend.rule is not None and self._is_only_backend([backend.ref]):
-                    yield from (host + path.rstrip("/") for host, path, _ in backend.matches if host)
+                    yield from (
+                        host + path.rstrip("/") for host, path, _ in backend.matches if is_public_host(host, namespaces)
+                    )
 
     def _is_only_backend(self, backends: Sequence[Object]) -> bool:
         own = {("Service", self.namespace, fields.name(service)) for service in self.services}

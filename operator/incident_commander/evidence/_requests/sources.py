@@ -12,9 +12,19 @@ from pydantic import ValidationError
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.service_profile import ServiceProfile, select_profile
 from incident_commander.evidence._promql_syntax import Matcher, PromQLError, Selector, parse
-from incident_commander.evidence._requests.catalogue import FAMILIES, HEALTH_PATHS, Family, Identity, Naming, Shape
+from incident_commander.evidence._requests.catalogue import (
+    FAMILIES,
+    HEALTH_PATHS,
+    Family,
+    Identity,
+    Naming,
+    Shape,
+    Status,
+)
 from incident_commander.evidence._requests.names import Server, match_any
 from incident_commander.evidence._symptoms import tree
+from incident_commander.evidence._symptoms.outcomes import STATUS_CODE
+from incident_commander.evidence._symptoms.tenancy import list_namespace_guards
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.ports import Object
@@ -48,12 +58,21 @@ class Source:
     """The sum of durations, or a gauge."""
     timed: Matchers
     """The number of durations in the sum. Empty for a gauge."""
-    status_labels: tuple[str, ...] = ()
+    statuses: tuple[Status, ...] = ()
+    client_errors: tuple[Matchers, ...] = ()
+    """Alternatives for the client errors, which ``requests`` leaves out."""
     pod_label: str = ""
     """The label that names the serving pod, if there is one."""
     seconds_per_unit: float = 1.0
     shape: Shape = Shape.COUNTERS
     signals: frozenset[RequestSignal] = frozenset(RequestSignal)
+    flaw: str = ""
+    """Why the source could miss a failure. The failures that it does count are real."""
+
+    @property
+    def status_labels(self) -> tuple[str, ...]:
+        """The labels that can hold a request's outcome."""
+        return tuple(status.label for status in self.statuses)
 
     @property
     def family(self) -> str:
@@ -80,15 +99,16 @@ def get_metric(matchers: Matchers) -> str:
 def list_candidates(workload: Object, objects: Sequence[Object]) -> list[Source]:
     """Return the sources that a workload could have, best first. ``objects`` come from ``read_objects``."""
     server, sources = Server.of(workload, objects), []
-    with suppress(PromQLError):  # doctor reports it
+    with suppress(PromQLError):  # survey_sources reports it
         sources += list_profile_sources(workload, objects)
     patterns, paths = {naming: server.build_pattern(naming) for naming in Naming}, list(_iter_probe_paths(workload))
-    return sources + [
-        build_source(family, identity, server.namespace, patterns[identity.naming], paths)
-        for family in FAMILIES
-        for identity in family.identities
-        if patterns[identity.naming]
-    ]
+    # A tenant can give its Ingress any host, including one that another team probes.
+    guards = list_namespace_guards(server.namespace) if any(server.iter_ingress_urls()) else []
+    for family in FAMILIES:
+        for identity in (identity for identity in family.identities if patterns[identity.naming]):
+            source = build_source(family, identity, server.namespace, patterns[identity.naming], paths)
+            sources.append(replace(source, scope=(*source.scope, *guards)) if identity.naming is Naming.URL else source)
+    return sources
 
 
 def find_source(name: str, workload: Object, objects: Sequence[Object]) -> Source | None:
@@ -103,10 +123,10 @@ def build_source(
     scope = [Matcher(identity.namespace_label, "=", namespace)] if identity.namespace_label else []
     health = "|".join(filter(None, (HEALTH_PATHS, match_any(probe_paths))))
     served = [*family.exclusions, *(Matcher(label, "!~", health) for label in family.path_labels)]
-    served += [Matcher(status.label, "!~", status.client_error) for status in family.statuses if status.client_error]
+    refused = [Matcher(status.label, "=~", status.client_error) for status in family.statuses if status.client_error]
 
     def select(metric: str) -> Matchers:
-        return (Matcher(METRIC_NAME, "=", metric), *served)
+        return (Matcher(METRIC_NAME, "=", metric), *served, *(matcher._replace(operator="!~") for matcher in refused))
 
     is_summed = family.shape is Shape.COUNTERS
     return Source(
@@ -117,7 +137,8 @@ def build_source(
         failures=tuple((*select(family.requests), Matcher(s.label, "=~", s.failure)) for s in family.statuses),
         latency=select(f"{family.latency}_sum" if is_summed else family.latency),
         timed=select(f"{family.latency}_count") if is_summed else (),
-        status_labels=tuple(status.label for status in family.statuses),
+        statuses=family.statuses,
+        client_errors=tuple((Matcher(METRIC_NAME, "=", family.requests), *served, matcher) for matcher in refused),
         pod_label=identity.pod_label,
         seconds_per_unit=family.seconds_per_unit,
         shape=family.shape,
@@ -126,27 +147,26 @@ def build_source(
 
 def list_profile_sources(workload: Object, objects: Sequence[Object]) -> list[Source]:
     """Return the sources that the workload's ServiceProfile declares. Raises ``PromQLError`` for a bad selector."""
-    server, profiles = Server.of(workload, ()), []
+    server, profiles, declared = Server.of(workload, ()), [], {}
     for obj in objects:
-        if obj.get("kind") == "ServiceProfile" and fields.mapping(obj, "spec", "requestMetrics"):
-            with suppress(ValidationError):
-                profiles.append(ServiceProfile.model_validate(obj))
+        if obj.get("kind") == "ServiceProfile" and (selectors := fields.mapping(obj, "spec", "requestMetrics")):
+            declared[fields.namespace(obj), fields.name(obj)] = selectors
+            with suppress(ValidationError):  # The selectors are checked below, so that a bad one is reported.
+                profiles.append(ServiceProfile.model_validate({**obj, "spec": {**obj["spec"], "requestMetrics": None}}))
     if not profiles:
         return []
     target = TargetRef(
         api_version=fields.text(workload, "apiVersion"), kind=server.kind, namespace=server.namespace, name=server.name
     )
     profile = select_profile(target, fields.strings(workload, "metadata", "labels"), profiles)
-    if profile is None or (declared := profile.spec.request_metrics) is None:
+    if profile is None or not (selectors := declared.get((server.namespace, profile.metadata.name), {})):
         return []
     title = f"ServiceProfile {profile.metadata.name}"
     requests, failures, duration = (
-        _parse_selector(text, f"{title}: spec.requestMetrics.{field}")
-        for field, text in (
-            ("requests", declared.requests),
-            ("failures", declared.failures),
-            ("durationSeconds", declared.duration_seconds),
-        )
+        _parse_selector(fields.text(selectors, field), f"{title}: spec.requestMetrics.{field}")
+        if field != "durationSeconds" or selectors.get(field)
+        else ()
+        for field in ("requests", "failures", "durationSeconds")
     )
     latency, timed = (
         tuple(m._replace(value=m.value + suffix) if m.label == METRIC_NAME else m for m in duration)
@@ -156,23 +176,33 @@ def list_profile_sources(workload: Object, objects: Sequence[Object]) -> list[So
     local = (Matcher("namespace", "=", server.namespace), Matcher("exported_namespace", "=~", f"|{server.namespace}"))
     scope = (*local, Matcher("pod", "=~", server.build_pattern(Naming.POD)))
     own = Source(f"{PROFILE}/pod", title, scope, requests, (failures,), latency, timed, pod_label="pod")
+    own = _separate_client_errors(own)
     if profile.spec.targets != [target.short_ref]:
         return [own]  # Only the pod label can separate the workloads that share a profile.
     scopes = {"namespace": local, "exported": (Matcher("exported_namespace", "=", server.namespace),)}
     return [own, *(replace(own, name=f"{PROFILE}/{name}", scope=wide, pod_label="") for name, wide in scopes.items())]
 
 
-def _parse_selector(text: str | None, field: str) -> Matchers:
-    if not text:
-        return ()
+def _separate_client_errors(source: Source) -> Source:
+    """Count 4xx responses apart, as the catalogue does, if a profile selects its failures by HTTP status."""
+    (failures,) = source.failures
+    by_status = [m for m in failures if STATUS_CODE.match(m.value) and m not in source.requests]
+    if not by_status or get_metric(failures) != source.metric:
+        return source
+    refused = Matcher(by_status[0].label, "=~", "4..")
+    served = refused._replace(operator="!~")
+    return replace(
+        source,
+        requests=(*source.requests, served),
+        failures=((*failures, served),),
+        client_errors=((*(m for m in source.requests if m.label != refused.label), refused),),
+    )
+
+
+def _parse_selector(text: str, field: str) -> Matchers:
     try:
         node = parse(text)
-        if (
-            isinstance(node, Selector)
-            and node == Selector(node.matchers)
-            and tree.NAME.fullmatch(tree.get_metric(node))
-        ):
-            tree.format_node(node)
+        if isinstance(node, Selector) and node == Selector(node.matchers) and tree.get_metric(node):
             for matcher in node.matchers:
                 matcher.matches({})  # compiles the pattern
             return node.matchers

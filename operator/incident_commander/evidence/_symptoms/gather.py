@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -41,7 +42,7 @@ from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.ports import Metrics
 from incident_commander.ports.metrics import Rule, RuleSource
 
-_MAX_ALERTS, _MAX_CONDITIONS, _MAX_READINGS, _MAX_SPLITS, _MAX_COMPARISONS = 4, 3, 4, 4, 8
+_MAX_ALERTS, _MAX_CONDITIONS, _MAX_READINGS, _MAX_SPLITS, _MAX_COMPARISONS = 4, 3, 20, 4, 8
 _MAX_COMPARED_RULES, _MAX_COMPARED_CONDITIONS = 400, 2
 
 _Readings = Sequence[Condition]
@@ -117,9 +118,9 @@ async def _find_other_conditions(
     for rule in islice(list_namespace_rules(own_first, tenant.namespace), _MAX_COMPARED_RULES):
         for readings in filter(_is_service_level, _plan(rule, recording, tenant, {}, _MAX_COMPARED_CONDITIONS)):
             by_metric.setdefault(tree.get_metric(tree.list_selectors(readings[0].value)[0]), []).append(readings)
-    names = "|".join(filter(tree.NAME.fullmatch, by_metric))
+    names = "|".join(map(re.escape, filter(None, by_metric)))
     count = Aggregate("count", Selector((Matcher(METRIC_NAME, "=~", names),)), (METRIC_NAME,), False)
-    results = [await reader.query(node, now) for node in iter_confined(count, tenant, {}) if names]
+    results = await asyncio.gather(*(reader.query(node, now) for node in iter_confined(count, tenant, {}) if names))
     present = {series.labels.get(METRIC_NAME) for result in results for series in result}
     return [readings for metric in by_metric if metric in present for readings in by_metric[metric]]
 

@@ -14,27 +14,32 @@ from incident_commander.evidence._promql_syntax import (
     Aggregate,
     Binary,
     Call,
-    Matcher,
     Node,
     Number,
     PromQLError,
     Selector,
 )
+from incident_commander.evidence._requests.catalogue import PROBE_STATUS, PROBE_SUCCESS
 from incident_commander.evidence._symptoms import tree
+from incident_commander.evidence._symptoms.outcomes import (
+    build_client_error_matcher,
+    is_client_error_metric,
+    is_outcome,
+)
 from incident_commander.evidence._symptoms.signals import (
     Condition,
     derive_signal,
     is_internal_state,
-    is_outcome,
     shorten_ranges,
 )
-from incident_commander.evidence._symptoms.steps import Points, average
+from incident_commander.evidence._symptoms.steps import Points, Step, average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom, get_baseline
+from incident_commander.evidence._symptoms.tenancy import find_mixed_clusters
 from incident_commander.evidence.lookback import measure_lookback
 from incident_commander.ports import Metrics, Query, Series
 
 SYMPTOM_QUERY = "alert_symptom"
-POD_LABELS = ("pod", "exported_pod", "pod_name", "kubernetes_pod_name", "k8s_pod_name")
+POD_LABELS = ("pod", "exported_pod", "pod_name", "kubernetes_pod_name", "k8s_pod_name", "k8s.pod.name")
 REPLICA_LABELS = (*POD_LABELS, "instance", "server")
 """Labels that can identify one replica."""
 
@@ -43,7 +48,9 @@ _PER_POD_LABELS = frozenset(
 )
 _ADDRESS = re.compile(r"(?:[\d.]+|\[[\da-f:]+\]):\d+")
 _POD_SUFFIX = re.compile(r"(?:(?:-[bcdfghjklmnpqrstvwxz2456789]{6,10})?-[a-z0-9]{5}|-\d+)$")
-_REFUSAL = "(?i)40[137]|429|4xx|unauth.*|forbidden|.*denied|resource_?exhausted|rate_?limited"
+_MAX_RATIO_OVERSHOOT = 0.2
+"""Rates of two counters are extrapolated separately, so a share can leave the range of 0 to 1 by a little."""
+_DETAIL_LABELS = ("reason", "type", "cause", "kind")
 _MAX_SERIES, _MAX_SERVICES = 100, 20
 _HISTORY_BEFORE_ALERT, _MAX_HISTORY = timedelta(minutes=75), timedelta(hours=12)
 _STEP_SECONDS, _MAX_POINTS = 15, 720
@@ -86,13 +93,11 @@ class SymptomReader:
             traffic=None if traffic is None else _combine(traffic, sum),
             labels=dict(sorted(set(first).intersection(*others))),
         )
+        if not _is_plausible(symptom) or _mixes_clusters(inputs, results):
+            symptom = replace(symptom, quantity=Quantity.GAUGE)
         if not splits or (step := symptom.step) is None:
             return symptom
-        if signal.traffic and signal.quantity is Quantity.ERROR_RATIO:
-            for matcher in _list_refusal_matchers(own(inputs))[:1]:
-                refused = await self.query(tree.add_matchers(shorten_ranges(signal.traffic, window), matcher))
-                if _accounts_for_step(_combine(own(refused), sum), symptom):
-                    symptom = replace(symptom, is_refusal=True)
+        symptom = replace(symptom, is_refusal=await self._is_client_shift(symptom, step, value, own))
         by_label = {}
         for label in _select_split_labels(value, own(inputs))[:splits]:
             groups: dict[str, list[Series]] = {}
@@ -103,6 +108,32 @@ class SymptomReader:
         new = Binary("unless", Selector(matchers), Selector(matchers, None, window))
         appeared = await self.query(_limit(new), datetime.fromtimestamp(step.first_bad_at, UTC))
         return replace(symptom, splits=by_label, began_as_new_series=bool(own(appeared)))
+
+    async def _is_client_shift(
+        self, symptom: Symptom, step: Step, value: Node, own: Callable[[list[Series]], list[Series]]
+    ) -> bool:
+        """Return True if less than half of a step in failures remains without client errors."""
+        selectors = [Selector(selector.matchers) for selector in tree.list_selectors(value)]
+        if symptom.metric == PROBE_SUCCESS:
+            named = (m._replace(value=PROBE_STATUS) if m.value == PROBE_SUCCESS else m for m in selectors[0].matchers)
+            results = own(await self.query(Selector(tuple(named))))
+            codes = [v for s in results for at, v in s.points if at >= step.first_bad_at and not 200 <= v < 400]
+            return 2 * sum(400 <= code < 500 for code in codes) > len(codes)
+        if symptom.quantity is not Quantity.ERROR_RATIO:
+            return False
+        if is_client_error_metric(symptom.metric):
+            return True
+        series = [s for node in dict.fromkeys(selectors) for s in own(await self.query(_limit(node), self._now))]
+        pairs = {pair for s in series for pair in s.labels.items() if is_outcome(*pair) or pair[0] in _DETAIL_LABELS}
+        present = sorted({m for k, v in pairs if (m := build_client_error_matcher(k)).matches({k: v})})
+        if not present:
+            return False
+        without = tree.add_matchers(value, *(matcher._replace(operator="!~") for matcher in present))
+        rest, whole = (
+            (average(points, step.first_bad_at) or 0) - (get_baseline(points, step) or 0)
+            for points in (_combine(own(await self.query(without)), max), symptom.points)
+        )
+        return rest < whole / 2
 
     async def read_services(self, condition: Condition) -> list[Symptom]:
         """Measure each service in the condition's result, split by replica."""
@@ -147,21 +178,18 @@ class SymptomReader:
         return []
 
 
-def _list_refusal_matchers(inputs: Sequence[Series]) -> list[Matcher]:
-    pairs = {pair for series in inputs for pair in series.labels.items()}
-    return [Matcher(k, "=~", _REFUSAL) for k, v in sorted(pairs) if re.fullmatch(_REFUSAL, v) and is_outcome(k, v)]
+def _is_plausible(symptom: Symptom) -> bool:
+    """Return False for a supposed share that is larger than its total, or negative."""
+    levels = (symptom.step.before, symptom.step.after) if symptom.step else (symptom.points[-1][1],)
+    return not symptom.quantity.is_ratio or all(-_MAX_RATIO_OVERSHOOT <= v <= 1 + _MAX_RATIO_OVERSHOOT for v in levels)
 
 
-def _accounts_for_step(requests: Points, symptom: Symptom) -> bool:
-    """Return True if the rise in these requests per second is most of the rise in an error ratio."""
-    if (step := symptom.step) is None:
+def _mixes_clusters(inputs: Sequence[Series], results: Sequence[Series]) -> bool:
+    """Return True if the results combine several clusters, so that their step may be another cluster's."""
+    if not find_mixed_clusters([series.labels for series in inputs]):
         return False
-    rates = dict(requests)
-    shares = [(at, rates.get(at, 0) / total) for at, total in symptom.traffic or () if total]
-    part, whole = (
-        (average(p, step.first_bad_at) or 0) - (get_baseline(p, step) or 0) for p in (shares, symptom.points)
-    )
-    return part > whole / 2
+    used = (series.labels for result in results[:_MAX_SERVICES] for series in _select(identify(result.labels), inputs))
+    return bool(find_mixed_clusters(list(used)))
 
 
 def _limit(node: Node) -> Node:
@@ -206,6 +234,6 @@ def _select_split_labels(value: Node, inputs: Sequence[Series]) -> list[str]:
         ranks: dict[str | None, int] = {}
         partition = tuple(ranks.setdefault(series.labels.get(name), len(ranks)) for series in inputs)
         is_useful = name in POD_LABELS or len(ranks) > 1
-        if is_useful and len(ranks) <= _MAX_SERIES and tree.NAME.fullmatch(name):
+        if is_useful and len(ranks) <= _MAX_SERIES:
             by_partition.setdefault(partition, name)
     return list(by_partition.values())

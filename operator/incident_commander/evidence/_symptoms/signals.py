@@ -17,12 +17,12 @@ from incident_commander.evidence._promql_syntax import (
     Node,
     Number,
     Selector,
+    Subquery,
 )
 from incident_commander.evidence._symptoms import tree
+from incident_commander.evidence._symptoms.outcomes import STATUS_CODE, Outcome, classify_share, is_outcome
 from incident_commander.evidence._symptoms.symptom import Quantity
 
-_OUTCOME_LABEL = compile_lazily(r"code|status|outcome|result|error|exception|success|classification|response_flags")
-_STATUS_CODE = compile_lazily(r"[\^(]*(?:[1-5]|\[[-1-5]+\])(?:[\d.xX]{2}(?![\w.])|\.[*+]|\[|\\d)")
 _COMPARISONS = frozenset({">", ">=", "<", "<=", "==", "!="})
 _ARITHMETIC: dict[str, Callable[[float, float], float]] = {
     "+": operator.add,
@@ -32,15 +32,19 @@ _ARITHMETIC: dict[str, Callable[[float, float], float]] = {
 }
 _RATES = frozenset({"rate", "irate", "increase"})
 _AVERAGES = frozenset({"rate", "irate", "avg_over_time", "min_over_time", "max_over_time", "quantile_over_time"})
+_DISTRIBUTIONS = ("histogram_quantile", "histogram_avg", "histogram_fraction")
 _TOTALS = frozenset({"increase", "sum_over_time", "count_over_time"})
 PLATFORM_METRIC = re.compile(r"(?:kube|kubelet|container|node)_|(?:up|ALERTS)$")
 """Series about Kubernetes objects and scrapes, which the objects' own status explains better."""
 _INTERNAL_STATE = compile_lazily(
-    r"(?:^|[_:])(?:hits?|miss(?:es)?|evict[a-z]*|cpu|gc|bytes|size|length|age|lag|behind|uptime|timestamp|is_leader)"
-    r"(?:_(?:total|sum|count|bucket|seconds|ms|duration|pause|ratio|rate|max|master))*(?::|$)",
+    r"(?:^|[_:.])(?:hits?|miss(?:es)?|evict[a-z]*|cpu|gc|bytes|size|length|age|lag|behind|uptime|timestamp|is_leader)"
+    r"(?:[_.](?:total|sum|count|bucket|seconds|ms|duration|pause|ratio|rate|max|master))*(?::|$)",
     re.IGNORECASE,
 )
 _SECONDS_PER_UNIT = {"seconds": 1.0, "milliseconds": 1e-3, "ms": 1e-3, "microseconds": 1e-6}
+_DURATION = compile_lazily(
+    r"(?i)duration|latenc|time|delay|elapsed|wait|millis|nanos|[_.](?:rtt?|ttfb|secs?|[nu]s)(?:_|$)"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +54,8 @@ class Condition:
     value: Node
     sign: int
     threshold: float | None
+    quantity: Quantity | None = None
+    """What the value measures, if the catalogue or a ServiceProfile declares it. Otherwise its names must show it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,52 +93,79 @@ def is_about_application(node: Node) -> bool:
     return any(not PLATFORM_METRIC.match(tree.get_metric(selector)) for selector in tree.list_selectors(node))
 
 
-def is_outcome(label: str, value: str) -> bool:
-    """Return True if a label, given a value or pattern, describes the response rather than the request or server."""
-    return bool(_OUTCOME_LABEL.search(label) or (label != "le" and _STATUS_CODE.match(value)))
-
-
 def is_internal_state(node: Node) -> bool:
     """Return True for a cache, size, age or role. These can look like errors or latency, but restarts move them."""
     matchers = [matcher for selector in tree.list_selectors(node)[:1] for matcher in selector.matchers]
-    if any(m.label != "le" and _STATUS_CODE.match(m.value) for m in matchers):
+    if any(m.label != "le" and STATUS_CODE.match(m.value) for m in matchers):
         return False
     return any(_INTERNAL_STATE.search(m.value) for m in matchers if m.label == "__name__" or is_outcome(m.label, ""))
 
 
 def derive_signal(condition: Condition) -> Signal:
     """Classify a condition, after removing the constants and filters around its value."""
-    condition = _unwrap(condition)
+    condition = replace(_unwrap(condition), quantity=condition.quantity)
     value = condition.value
-    metrics = [tree.get_metric(selector) for selector in tree.list_selectors(value)]
-    is_quotient = any(isinstance(n, Binary) for n in tree.walk(value)) or "_bucket" in "".join(metrics)
-    if is_internal_state(value):
-        return Signal(condition, Quantity.RATE if _is_counted(value) and not is_quotient else Quantity.GAUGE)
-    if isinstance(value, Call) and value.function == "histogram_quantile" and len(value.arguments) == 2:
-        counted = _to_rate(tree.add_matchers(value.arguments[1], Matcher("le", "=", "+Inf")))
-        return _build_distribution(condition, metrics, counted)
-    if isinstance(value, Binary) and value.operator == "/" and _is_counted(value.left) and _is_counted(value.right):
-        total = _unwrap_filters(value.right)
-        if metrics[0].endswith("_sum"):
-            return _build_distribution(condition, metrics, _to_rate(total))
-        if value.matching == Matching():
-            value = replace(value, left=_default_to_zero(_unwrap_filters(value.left), total), right=total)
-        if condition.sign < 0:
-            limit = None if condition.threshold is None else 1 - condition.threshold
-            condition, value = Condition(value, 1, limit), Binary("-", Number(1), value)
-        quantity = Quantity.SLOW_RATIO if any(name.endswith("_bucket") for name in metrics) else Quantity.ERROR_RATIO
-        return Signal(replace(condition, value=value), quantity, _to_rate(total))
-    if any(isinstance(n, Call) and n.function in _RATES for n in tree.walk(value)):
-        total = tree.rewrite_matchers(value, lambda matchers: (m for m in matchers if not is_outcome(m.label, m.value)))
-        if total == value or condition.sign < 0:
-            return Signal(condition, Quantity.RATE)
-        outcomes = _list_outcome_labels(value)
-        if not isinstance(value, Aggregate) or set(outcomes).isdisjoint(value.labels) == value.without:
-            value, total = (Aggregate("sum", n, outcomes, without=True) for n in (value, total))
-        return derive_signal(Condition(Binary("/", value, total), 1, None))
-    if condition.sign < 0 or any(isinstance(n, Binary) for n in tree.walk(value)):
-        return Signal(condition, Quantity.GAUGE)
-    return _build_distribution(condition, metrics, None)
+    is_computed = any(isinstance(n, Binary) for n in tree.walk(value)) or _calls(value, *_DISTRIBUTIONS)
+    plain = Signal(condition, Quantity.RATE if _is_counted(value) and not is_computed else Quantity.GAUGE)
+    if (is_internal_state(value) and not condition.quantity) or len(_list_offsets(value)) > 1:
+        return plain
+    match value:
+        case Call("histogram_quantile", (_, buckets)) if _is_classic_histogram(buckets):
+            signal = _build_distribution(condition, _to_rate(tree.add_matchers(buckets, Matcher("le", "=", "+Inf"))))
+        case Call("histogram_quantile" | "histogram_avg", (*_, native)):
+            signal = _build_distribution(condition, _count_native(native))
+        case Call("histogram_fraction", (Number(lower), _, native)) if (lower > 0) == (condition.sign > 0):
+            signal = _build_share(condition, Quantity.SLOW_RATIO, _count_native(native))
+        case Binary("/") if _is_counted(value.left) and _is_counted(value.right):
+            signal = _classify_quotient(condition, value)
+        case _ if _calls(value, *_RATES):
+            signal = _classify_filtered_rate(condition)
+        case _:
+            signal = (None if is_computed else _build_distribution(condition, None)) or Signal(
+                condition, Quantity.GAUGE
+            )
+    return signal or plain
+
+
+def _classify_quotient(condition: Condition, value: Binary) -> Signal | None:
+    """Recognise a mean duration, or the failed, successful or fast share of a total."""
+    part, total = _unwrap_filters(value.left), _unwrap_filters(value.right)
+    if _list_periods(part) != _list_periods(total) or _is_amount(total) or _calls(value, *_DISTRIBUTIONS):
+        return None
+    if _is_amount(part):
+        return _build_distribution(condition, _to_rate(total))
+    # The sum of a check's samples over their count is its success ratio.
+    is_check = _calls(part, "sum_over_time") and _calls(total, "count_over_time")
+    outcome = classify_share(part, Number(1) if is_check else total)
+    if outcome is not Outcome(condition.sign) and condition.quantity is not Quantity.ERROR_RATIO:
+        return None
+    if value.matching == Matching():
+        condition = replace(condition, value=replace(value, left=_default_to_zero(part, total), right=total))
+    is_bucket = any(m.label == "le" and "Inf" not in m.value for s in tree.list_selectors(part) for m in s.matchers)
+    return _build_share(condition, Quantity.SLOW_RATIO if is_bucket else Quantity.ERROR_RATIO, _to_rate(total))
+
+
+def _classify_filtered_rate(condition: Condition) -> Signal | None:
+    """Measure a rate of failures as its ratio to the unfiltered rate."""
+    value = condition.value
+    total = tree.rewrite_matchers(value, lambda matchers: (m for m in matchers if not is_outcome(m.label, m.value)))
+    if total == value or condition.sign < 0:
+        return None
+    outcomes = _list_outcome_labels(value)
+    if not isinstance(value, Aggregate) or set(outcomes).isdisjoint(value.labels) == value.without:
+        value, total = (Aggregate("sum", n, outcomes, without=True) for n in (value, total))
+    ratio = Binary("/", value, total)
+    return _classify_quotient(Condition(ratio, 1, None), ratio)
+
+
+def _build_share(condition: Condition, quantity: Quantity, traffic: Node) -> Signal | None:
+    """Express a share of good requests as the share of bad ones. Only a histogram of durations has slow requests."""
+    if quantity is Quantity.SLOW_RATIO and not _is_duration(condition.value):
+        return None
+    if condition.sign < 0:
+        limit = None if condition.threshold is None else 1 - condition.threshold
+        condition = Condition(Binary("-", Number(1), condition.value), 1, limit)
+    return Signal(condition, quantity, traffic)
 
 
 def shorten_ranges(node: Node, seconds: float) -> Node:
@@ -150,12 +183,14 @@ def shorten_ranges(node: Node, seconds: float) -> Node:
     return tree.rewrite(node, change)
 
 
-def _build_distribution(condition: Condition, metrics: list[str], traffic: Node | None) -> Signal:
-    """Describe a quantile, mean or gauge. Only a unit in the metric's name can show that it is a duration."""
-    words = re.split("[_:]", metrics[0]) if metrics else []
-    scale = next((_SECONDS_PER_UNIT[word] for word in words if word in _SECONDS_PER_UNIT), None)
+def _build_distribution(condition: Condition, traffic: Node | None) -> Signal | None:
+    """Recognise a quantile, mean or gauge of durations. Only the metric's name can show that it is one."""
+    if condition.sign < 0:
+        return None
+    scale = _find_unit(condition.value)
     if scale is None:
-        return Signal(condition, Quantity.PER_REQUEST if traffic and "bytes" not in words else Quantity.GAUGE, traffic)
+        is_duration = condition.quantity is Quantity.LATENCY or _is_duration(condition.value)
+        return Signal(condition, Quantity.PER_REQUEST if traffic and is_duration else Quantity.GAUGE, traffic)
     if scale != 1:
         value = Binary("*", condition.value, Number(scale))
         condition = Condition(value, condition.sign, condition.threshold and condition.threshold * scale)
@@ -165,9 +200,15 @@ def _build_distribution(condition: Condition, metrics: list[str], traffic: Node 
 def _unwrap(condition: Condition) -> Condition:
     """Move constant factors and terms from the value to the threshold."""
     value, sign, limit = _unwrap_filters(condition.value), condition.sign, condition.threshold
-    if isinstance(value, Aggregate) and value.operator in ("max", "min", "avg"):
+    if isinstance(value, Aggregate) and value.operator in ("max", "min", "avg", "sum"):
         inner = _unwrap(Condition(value.expression, sign, limit))
-        if isinstance(inner.value, Binary) or (isinstance(inner.value, Call) and "quantile" in inner.value.function):
+        if value.operator == "sum":
+            return _pool(value, inner) or Condition(value, sign, limit)
+        is_distribution = isinstance(inner.value, Call) and inner.value.function in (
+            *_DISTRIBUTIONS,
+            "quantile_over_time",
+        )
+        if is_distribution or isinstance(inner.value, Binary):
             return inner
     if isinstance(value, Binary):
         left, right = _fold_constant(value.left), _fold_constant(value.right)
@@ -181,6 +222,18 @@ def _unwrap(condition: Condition) -> Condition:
             numerator = _unwrap(Condition(value.left, sign, limit))
             return replace(numerator, value=replace(value, left=numerator.value))
     return Condition(value, sign, limit)
+
+
+def _pool(total: Aggregate, inner: Condition) -> Condition | None:
+    """Turn a sum of error ratios or latencies, which grows with the number of pods, into one of them."""
+    value = inner.value
+    if isinstance(value, Binary) and value.operator == "/":
+        left, right = (replace(total, expression=_unwrap_filters(side)) for side in (value.left, value.right))
+        matching = Matching() if value.matching.on or not total.without else value.matching
+        inner = replace(inner, value=Binary("/", left, right, matching=matching))
+    elif not (isinstance(value, Call) and value.function in _DISTRIBUTIONS):
+        return None
+    return inner if derive_signal(inner).quantity.is_service_level else None
 
 
 def _unwrap_filters(node: Node) -> Node:
@@ -204,8 +257,52 @@ def _fold_constant(node: Node) -> float | None:
     return None
 
 
+def _calls(node: Node, *functions: str) -> bool:
+    return any(isinstance(n, Call) and n.function in functions for n in tree.walk(node))
+
+
 def _is_counted(node: Node) -> bool:
-    return any(isinstance(n, Call) and n.function in _RATES | _TOTALS for n in tree.walk(node))
+    return _calls(node, *_RATES, *_TOTALS)
+
+
+def _get_first_metric(node: Node) -> str:
+    return next(map(tree.get_metric, tree.list_selectors(node)), "")
+
+
+def _find_unit(node: Node) -> float | None:
+    """Return the seconds per unit of the first metric, if its name has a unit of time."""
+    return next(filter(None, map(_SECONDS_PER_UNIT.get, re.split("[_:.]", _get_first_metric(node)))), None)
+
+
+def _is_duration(node: Node) -> bool:
+    return bool(_find_unit(node) or _DURATION.search(_get_first_metric(node)))
+
+
+def _is_amount(node: Node) -> bool:
+    """Return True for a sum of observed values, as opposed to a count of events."""
+    is_named = re.search("[_.](?:sum|(?:[a-z]*seconds|ms)[_.]total)$", _get_first_metric(node))
+    return bool(is_named) or _calls(node, "histogram_sum")
+
+
+def _is_classic_histogram(node: Node) -> bool:
+    keeps_bounds = any(isinstance(n, Aggregate) and "le" in n.labels for n in tree.walk(node))
+    return keeps_bounds or "bucket" in _get_first_metric(node)
+
+
+def _count_native(histogram: Node) -> Node:
+    return Call("histogram_count", (_to_rate(histogram),))
+
+
+def _list_offsets(node: Node) -> set[float]:
+    return {selector.offset_seconds for selector in tree.list_selectors(node)}
+
+
+def _list_periods(node: Node) -> set[float | None]:
+    """Return the ranges that set a value's scale or reference period. A rate's range only smooths it."""
+    totals = (
+        s for n in tree.walk(node) if isinstance(n, Call) and n.function in _TOTALS for s in tree.list_selectors(n)
+    )
+    return {s.range_seconds for s in totals} | {n.range_seconds for n in tree.walk(node) if isinstance(n, Subquery)}
 
 
 def _default_to_zero(errors: Node, total: Node) -> Node:

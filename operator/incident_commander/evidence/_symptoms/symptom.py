@@ -30,7 +30,7 @@ class Quantity(enum.StrEnum):
     SLOW_RATIO = "SlowRatio"
     LATENCY = "Latency"
     PER_REQUEST = "PerRequest"
-    """A mean or quantile in an unknown unit."""
+    """A mean or quantile of durations in an unknown unit."""
     AVAILABILITY = "Availability"
     """The result of a check, from 1 to 0."""
     RATE = "Rate"
@@ -79,7 +79,7 @@ class Symptom:
     began_as_new_series: bool = False
     """Whether an input series appeared at the step. Its rate then shows one scrape later."""
     is_refusal: bool = False
-    """Whether the step consists of responses that deny access or enforce a rate limit."""
+    """Whether the step consists of client errors (4xx), such as denials, rate limits or removed routes."""
 
     @cached_property
     def step(self) -> Step | None:

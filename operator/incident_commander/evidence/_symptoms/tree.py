@@ -13,7 +13,6 @@ from incident_commander.evidence._promql_syntax import (
     Matcher,
     Node,
     Number,
-    PromQLError,
     Selector,
     Subquery,
     Text,
@@ -96,7 +95,7 @@ def keep_label(node: Node, label: str) -> Node:
 
 
 def format_node(node: Node) -> str:
-    """Print an expression. Raises ``PromQLError`` for a name that would change its structure."""
+    """Print an expression. Names with other characters are quoted, as Prometheus 3 requires."""
     match node:
         case Number():
             return f"{node.value:.12g}" if node.value >= 0 else f"({node.value:.12g})"
@@ -107,15 +106,15 @@ def format_node(node: Node) -> str:
         case Subquery():
             return f"({format_node(node.expression)})[{node.range_seconds:.0f}s:{node.step_seconds:.0f}s]"
         case Call():
-            return f"{_format_names(node.function)}({', '.join(map(format_node, node.arguments))})"
+            return f"{node.function}({', '.join(map(format_node, node.arguments))})"
         case Aggregate():
-            grouping = f" {'without' if node.without else 'by'} ({_format_names(*node.labels)}) "
+            grouping = f" {'without' if node.without else 'by'} ({format_names(*node.labels)}) "
             arguments = ", ".join(map(format_node, _list_arguments(node)))
             return f"{node.operator}{grouping if node.labels or node.without else ''}({arguments})"
     matching, operator = node.matching, node.operator + (" bool" if node.bool_ else "")
     if matching.on or matching.labels or matching.group:
-        operator += f" {'on' if matching.on else 'ignoring'} ({_format_names(*matching.labels)})"
-        operator += matching.group and f" {matching.group} ({_format_names(*matching.include)})"
+        operator += f" {'on' if matching.on else 'ignoring'} ({format_names(*matching.labels)})"
+        operator += matching.group and f" {matching.group} ({format_names(*matching.include)})"
     left, right = (f"({format_node(n)})" if isinstance(n, Binary) else format_node(n) for n in (node.left, node.right))
     return f"{left} {operator} {right}"
 
@@ -127,12 +126,11 @@ def _list_arguments(node: Aggregate) -> tuple[Node, ...]:
 def _format_selector(node: Selector) -> str:
     metric = get_metric(node) if NAME.fullmatch(get_metric(node)) else ""
     matchers = (m for m in node.matchers if m != (METRIC_NAME, "=", metric))
-    text = metric + "{" + ",".join(f'{_format_names(m.label)}{m.operator}"{escape(m.value)}"' for m in matchers) + "}"
+    text = metric + "{" + ",".join(f'{format_names(m.label)}{m.operator}"{escape(m.value)}"' for m in matchers) + "}"
     text += f"[{node.range_seconds:.0f}s]" if node.range_seconds else ""
     return text + (f" offset {node.offset_seconds:.0f}s" if node.offset_seconds else "")
 
 
-def _format_names(*names: str) -> str:
-    if not all(map(NAME.fullmatch, names)):
-        raise PromQLError(f"unsupported name in {', '.join(names)!r}")
-    return ", ".join(names)
+def format_names(*names: str) -> str:
+    """Print a list of label names."""
+    return ", ".join(name if NAME.fullmatch(name) else f'"{escape(name)}"' for name in names)
