@@ -98,6 +98,7 @@ nav:
           - reference/built-in-runbooks.md
           - reference/actions.md
           - reference/guards.md
+          - reference/approval-rules.md
           - simulator.md
       - Interfaces:
           - reference/commands.md

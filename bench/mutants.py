@@ -20,7 +20,8 @@ from incident_commander.evidence.redaction import outbound, redactor, tenancy
 from incident_commander.guards import enabled
 from incident_commander.guards.chain import CHAIN
 from incident_commander.guards.claim import require_unclaimed
-from incident_commander.planning import blast_radius, data, intent, onset, planner, prevention
+from incident_commander.planning import blast_radius, data, planner, prevention
+from incident_commander.planning._approval import harmful_changes, intent, onset
 from incident_commander.planning.replacement import availability, differences
 from incident_commander.verification import bystanders
 from incident_rehearsal.campaign.model import Inputs, Trial, TrialResult
@@ -80,7 +81,12 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "blast-radius/pending-config": (Mutation(blast_radius.explain_pending_config),),
     "blast-radius/verification": (Mutation(bystanders.check_bystanders, _pass_check),),
     "replacement/differences": (_DIFFERENCES,),
-    "intent/user-edits": (Mutation(intent.find_intent_conflict), Mutation(intent.find_step_conflict)),
+    "intent/user-edits": (
+        Mutation(intent.explain_user_edit),
+        Mutation(intent.explain_accepted_edit),
+        Mutation(harmful_changes.explain_sensitive_edit),
+        Mutation(harmful_changes.explain_valid_edit),
+    ),
     "common-cause/correlation": (Mutation(common_cause.is_shared, lambda *_: False),),
     "common-cause/onset": (Mutation(onset.find_onset_conflict),),
     "common-cause/dependency": (Mutation(onset.find_dependency_conflict),),

@@ -5,6 +5,7 @@ resources:
   - namespace.yaml
   - admission/agents-dry-run-only.yaml
   - admission/agents-own-annotations.yaml
+  - admission/approver-permissions.yaml
   - admission/decisions-of-people.yaml
   - admission/ended-incidents-only.yaml
   - admission/executor-not-here.yaml

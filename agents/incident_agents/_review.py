@@ -33,9 +33,9 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.gitops.plans import attach_change
+from incident_commander.planning._approval.invalid_edits import REJECTED_IN_LOGS
 from incident_commander.planning._change_steps import MEASURED_HARM
 from incident_commander.planning.blast_radius import find_unrecorded
-from incident_commander.planning.invalid_edits import REJECTED_IN_LOGS
 from incident_commander.planning.planner import Candidates, find_object
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance, same_object

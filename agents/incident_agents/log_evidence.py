@@ -24,7 +24,7 @@ from incident_commander.evidence.kube import pods
 from incident_commander.evidence.kube.owners import list_pods
 from incident_commander.evidence.redaction.echoes import hide_echoes
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
-from incident_commander.planning.intent import add_reported_config_error
+from incident_commander.planning._approval.intent import add_reported_config_error
 from incident_commander.planning.provenance import same_object
 
 MISSING_EVIDENCE_REASONS = frozenset({VoteReason.OTHER_PLAN, "MissingFact", "NotSureEnough", "ConfigUnchanged"})

@@ -7,6 +7,7 @@ from pathlib import Path
 from generators.reference import (
     ROOT,
     actions,
+    approval_rules,
     builtin_runbooks,
     causes,
     commands,
@@ -29,6 +30,7 @@ _PAGES = {
     "destinations": destinations.page,
     "diagnosisreport": report.page,
     "guards": guards.page,
+    "approval-rules": approval_rules.page,
     "language-models": destinations.models,
     "metrics": metrics.render_page,
     "recordings": recordings.page,

@@ -97,6 +97,26 @@ class Alert(Model):
         return self.labels.get("alertname", "")
 
 
+class Permission(Model):
+    """An API request that a user is authorised to make."""
+
+    verb: Annotated[str, Field(max_length=16)]
+    """API verb, such as patch."""
+    group: ShortText = ""
+    """API group. Empty for the core group."""
+    resource: ShortText
+    """Resource in the plural, such as networkpolicies."""
+    namespace: ShortText = ""
+    """Namespace of the object."""
+    name: ShortText = ""
+    """Name of the object. Empty for create."""
+
+    def __str__(self) -> str:
+        """Format the request, as in ``delete services/web in namespace shop``."""
+        resource = f"{self.resource}.{self.group}".rstrip(".")
+        return f"{self.verb} {resource}/{self.name}".rstrip("/") + f" in namespace {self.namespace}"
+
+
 class Approval(Model):
     """A user's decision on a plan (kubectl incident approve or reject)."""
 
@@ -108,6 +128,8 @@ class Approval(Model):
     """Name of the deciding user. Must match the authenticated user."""
     reason: Text = ""
     """Reason for the decision, for the audit trail."""
+    permissions: Annotated[list[Permission], Field(max_length=MAX_STEPS)] | None = None
+    """Writes that the approver could make directly, for a plan that requires this. Admission verifies each one."""
 
 
 class UndoRequest(Model):
@@ -399,6 +421,8 @@ class ApprovalState(Model):
     """Approval deadline. An expired plan is not executed."""
     decided_by: ShortText = ""
     """The user who approved or rejected the plan."""
+    permissions: Annotated[list[Permission], Field(max_length=MAX_STEPS)] | None = None
+    """Writes that the approver must be able to make directly. An approval lists them in spec.approval.permissions."""
 
 
 class StepOutcome(enum.StrEnum):

@@ -20,7 +20,6 @@ from incident_commander.coordinator.peer_calls import PeerCalls
 from incident_commander.coordinator.unready_workloads import read_failed_workloads
 from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.kube import fields
-from incident_commander.planning.onset import is_edit_revert
 from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.cache import LoadingCache
 from incident_commander.ports.cluster import iter_pages
@@ -225,7 +224,7 @@ def _identify_diagnosis(top: Hypothesis) -> str:
 def _has_own_cause(incident: Incident) -> bool:
     """Return True if a local fix was verified, or an invalid edit is being reverted."""
     plan = incident.status.plan
-    invalid_edit = plan is not None and is_edit_revert(plan) and plan.approval_reason is None
+    invalid_edit = plan is not None and bool(plan.reverts_invalid_edit)
     return (invalid_edit and incident.status.cause != Cause.HARMFUL_CHANGE) or incident.status.phase is Phase.RESOLVED
 
 

@@ -17,7 +17,7 @@ from incident_commander.evidence.dependencies import Link, Relation
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
 from incident_commander.intake.cascade import Effect, Member, find_root_cause
 from incident_commander.intake.severity import get_highest_severity
-from incident_commander.planning.onset import is_revert
+from incident_commander.planning._approval.onset import is_revert
 
 MAX_ROOT_WAIT = timedelta(minutes=30)
 """After this time a waiting Incident is diagnosed again, and topology alone no longer ties it to an escalated root."""

@@ -47,3 +47,7 @@ class NotApplicable(DecisionRefused):
 
 class PlanRefused(DecisionRefused):
     """The plan fails an integrity check or a guard."""
+
+
+class PermissionMissing(DecisionRefused):
+    """The plan needs an approver who could make its writes directly, and this user could not."""

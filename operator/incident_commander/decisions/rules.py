@@ -28,6 +28,7 @@ from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.attention import list_follow_ups, needs_attention
 from incident_commander.history.reports.verdicts import get_closure, get_outcome_serial
 from incident_commander.history.words.text import format_age, format_datetime
+from incident_commander.planning._approval.permissions import list_required_permissions
 
 DEFAULT_SNOOZE = timedelta(hours=1)
 MAX_SNOOZE = timedelta(days=7)
@@ -166,6 +167,10 @@ def _decide_plan(incident: Incident, request: DecisionRequest, now: datetime) ->
     plan = get_pending_plan(incident, request.plan_digest, now)
     approval = Approval(plan_digest=plan.digest, decision=request.action, approver=request.user, reason=request.reason)
     approved = request.action is Action.APPROVE
+    permissions = list_required_permissions(plan) if approved else []
+    # A merge patch would keep an earlier approval's list.
+    if permissions or (incident.spec.approval is not None and incident.spec.approval.permissions):
+        approval = approval.model_copy(update={"permissions": permissions})
     effect = (
         "The executor re-checks the guards, then applies the plan." if approved else "The plan will not be applied."
     )

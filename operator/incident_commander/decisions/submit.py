@@ -7,16 +7,19 @@ from dataclasses import replace
 from datetime import datetime
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import Approval, Incident
 from incident_commander.api.notes import Note
+from incident_commander.decisions.errors import PermissionMissing
 from incident_commander.decisions.rules import DecisionRequest, SpecChange, evaluate_decision
-from incident_commander.errors import Conflict
+from incident_commander.errors import Conflict, Forbidden
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Cluster, PatchType
 
 MAX_ATTEMPTS = 12
 MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.05, 1.0
 """Every destination records its delivery just as the buttons appear, so write conflicts come in bursts."""
+_PERMISSIONS_POLICY = "approver-permissions.incidentcommander.io"
+"""The API server names the admission policy that denied a request."""
 
 
 async def submit_decision(
@@ -62,6 +65,14 @@ async def _write_change(cluster: Cluster, incident: Incident, change: SpecChange
         "metadata": {name: value for name, value in preconditions.items() if value},
         "spec": {change.field: value, **released},
     }
-    await cluster.patch(
-        kinds.INCIDENT, meta.namespace, meta.name, body, patch_type=PatchType.MERGE, field_manager=field_manager
-    )
+    try:
+        await cluster.patch(
+            kinds.INCIDENT, meta.namespace, meta.name, body, patch_type=PatchType.MERGE, field_manager=field_manager
+        )
+    except Forbidden as error:
+        approval = change.value
+        if not (isinstance(approval, Approval) and approval.permissions and _PERMISSIONS_POLICY in str(error)):
+            raise
+        writes = " and ".join(map(str, approval.permissions))
+        message = f"this plan needs an approver who may {writes}, and {approval.approver} may not"
+        raise PermissionMissing(message, "ask a user with that access to approve it", "approve") from error

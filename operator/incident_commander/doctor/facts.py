@@ -17,6 +17,7 @@ from incident_commander.ports import Object
 ADMISSION_POLICIES = (
     "agents-dry-run-only",
     "agents-own-annotations",
+    "approver-permissions",
     "decisions-of-people",
     "ended-incidents-only",
     "executor-not-here",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
@@ -13,6 +13,7 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import get_sources, pod_spec
 from incident_commander.evidence.kube.owners import Objects, list_claims, list_owner_chain, scale_target
+from incident_commander.evidence.kube.revisions import Revision, list_revisions
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object
 
@@ -34,6 +35,8 @@ class Dependant:
     workload: Object
     dependency: Dependency
     pods: Sequence[Object] = ()
+    revisions: Sequence[Revision] = ()
+    """A client's revisions, newest first, if they were read."""
 
 
 def find_dependants(target: Object, objects: Objects) -> list[Dependant]:
@@ -84,7 +87,8 @@ def find_clients(services: Collection[Object], objects: Objects, dependency: Dep
     topology = Topology(objects)
     callers = {call.caller for call in find_configured_calls(topology, services)}
     clients = (obj for obj in _active_workloads(objects) if reference(topology.top(obj)) in callers)
-    return _group(clients, dependency, topology) if callers else []
+    grouped = _group(clients, dependency, topology) if callers else []
+    return [replace(client, revisions=list_revisions(client.workload, objects)) for client in grouped]
 
 
 def group_by_owner(members: Iterable[Object], dependency: Dependency, objects: Objects) -> list[Dependant]:

@@ -12,7 +12,7 @@ from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.kube import pods
 from incident_commander.evidence.kube.pod_history import has_crashed_recently
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.planning._rollbacks import has_measured_harm
+from incident_commander.planning._approval.proof import has_measured_harm
 from incident_commander.planning.policy import needs_approval
 
 _RECOVERY_TIME = timedelta(minutes=5)

@@ -7,26 +7,25 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.guards.rejections import explain_rejection
-from incident_commander.planning._rollbacks import explain_unfit_revision
-from incident_commander.planning.intent import find_planned_step_conflict
+from incident_commander.planning._approval.permissions import explain_unchecked_permission
+from incident_commander.planning._approval.table import judge_write
+from incident_commander.planning._approval.writes import Write
 
 
 def check_approval(inputs: GuardInput) -> GuardVerdict:
     """Require a user's unexpired approval of this exact plan, if the policy or the plan calls for one.
 
-    Admission control guarantees that ``spec.approval.approver`` is the user who made the request.
+    Admission control guarantees that ``spec.approval.approver`` is the user who made the request, and holds
+    every permission in ``spec.approval.permissions``.
     """
     if inputs.policy is None:
         return deny("NoPolicy", "no RemediationPolicy matches the target, so the plan cannot be approved")
     situation = Situation(
         inputs.target, inputs.related, versions=inputs.versions, revision_records=inputs.revision_records
     )
-    reason = inputs.plan.approval_reason or find_planned_step_conflict(
-        inputs.plan, inputs.step, situation, inputs.policy
-    )
-    reason = reason or explain_unfit_revision(inputs.step, situation, inputs.now)
+    write = Write(inputs.plan, inputs.step, situation, inputs.now, inputs.impact)
+    reason = inputs.plan.approval_reason or judge_write(write, inputs.policy)
     reason = reason or explain_rejection(inputs.plan, inputs.step, situation, inputs.history, inputs.now)
-    reason = reason or next(iter(inputs.impact.differences), None)
     if inputs.policy.spec.mode is Mode.AUTO and reason is None:
         return allow("NotNeeded", "mode Auto")
     approval, state = inputs.incident.spec.approval, inputs.incident.status.approval
@@ -37,6 +36,8 @@ def check_approval(inputs: GuardInput) -> GuardVerdict:
         return deny("ApprovalForOtherPlan", f"the approval is for {approval.plan_digest[:19]}…, not for this plan")
     if approval.decision != "Approve":
         return deny("RejectedByPerson", f"{approval.approver} rejected the plan")
+    if problem := explain_unchecked_permission(inputs.plan, approval):
+        return deny(Reason.NOT_APPROVED, problem)
     if state is None or state.plan_digest != digest or state.expires_at is None:
         return deny("ApprovalNotAsked", "status.approval has no approval request for this plan")
     if inputs.now > state.expires_at:

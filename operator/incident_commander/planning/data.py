@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from incident_commander.actions.action import Situation
 from incident_commander.api._approval_reason import DELETES_LOCAL_DATA
 from incident_commander.api.causes import Cause
-from incident_commander.api.plan import Plan, Verb
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
@@ -28,7 +28,7 @@ def require_data_kept(
     plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None
 ) -> None:
     """Raise ``Refusal`` (``DataMigrated``, ``RestartUnwanted``, ``LocalData``) if the plan endangers data."""
-    if "migrated" in hypothesis.facts and any(step.action in RESTORES_RELEASE for step in plan.steps):
+    if "migrated" in hypothesis.facts and any(map(_restores_release, plan.steps)):
         raise Refusal(
             "DataMigrated",
             "this revision has migrated its data, which the previous revision could corrupt: "
@@ -40,6 +40,10 @@ def require_data_kept(
     for step in plan.steps:
         if step.verb is not Verb.NONE:
             require_no_data_loss(compute_impact(plan, step, situations[str(step.target)]), policy)
+
+
+def _restores_release(step: Step) -> bool:
+    return step.action in RESTORES_RELEASE or (step.action is ActionName.REVERT_CHANGE and step.changes_pod_template)
 
 
 def _repeats_failed_release(hypothesis: Hypothesis, workload: Situation | None) -> bool:
@@ -55,7 +59,7 @@ def _repeats_failed_release(hypothesis: Hypothesis, workload: Situation | None) 
 
 def explain_unknown_migration(plan: Plan, hypothesis: Hypothesis) -> str | None:
     """Return why the plan needs approval if it rolls back a release that may have migrated its data, or None."""
-    if "migrationUnknown" in hypothesis.facts and any(step.action in RESTORES_RELEASE for step in plan.steps):
+    if "migrationUnknown" in hypothesis.facts and any(map(_restores_release, plan.steps)):
         return f"the release may have migrated its data: {hypothesis.facts['migrationUnknown']}"
     return None
 

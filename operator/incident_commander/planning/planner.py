@@ -35,22 +35,24 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning import template
+from incident_commander.planning._approval.intent import (
+    is_substitute,
+    overrides_user_edit,
+    reverts_invalid_edit,
+)
+from incident_commander.planning._approval.replacement import add_blast_radius
+from incident_commander.planning._approval.table import Derivation, judge_plan
 from incident_commander.planning._change_steps import expand_step
-from incident_commander.planning._custom_fixes import explain_custom_fix, require_offered
+from incident_commander.planning._custom_fixes import require_offered
 from incident_commander.planning._custom_resources import require_field_offered, resolve_resource
-from incident_commander.planning._harmful_changes import explain_doubtful_revert
-from incident_commander.planning._rollbacks import explain_unsafe_rollback
 from incident_commander.planning._symptoms import build_verification, needs_symptom
 from incident_commander.planning.data import require_data_kept
 from incident_commander.planning.delivery import choose_delivery, unwrap_proposal
-from incident_commander.planning.intent import find_intent_conflict, is_substitute, reverts_invalid_edit
-from incident_commander.planning.onset import find_dependency_conflict, find_onset_conflict
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.preconditions import require
-from incident_commander.planning.prevention import check_prevention, extend_verification, require_no_obstacle
+from incident_commander.planning.prevention import extend_verification, require_no_obstacle
 from incident_commander.planning.provenance import BY_FACT, eviction_name
-from incident_commander.planning.replacement.approval import check_replacement
-from incident_commander.planning.stakes import explain_low_confidence, require_confidence
+from incident_commander.planning.stakes import require_confidence
 from incident_commander.planning.stuck_pods import list_stuck_pods
 from incident_commander.ports import Object
 
@@ -205,7 +207,7 @@ def _prefer_keeping_edits(plans: list[tuple[Hypothesis, Runbook, Plan]], situati
     hypothesis, _, best = plans[0]
     for index, (other_hypothesis, _, other) in enumerate(plans):
         fits = other is best or (other_hypothesis is hypothesis and is_substitute(best, other))
-        if fits and find_intent_conflict(other, hypothesis, situations, None) is None:
+        if fits and not overrides_user_edit(other, hypothesis, situations):
             plans.insert(0, plans.pop(index))
             return
 
@@ -368,17 +370,8 @@ def derive(
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
     require_data_kept(plan, hypothesis, situations, policy)
     require_confidence(plan, hypothesis, situations, policy)
-    plan, replacement_reasons = check_replacement(plan, runbook, hypothesis, situations, policy)
-    reasons = [
-        explain_custom_fix(plan, runbook, policy),
-        check_prevention(incident, plan, policy, (situation.target for situation in situations.values())),
-        explain_unsafe_rollback(plan, hypothesis, situations),
-        *replacement_reasons,
-        explain_doubtful_revert(plan, hypothesis, situations) or explain_low_confidence(plan, hypothesis, situations),
-        find_onset_conflict(plan, hypothesis, situations),
-        find_dependency_conflict(plan, hypothesis),
-        find_intent_conflict(plan, hypothesis, situations, policy),
-    ]
+    plan = add_blast_radius(plan, situations, policy)
+    reasons = judge_plan(Derivation(incident, hypothesis, runbook, situations, policy, plan))
     return with_digest(plan.model_copy(update={"approval_reason": format_approval_reason(*reasons)}))
 
 

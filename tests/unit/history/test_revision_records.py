@@ -25,7 +25,8 @@ from incident_commander.history.changes import _revision_recorder
 from incident_commander.history.changes._revision_log import MAX_TEMPLATES, RevisionLog, find_common_records, parse_log
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.changes.watched import WRITERS, store_names
-from incident_commander.planning._rollbacks import explain_unfit_revision, explain_unsafe_rollback
+from incident_commander.planning._approval.revisions import explain_unfit_revision, explain_unproven_revision
+from incident_commander.planning._approval.writes import Write
 from incident_commander.ports._revision_records import Observed
 from incident_rehearsal.behaviour import Behaviour, Exit, Image
 from incident_rehearsal.identities import service_account
@@ -85,7 +86,7 @@ class Releases:
     async def explain_rollback(self, *, recorded=True, action=ActionName.ROLLBACK_ROLLOUT):
         situation, now = await self.read(recorded=recorded), self.world.clock.now()
         step = CATALOGUE[action].plan(situation, {}, bounds=Bounds(), issued_at=now, step_name="restore")
-        return explain_unfit_revision(step, situation, now)
+        return explain_unfit_revision(Write(Plan.model_construct(steps=[step]), step, situation, now))
 
     def read_stored(self):
         return self.world.api.store.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, store_names(WRITERS[0])[0])["data"]
@@ -192,7 +193,9 @@ async def plan_rollback(app, cause, *, recorded=True, **facts):
     hypothesis = Hypothesis.model_construct(cause=cause, facts=facts)
     incident = Incident.model_construct(status=IncidentStatus.model_construct(hypotheses=[hypothesis]))
     inputs = GuardInput(now, incident, plan, step, situation.target, build_policy(Mode.AUTO), related=situation.related)
-    return explain_unsafe_rollback(plan, hypothesis, {str(step.target): situation}), check_release_grace(inputs).allowed
+    return explain_unproven_revision(plan, hypothesis, {str(step.target): situation}), check_release_grace(
+        inputs
+    ).allowed
 
 
 async def test_harm_is_a_failure_without_a_grace_period():

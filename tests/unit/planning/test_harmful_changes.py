@@ -20,8 +20,8 @@ from incident_commander.api.statement import Citation, CitationKind, Diagnosis, 
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.guards.approval import check_approval
+from incident_commander.planning._approval.sensitive_edits import find_sensitive_edit, switches_data
 from incident_commander.planning._change_steps import Reversal, encode_reversals
-from incident_commander.planning._sensitive_edits import find_sensitive_edit, switches_data
 from incident_commander.planning.planner import derive
 from incident_commander.planning.provenance import require_provenance
 from incident_rehearsal.system import build_policy

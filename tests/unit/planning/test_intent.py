@@ -12,8 +12,8 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
 from incident_commander.guards.approval import check_approval
+from incident_commander.planning._approval.invalid_edits import is_rejected
 from incident_commander.planning.config_values import ValueChange
-from incident_commander.planning.invalid_edits import is_rejected
 from incident_commander.ports import Object
 from tests.unit.actions import test_revert_change as config
 from tests.unit.actions import test_revert_spec as spec

@@ -13,7 +13,6 @@ from incident_commander.api.conditions import ConditionType
 from incident_commander.api.detection import are_all_detected
 from incident_commander.api.incident import Phase
 from incident_commander.api.onset import FailureMode
-from incident_commander.api.policy import UserEdits
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.coordinator.failures import MAX_ONSET_DIFFERENCE, Correlation, Failure, get_planning_reason
@@ -22,7 +21,7 @@ from incident_commander.coordinator.phases.outcome import escalate, escalate_as_
 from incident_commander.coordinator.suppression import can_wait_for
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
-from incident_commander.planning.onset import is_edit_revert, is_revert
+from incident_commander.planning._approval.onset import is_revert
 
 MIN_PEERS = 2
 CORRELATION_SECONDS = 60
@@ -128,16 +127,10 @@ def _top_plan_is_revert(view: View) -> bool:
 
 
 def _reverts_invalid_edit(view: View) -> bool:
-    """Return True if the top proposed plan reverts an edit that is known to be invalid.
-
-    Unless the policy overrides user edits, only an invalid edit is reverted without approval.
-    """
-    if view.proposal is None or (view.policy is not None and view.policy.spec.user_edits is UserEdits.OVERRIDE):
+    """Return True if the top proposed plan reverts an edit that is known to be invalid."""
+    if view.proposal is None:
         return False
-    return any(
-        is_edit_revert(plan) and plan.approval_reason is None and plan.cause is not Cause.HARMFUL_CHANGE
-        for plan in view.proposal.plans[:1]
-    )
+    return any(plan.reverts_invalid_edit and plan.cause is not Cause.HARMFUL_CHANGE for plan in view.proposal.plans[:1])
 
 
 def _describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:

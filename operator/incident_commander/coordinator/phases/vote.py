@@ -39,6 +39,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import InvalidStatement
 from incident_commander.guards.chain import TEMPORARY_REASONS
+from incident_commander.planning._approval.permissions import list_required_permissions
 from incident_commander.planning._symptoms import apply_plan_target
 from incident_commander.planning.policy import needs_approval
 
@@ -219,7 +220,12 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
         draft.set(
             phase=Phase.AWAITING_APPROVAL,
             deadline=deadline,
-            approval=ApprovalState(required=True, plan_digest=plan.digest, expires_at=deadline),
+            approval=ApprovalState(
+                required=True,
+                plan_digest=plan.digest,
+                expires_at=deadline,
+                permissions=list_required_permissions(plan) or None,
+            ),
             message=f"waiting for approval of plan {plan.digest[:19]}…: {plan.summary}"[:1024],
         )
         draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_REQUIRED, plan.approval_reason or plan.summary)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_commander.api.incident import Incident
-from incident_commander.decisions.errors import DecisionRefused, InvalidRequest
+from incident_commander.decisions.errors import DecisionRefused, InvalidRequest, PermissionMissing
 from incident_commander.decisions.rules import Action, DecisionRequest
 from incident_commander.ports import Press
 
@@ -20,4 +20,6 @@ def build_request(press: Press, user: str) -> DecisionRequest:
 def describe_refusal(refusal: DecisionRefused, incident: Incident) -> str:
     """Return the chat reply for a refused decision."""
     next_step = refusal.describe_next_step(incident, "kubectl incident")
+    if isinstance(refusal, PermissionMissing):
+        next_step += ". Buttons do not use your groups, so run that yourself if a group gives you the access"
     return f"Not recorded: {refusal}. {next_step[0].upper()}{next_step[1:]}"

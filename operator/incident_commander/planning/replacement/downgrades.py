@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Situation
 from incident_commander.api._approval_reason import DATA_ON_VOLUME
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Step
 from incident_commander.evidence.kube.revisions import (
     list_skipped_upgrades,
@@ -27,10 +28,14 @@ def explain_downgrade(step: Step, situation: Situation) -> str | None:
     upgraded = list_upgraded_containers(history.revisions[0], restored)
     started |= {name for name in upgraded if not history.is_unused or history.has_started(name) is not False}
     if started & list_claim_writers(situation.target):
-        return (
-            f"the new image of {step.target} may have upgraded {DATA_ON_VOLUME}; "
-            "check that the previous version can read it"
-        )
+        return describe_volume_upgrade(step.target)
     if skipped:
         return f"the rollback also discards revision {skipped[0].number}, which may have migrated data"
     return None
+
+
+def describe_volume_upgrade(workload: TargetRef) -> str:
+    """Explain why an older image needs approval on a workload with a persistent volume."""
+    return (
+        f"the new image of {workload} may have upgraded {DATA_ON_VOLUME}; check that the previous version can read it"
+    )

@@ -32,7 +32,7 @@ from incident_commander.evidence.kube.authors import get_tool_name
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.levels import Level
-from incident_commander.planning.invalid_edits import was_oom_killed
+from incident_commander.planning._approval.invalid_edits import was_oom_killed
 from incident_commander.ports import Object
 
 QUESTION = Question(

@@ -28,8 +28,8 @@ from incident_commander.evidence.kube.revisions import (
 )
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.trim import read_last_applied
+from incident_commander.planning._approval.invalid_edits import was_oom_killed
 from incident_commander.planning.config_values import ValueChange, diff_container_settings, read_container_settings
-from incident_commander.planning.invalid_edits import was_oom_killed
 from incident_commander.ports import Object
 
 _MAX_SETTINGS = 4

@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from incident_commander.actions.action import Situation
 from incident_commander.api.causes import Cause
 from incident_commander.api.onset import Onset
-from incident_commander.api.plan import ActionName, Plan
+from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.api.statement import Hypothesis
-from incident_commander.planning.intent import find_intent_conflict
+from incident_commander.planning._approval.intent import overrides_user_edit
+from incident_commander.planning._approval.writes import Source, find_source
 
-_REVERTS = frozenset({ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE, ActionName.SET_ENV})
 _REASONS: Mapping[str, str] = {
     Onset.BEFORE_CHANGE: "was already failing before its last change",
     Onset.AFTER_LONG_RUN: "ran healthily for at least five minutes after its last change",
@@ -19,13 +19,16 @@ _REASONS: Mapping[str, str] = {
 
 
 def is_revert(plan: Plan) -> bool:
-    """Return True if the plan reverts a release or an edit, or proposes that for a GitOps repository."""
-    return any(step.action in _REVERTS or step.parameters.get("action") in _REVERTS for step in plan.steps)
+    """Return True if the plan reverts a release or an edit, or proposes that for a GitOps repository.
+
+    SetEnv with a literal value is included, because that may be an earlier value.
+    """
+    return any(find_source(s) or ActionName.SET_ENV in (s.action, s.parameters.get("action")) for s in plan.steps)
 
 
-def is_edit_revert(plan: Plan) -> bool:
+def _reverts_last_edit(plan: Plan) -> bool:
     """Return True if the plan reverts an edit outside the pod template."""
-    return any(step.action is ActionName.REVERT_CHANGE for step in plan.steps)
+    return any(step.verb is not Verb.NONE and find_source(step) is Source.LAST_EDIT for step in plan.steps)
 
 
 def find_onset_conflict(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
@@ -38,7 +41,7 @@ def find_onset_conflict(plan: Plan, hypothesis: Hypothesis, situations: Mapping[
         reason = "started and ran healthily after its last change, and no longer starts"
     if reason is None or not is_revert(plan):
         return None
-    if is_edit_revert(plan) and find_intent_conflict(plan, hypothesis, situations, None) is None:
+    if _reverts_last_edit(plan) and not overrides_user_edit(plan, hypothesis, situations):
         return None
     return f"{plan.object} {reason}, so the cause may be a dependency rather than that change"
 
@@ -49,7 +52,7 @@ def find_dependency_conflict(plan: Plan, hypothesis: Hypothesis) -> str | None:
     Pods that have yet to load changed configuration are exempt, because it may hold a new address.
     """
     facts = hypothesis.facts
-    if is_revert(plan) and "unreachableHost" in facts and "failureOnset" in facts and not is_edit_revert(plan):
+    if is_revert(plan) and "unreachableHost" in facts and "failureOnset" in facts and not _reverts_last_edit(plan):
         return f"{plan.object} ran healthily after its last change and now cannot reach a dependency"
     if "changedSinceStart" in facts or plan.only_asks or is_revert(plan):
         return None

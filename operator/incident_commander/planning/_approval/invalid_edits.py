@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from incident_commander.actions import withheld
+from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.action import Situation
 from incident_commander.actions.edits import has_previous_version
 from incident_commander.actions.fields import decode, read
@@ -126,6 +127,12 @@ def _routes_nowhere(step: Step, situation: Situation) -> bool:
     Unready pods are treated as matches: they may be the destination of a planned switch.
     """
     service, changed = situation.target, _changed_fields(step)
+    if get_span(step):  # It can restore any field, and single labels of the selector.
+        changed = {
+            "selector" if o.path.startswith("/spec/selector") else o.path.rpartition("/")[2] for o in step.operations
+        }
+        if not changed <= {"selector", "targetPort"}:
+            return False
     selector = fields.mapping(service, "spec", "selector")
     selected = [
         pod

@@ -1,0 +1,136 @@
+"""Decide whether a change that did harm may still be deliberate. Pure."""
+
+from __future__ import annotations
+
+import re
+from itertools import pairwise
+
+from incident_commander.actions._restore.span import needs_approver
+from incident_commander.actions.action import Situation
+from incident_commander.actions.revert_replicas import SCALED
+from incident_commander.api import kinds
+from incident_commander.api.plan import ActionName
+from incident_commander.evidence.config_state import relies_on_edit
+from incident_commander.evidence.dependants import find_dependants
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.mounts import pod_spec, read_by
+from incident_commander.evidence.kube.owners import list_pods
+from incident_commander.evidence.kube.pods import all_containers
+from incident_commander.evidence.kube.revisions import normalise_template
+from incident_commander.planning._approval.invalid_edits import may_be_invalid
+from incident_commander.planning._approval.sensitive_edits import (
+    find_sensitive_edit,
+    is_database_service,
+    switches_data,
+)
+from incident_commander.planning._approval.writes import Write, read_template
+from incident_commander.planning.config_values import diff_container_settings
+from incident_commander.ports import Object
+
+_ADDRESS_FIELD = re.compile(r"/(?:env/\d+/value|args|image)$|/metadata/")
+_EXPOSURE_FIELDS = ("type", "externalIPs")
+
+
+def explain_sensitive_edit(write: Write) -> str | None:
+    """Name the sensitive category of any change that the step takes back."""
+    if not _may_be_deliberate(write):
+        return None
+    situation, services = write.situation, write.situation.related.get(kinds.SERVICE.resource, ())
+    edits = [(write.after, write.before), *_list_crossed_edits(write)]
+    settings = ((_read_settings(old, situation), _read_settings(new, situation)) for old, new in edits)
+    categories = (find_sensitive_edit(old, new, services) for old, new in settings)
+    if category := _find_sensitive_target(write) or next(filter(None, categories), None):
+        return f"the plan reverts an edit of {write.step.target} that involves {category}, which may be deliberate"
+    return None
+
+
+def explain_valid_edit(write: Write) -> str | None:
+    """Describe an ordinary edit among the changes that the step takes back. A release's own settings are exempt."""
+    if not _may_be_deliberate(write) or explain_sensitive_edit(write):
+        return None
+    edits = [(write.after, write.before), *_list_crossed_edits(write)]
+    if write.step.changes_pod_template and all(_list_programs(old) != _list_programs(new) for old, new in edits):
+        return None
+    return (
+        f"the plan reverts an edit of {write.step.target}, which may be deliberate "
+        "(spec.revertHarmfulEdits in the policy allows that when the harm was measured)"
+    )
+
+
+def explain_relying_reader(write: Write) -> str | None:
+    """Name a workload outside the plan that may rely on the ConfigMap edit."""
+    plan, step, config_map = write.plan, write.step, write.before
+    if not write.reverts_harm or step.target.kind != kinds.CONFIG_MAP.kind or config_map is None:
+        return None
+    covered = {str(plan.object), *(str(other.target) for other in plan.steps)}
+    old, new = fields.strings(write.after, "data"), fields.strings(config_map, "data")
+    keys = [key for key in old | new if old.get(key) != new.get(key)]
+    for reader in find_dependants(config_map, write.situation.related):
+        name, times = reference(reader.workload), (state.since for state in write.states[1:] if state.since)
+        if name not in covered and any(relies_on_edit(reader, config_map, keys, at, plan.issued_at) for at in times):
+            return f"{name} may rely on the current {step.target}"
+    return None
+
+
+def _may_be_deliberate(write: Write) -> bool:
+    """Return True for the revert of a valid, harmful edit. A step that always needs an approver has its own rule."""
+    is_edit = write.step.action is not ActionName.ABORT_ROLLOUT and not needs_approver(write.step)
+    return write.reverts_harm and is_edit and (bool(_list_crossed_edits(write)) or not _leads_nowhere(write))
+
+
+def _list_crossed_edits(write: Write) -> list[tuple[Object, Object]]:
+    """Return the objects around each change, if the step takes back more than one. A restart is no change."""
+    pairs = pairwise(state.content for state in write.states)
+    edits = [(old, new) for old, new in pairs if _drop_restart(old) != _drop_restart(new)]
+    return edits if len(edits) > 1 else []
+
+
+def _drop_restart(obj: Object) -> Object:
+    if template := fields.mapping(obj, "spec", "template"):
+        return {**fields.mapping(obj, "spec"), "template": normalise_template(template)}
+    return obj
+
+
+def _leads_nowhere(write: Write) -> bool:
+    """Return True for an invalid edit: a Service without backends, or only addresses that no Service offers."""
+    step, situation = write.step, write.situation
+    if step.target.kind == kinds.SERVICE.kind:
+        return may_be_invalid(step, situation)
+    if not step.changes_pod_template or not all(_ADDRESS_FIELD.search(op.path) for op in step.operations):
+        return False
+    restored, current = (all_containers(pod_spec(read_template(obj))) for obj in (write.after, write.before))
+    changes = [c for old, new in zip(restored, current, strict=False) for c in diff_container_settings(old, new)]
+    services = situation.related.get(kinds.SERVICE.resource, ())
+    return bool(changes) and all(change.is_dangling(services) for change in changes)
+
+
+def _find_sensitive_target(write: Write) -> str | None:
+    kind, target = write.step.target.kind, write.situation.target
+    restored, current = fields.mapping(write.after, "spec"), fields.mapping(write.before, "spec")
+    if kind in SCALED and 0 in (restored.get("replicas"), current.get("replicas")):
+        return "scaling to zero"
+    if kind != kinds.SERVICE.kind:
+        return None
+    selector, backends = restored.get("selector"), list_pods(target, write.situation.related)
+    if is_database_service(target) or (selector != current.get("selector") and switches_data(selector, backends)):
+        return "a database address"
+    return "access control" if any(restored.get(name) != current.get(name) for name in _EXPOSURE_FIELDS) else None
+
+
+def _read_settings(obj: Object | None, situation: Situation) -> Object:
+    """Return an object's settings without its labels, and the data of ConfigMaps that only some revisions read."""
+    template = read_template(obj)
+    spec = pod_spec(template)
+    switched = (situation.switched_config.get(name, {}) for kind, name in read_by(spec) if kind == kinds.CONFIG_MAP)
+    return {
+        "spec": {**fields.mapping(obj, "spec"), "template": spec},
+        "annotations": fields.strings(template or obj, "metadata", "annotations"),
+        "data": {key: value for config in (fields.mapping(obj, "data"), *switched) for key, value in config.items()},
+    }
+
+
+def _list_programs(workload: Object | None) -> list[tuple[str, str]]:
+    """Return each container's image and executable."""
+    containers = all_containers(pod_spec(read_template(workload)))
+    return [(fields.text(c, "image"), fields.text(c, "command", 0)) for c in containers]

@@ -1,0 +1,49 @@
+"""The permissions that an approver must hold, so that approving a plan lends them none of the executor's. Pure.
+
+An approval lists these permissions. Admission refuses it unless its author holds each one, and the executor refuses
+it unless the list covers the certified plan. Neither check depends on anything that the coordinator writes.
+"""
+
+from __future__ import annotations
+
+from incident_commander.actions._restore.span import needs_approver
+from incident_commander.api import kinds
+from incident_commander.api.incident import Approval, Permission
+from incident_commander.api.plan import Plan, Step, Verb
+from incident_commander.errors import Refusal
+
+
+def find_required_permission(step: Step) -> Permission | None:
+    """Return the permission that the step's approver needs, if any. Raises ``Refusal`` for an unknown kind."""
+    if step.verb is Verb.NONE or not needs_approver(step):
+        return None
+    ref = step.target
+    if (kind := kinds.find_kind(ref.api_version, ref.kind)) is None:
+        raise Refusal("OutsideCatalogue", f"the permission to write {ref} is unknown")
+    # The API server authorises a creation without a name, so a Role with resourceNames does not allow it.
+    name = "" if step.verb is Verb.CREATE else ref.name
+    return Permission(
+        verb=step.verb.lower(), group=kind.group, resource=kind.plural, namespace=ref.namespace or "", name=name
+    )
+
+
+def list_required_permissions(plan: Plan) -> list[Permission]:
+    """Return the value of ``spec.approval.permissions`` that approves the plan."""
+    return list({str(needed): needed for needed in map(find_required_permission, plan.steps) if needed}.values())
+
+
+def explain_required_approver(step: Step) -> str | None:
+    """Name the permission that the step's approver needs."""
+    needed = find_required_permission(step)
+    return f"the change may be deliberate, so the approver must have permission to {needed}" if needed else None
+
+
+def explain_unchecked_permission(plan: Plan, approval: Approval) -> str | None:
+    """Describe a required permission that the approval omits, and that admission therefore has not checked."""
+    for needed in list_required_permissions(plan):
+        if needed not in (approval.permissions or ()):
+            return (
+                f"spec.approval.permissions does not show that {approval.approver} may {needed}; "
+                "approve with an up-to-date kubectl incident, the console or Slack"
+            )
+    return None

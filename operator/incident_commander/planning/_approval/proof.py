@@ -1,0 +1,66 @@
+"""Decide whether the evidence for a fix is strong enough, and of a kind that the policy trusts. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from incident_commander.actions._restore.span import needs_approver
+from incident_commander.actions.action import Situation
+from incident_commander.api.causes import Cause
+from incident_commander.api.plan import Plan
+from incident_commander.api.statement import Hypothesis
+from incident_commander.planning._approval.writes import Source, Write, find_source
+from incident_commander.planning._change_steps import MEASURED_HARM
+from incident_commander.planning.stakes import explain_low_confidence
+
+_NEEDS_OPT_IN = "an automatic return to the last working state needs spec.restoreLastWorkingState in the policy"
+
+
+def has_measured_harm(hypothesis: Hypothesis) -> bool:
+    """Return True if the diagnosis measured harm from the release, whatever the state of its pods."""
+    return hypothesis.facts.get(MEASURED_HARM) == "true"
+
+
+def explain_missing_proof(plan: Plan, hypothesis: Hypothesis) -> str | None:
+    """State how strong the evidence for an unproven fix is, and what speaks for and against it."""
+    facts, strength = hypothesis.facts, f"unproven ({hypothesis.confidence}% confidence)"
+    if plan.only_asks:
+        return None
+    if "unproven" in facts:
+        return f"the fix is {strength}: {facts['unproven']}"
+    blames_change = plan.cause is Cause.HARMFUL_CHANGE or Source.JOURNAL in map(find_source, plan.steps)
+    if not blames_change or has_measured_harm(hypothesis):
+        return None
+    evidence = ", but ".join(filter(None, (facts.get("failureLink"), facts.get("doubt"))))
+    evidence = evidence or "the measurements cannot tell whether this change is at fault"
+    return f"the revert is {strength} and may not help: {evidence}"
+
+
+def explain_weak_diagnosis(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+    """State a confidence below the plan's threshold, unless the plan is already reported as unproven."""
+    return None if explain_missing_proof(plan, hypothesis) else explain_low_confidence(plan, hypothesis, situations)
+
+
+def explain_inexact_revert(plan: Plan, hypothesis: Hypothesis) -> str | None:
+    """Describe how the plan's result differs from the state that is known to have worked."""
+    if not plan.only_asks and (inexact := hypothesis.facts.get("inexactRevert")):
+        return f"the plan does not restore exactly the state before the change: {inexact}"
+    return None
+
+
+def explain_recorded_version(write: Write) -> str | None:
+    """Name the opt-in that a restore from the change journal needs, unless no policy could automate it."""
+    return _NEEDS_OPT_IN if write.source is Source.JOURNAL and not needs_approver(write.step) else None
+
+
+def explain_last_working_state(plan: Plan, hypothesis: Hypothesis) -> str | None:
+    """Name the opt-in that a proven return to the last working state needs."""
+    is_offer = "lastWorkingState" in hypothesis.facts and not plan.only_asks
+    never_automatic = explain_missing_proof(plan, hypothesis) or any(map(needs_approver, plan.steps))
+    return _NEEDS_OPT_IN if is_offer and not never_automatic else None
+
+
+def explain_measured_harm(write: Write) -> str | None:
+    """Name the setting that puts a revert for errors or latency behind approval."""
+    reason = "the policy requires approval to revert a change for measured harm (spec.approval.forMeasuredHarm)"
+    return reason if write.reverts_harm else None

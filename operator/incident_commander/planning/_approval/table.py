@@ -1,0 +1,232 @@
+"""The table of approval rules. The proposer and every voter evaluate all rows, and the executor each ``WriteRule``."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from incident_commander.actions.action import Situation
+from incident_commander.api.incident import Incident
+from incident_commander.api.plan import Plan
+from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec, UserEdits
+from incident_commander.api.runbook import Runbook
+from incident_commander.api.statement import Hypothesis
+from incident_commander.errors import Refusal
+from incident_commander.planning._approval import callers, harmful_changes, intent, onset, permissions, proof, revisions
+from incident_commander.planning._approval.replacement import list_shortfalls
+from incident_commander.planning._approval.writes import Write, list_writes
+from incident_commander.planning._custom_fixes import explain_custom_fix
+from incident_commander.planning.blast_radius import explain_pending_config
+from incident_commander.planning.data import explain_data_loss, explain_unknown_migration
+from incident_commander.planning.prevention import check_prevention
+
+
+@dataclass(frozen=True, slots=True)
+class Derivation:
+    """A plan with everything that it was derived from."""
+
+    incident: Incident
+    hypothesis: Hypothesis
+    runbook: Runbook
+    situations: Mapping[str, Situation]
+    policy: RemediationPolicy | None
+    plan: Plan
+
+
+class Waiver(NamedTuple):
+    """A policy setting that switches a rule off."""
+
+    setting: str
+    is_set: Callable[[RemediationPolicySpec], bool]
+
+
+class WriteRule(NamedTuple):
+    """A rule that judges one write from the objects alone. Its test returns the reason for approval, if any."""
+
+    code: str
+    description: str
+    test: Callable[[Write], str | None]
+    waivers: tuple[Waiver, ...] = ()
+
+
+class PlanRule(NamedTuple):
+    """A rule that needs the diagnosis, the Runbook or the objects of all steps."""
+
+    code: str
+    description: str
+    test: Callable[[Derivation], str | None]
+    waivers: tuple[Waiver, ...] = ()
+
+
+_OVERRIDE = Waiver("userEdits: Override", lambda spec: spec.user_edits is UserEdits.OVERRIDE)
+_HARMFUL_EDITS = Waiver("revertHarmfulEdits: true", lambda spec: spec.revert_harmful_edits)
+_RESTORE = Waiver("restoreLastWorkingState: true", lambda spec: spec.restore_last_working_state)
+_MEASURED = Waiver("approval.forMeasuredHarm: false", lambda spec: not spec.approval.for_measured_harm)
+_DISPOSABLE = Waiver("limits.deleteEmptyDirData: true", lambda spec: spec.limits.delete_empty_dir_data)
+
+RULES: tuple[WriteRule | PlanRule, ...] = (
+    WriteRule(
+        "ApproverPermissions",
+        "The step reverts a creation or a deletion, or a change to a NetworkPolicy, ResourceQuota or LimitRange.",
+        lambda w: permissions.explain_required_approver(w.step),
+    ),
+    PlanRule(
+        "Unproven",
+        "The evidence suggests the fix, but the harm was not measured or has another explanation.",
+        lambda d: proof.explain_missing_proof(d.plan, d.hypothesis),
+    ),
+    PlanRule(
+        "CustomFix",
+        "The plan runs a custom fix whose Runbook is not listed in `autoRunbooks`.",
+        lambda d: explain_custom_fix(d.plan, d.runbook, d.policy),
+    ),
+    PlanRule(
+        "Prevention",
+        "The plan acts on a forecast, unless it only restarts a stateless Deployment under `prevention: Auto`.",
+        lambda d: check_prevention(d.incident, d.plan, d.policy, (s.target for s in d.situations.values())),
+    ),
+    WriteRule(
+        "UnfitRevision",
+        "The restored pod template was withdrawn or has failed, or a later revision migrated data.",
+        revisions.explain_unfit_revision,
+    ),
+    PlanRule(
+        "UnprovenRevision",
+        "Nothing shows that the restored revision was healthy, or that the current one fails.",
+        lambda d: revisions.explain_unproven_revision(d.plan, d.hypothesis, d.situations),
+    ),
+    WriteRule(
+        "NewerCaller",
+        "A workload that is configured to call the target was released since the reverted change.",
+        callers.explain_newer_caller,
+    ),
+    PlanRule(
+        "TooFewPods",
+        "Replacing the pods would fall below `limits.minHealthyPercent` or a PodDisruptionBudget.",
+        lambda d: "; ".join(dict.fromkeys(s.message for s in list_shortfalls(d.plan, d.situations, d.policy))),
+    ),
+    PlanRule(
+        "PossibleMigration",
+        "The logs cannot rule out that the reverted release migrated data.",
+        lambda d: explain_unknown_migration(d.plan, d.hypothesis),
+    ),
+    WriteRule(
+        "Downgrade",
+        "A newer image could write to a persistent volume, or the step crosses a release whose logs are gone.",
+        revisions.explain_crossed_upgrade,
+    ),
+    WriteRule(
+        "LocalData",
+        "Replacing the pods deletes `emptyDir` data that other replicas may not have.",
+        lambda w: explain_data_loss(w.plan, None),
+        (_DISPOSABLE,),
+    ),
+    PlanRule(
+        "PendingConfig",
+        "The new pods would load configuration edits that have not been rolled out.",
+        lambda d: explain_pending_config(d.plan.blast_radius, d.runbook, d.hypothesis),
+    ),
+    WriteRule(
+        "SideEffects",
+        "The pods are protected or recovering data, or their replacements could differ or fail to start.",
+        lambda w: "; ".join(dict.fromkeys(w.impact.differences)),
+    ),
+    PlanRule(
+        "InexactRevert",
+        "The plan reverts only a part of the change, or also discards a later release.",
+        lambda d: proof.explain_inexact_revert(d.plan, d.hypothesis),
+    ),
+    WriteRule(
+        "SharedConfig",
+        "Another workload may rely on the ConfigMap edit.",
+        harmful_changes.explain_relying_reader,
+    ),
+    PlanRule(
+        "LowConfidence",
+        "The diagnosis is confident enough to offer the revert, but not to run it.",
+        lambda d: proof.explain_weak_diagnosis(d.plan, d.hypothesis, d.situations),
+    ),
+    PlanRule(
+        "FailureOnset",
+        "The workload was failing before the change, or ran healthily for minutes after it.",
+        lambda d: onset.find_onset_conflict(d.plan, d.hypothesis, d.situations),
+    ),
+    PlanRule(
+        "FailingDependency",
+        "New pods would probably fail like the current ones, for example because a dependency is unreachable.",
+        lambda d: onset.find_dependency_conflict(d.plan, d.hypothesis),
+    ),
+    WriteRule(
+        "SensitiveEdit",
+        "A harmful change involves a credential, a database or external address, access control, a maintenance "
+        "switch or scaling to zero.",
+        harmful_changes.explain_sensitive_edit,
+        (_OVERRIDE,),
+    ),
+    WriteRule(
+        "HarmfulEdit",
+        "A harmful change is a valid edit of a setting, rather than a release.",
+        harmful_changes.explain_valid_edit,
+        (_OVERRIDE, _HARMFUL_EDITS),
+    ),
+    WriteRule(
+        "UserEdit",
+        "The step reverts or counteracts a user's valid edit, such as a scale-down, without measured harm.",
+        intent.explain_user_edit,
+        (_OVERRIDE,),
+    ),
+    PlanRule(
+        "AcceptedEdit",
+        "No error shows that the application rejects the reverted ConfigMap or CronJob edit.",
+        lambda d: intent.explain_accepted_edit(d.plan, d.hypothesis, d.situations),
+        (_OVERRIDE,),
+    ),
+    WriteRule(
+        "RecordedVersion",
+        "The step restores a version from the change journal, for example of a re-created object.",
+        proof.explain_recorded_version,
+        (_RESTORE,),
+    ),
+    PlanRule(
+        "LastWorkingState",
+        "The plan returns to the last state that worked, for example across several releases.",
+        lambda d: proof.explain_last_working_state(d.plan, d.hypothesis),
+        (_RESTORE,),
+    ),
+    WriteRule(
+        "MeasuredHarm",
+        "The revert rests on measured errors or latency. This rule is off by default.",
+        proof.explain_measured_harm,
+        (_MEASURED,),
+    ),
+)
+"""The rules, in the order in which ``Plan.approval_reason`` gives their reasons."""
+
+
+def judge_plan(derivation: Derivation) -> list[str]:
+    """Return every reason why the plan needs approval. Raises ``Refusal`` if the policy forbids a preventive plan."""
+    writes = list_writes(derivation.plan, derivation.situations)
+    reasons: list[str | None] = []
+    for rule in _iter_active_rules(derivation.policy):
+        reasons += [rule.test(derivation)] if isinstance(rule, PlanRule) else [_apply(rule, w) for w in writes]
+    return list(dict.fromkeys(filter(None, reasons)))
+
+
+def judge_write(write: Write, policy: RemediationPolicy | None) -> str | None:
+    """Return the first reason why a write needs approval, whatever its plan claims."""
+    reasons = (_apply(rule, write) for rule in _iter_active_rules(policy) if isinstance(rule, WriteRule))
+    return next(filter(None, reasons), None)
+
+
+def _iter_active_rules(policy: RemediationPolicy | None) -> Iterator[WriteRule | PlanRule]:
+    spec = RemediationPolicySpec() if policy is None else policy.spec
+    return (rule for rule in RULES if not any(waiver.is_set(spec) for waiver in rule.waivers))
+
+
+def _apply(rule: WriteRule, write: Write) -> str | None:
+    """Run a rule's test. A write that cannot be judged needs approval."""
+    try:
+        return rule.test(write)
+    except Refusal as refusal:
+        return str(refusal)
