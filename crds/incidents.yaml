@@ -302,6 +302,37 @@ spec:
                       description: Reason for the decision, for the audit trail.
                       type: string
                       maxLength: 1024
+                    permissions:
+                      description: >-
+                        Writes that the approver could make directly, for a plan that requires this. Admission verifies each
+                        one.
+                      type: array
+                      maxItems: 28
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        required: [resource, verb]
+                        properties:
+                          verb:
+                            description: API verb, such as patch.
+                            type: string
+                            maxLength: 16
+                          group:
+                            description: API group. Empty for the core group.
+                            type: string
+                            maxLength: 256
+                          resource:
+                            description: Resource in the plural, such as networkpolicies.
+                            type: string
+                            maxLength: 256
+                          namespace:
+                            description: Namespace of the object.
+                            type: string
+                            maxLength: 256
+                          name:
+                            description: Name of the object. Empty for create.
+                            type: string
+                            maxLength: 256
                 undo:
                   description: A user's request to undo an executed plan (kubectl incident undo).
                   type: object
@@ -2399,6 +2430,37 @@ spec:
                       description: The user who approved or rejected the plan.
                       type: string
                       maxLength: 256
+                    permissions:
+                      description: >-
+                        Writes that the approver must be able to make directly. An approval lists them in spec.approval.permissions.
+                      type: array
+                      maxItems: 28
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        x-kubernetes-map-type: atomic
+                        required: [resource, verb]
+                        properties:
+                          verb:
+                            description: API verb, such as patch.
+                            type: string
+                            maxLength: 16
+                          group:
+                            description: API group. Empty for the core group.
+                            type: string
+                            maxLength: 256
+                          resource:
+                            description: Resource in the plural, such as networkpolicies.
+                            type: string
+                            maxLength: 256
+                          namespace:
+                            description: Namespace of the object.
+                            type: string
+                            maxLength: 256
+                          name:
+                            description: Name of the object. Empty for create.
+                            type: string
+                            maxLength: 256
                 execution:
                   description: The changes made to the cluster. Written only by the executor.
                   type: object

@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # Application configuration and placement. No Secrets.
+  # Application configuration, identity and placement. No Secrets.
   - apiGroups: [""]
-    resources: [configmaps, limitranges, nodes, resourcequotas, services]
+    resources: [configmaps, limitranges, namespaces, nodes, resourcequotas, serviceaccounts, services]
     verbs: [list, watch]
   # Webhooks can refuse every object.
   - apiGroups: [admissionregistration.k8s.io]
@@ -43,6 +43,10 @@ rules:
   # RBAC permissions.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [clusterrolebindings, clusterroles, rolebindings, roles]
+    verbs: [list, watch]
+  # Pods that name a missing PriorityClass are refused.
+  - apiGroups: [scheduling.k8s.io]
+    resources: [priorityclasses]
     verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

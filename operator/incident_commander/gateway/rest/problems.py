@@ -10,7 +10,7 @@ from fastapi.exceptions import RequestValidationError
 from starlette.exceptions import HTTPException
 from starlette.responses import Response
 
-from incident_commander.decisions.errors import DecisionRefused, InvalidRequest
+from incident_commander.decisions.errors import DecisionRefused, InvalidRequest, PermissionMissing
 from incident_commander.errors import ClusterError, IncidentCommanderError, Throttled
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.gateway.rest.models import ProblemDetails
@@ -55,6 +55,8 @@ def _classify_error(error: Exception) -> ApiError:
     match error:
         case ApiError():
             return error
+        case PermissionMissing():
+            return ApiError(403, error.reason, str(error), error.advice)
         case DecisionRefused():
             return ApiError(422 if isinstance(error, InvalidRequest) else 409, error.reason, str(error), error.advice)
         case RequestValidationError():
