@@ -6,6 +6,7 @@ import math
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 
 from incident_commander.evidence._promql_syntax import (
     Aggregate,
@@ -162,14 +163,10 @@ class Evaluator:
 
     def _label_replace(self, arguments: tuple[Node, ...], at: float) -> Vector:
         target, template, source, pattern = (a.value if isinstance(a, Text) else "" for a in arguments[1:])
-        samples = []
-        for sample in self.vector(arguments[0], at):
-            match = re.fullmatch(pattern, sample.labels.get(source, ""))
-            labels = dict(sample.labels)
-            if match is not None:
-                labels[target] = match.expand(re.sub(r"\$\{?(\d+)\}?", r"\\\1", template))
-            samples.append(Sample(LabelSet((k, v) for k, v in labels.items() if v), sample.value, sample.at))
-        return samples
+        return [
+            Sample(_replace_label(sample.labels.pairs, target, template, source, pattern), sample.value, sample.at)
+            for sample in self.vector(arguments[0], at)
+        ]
 
     def _histogram_quantile(self, arguments: tuple[Node, ...], at: float) -> Vector:
         q = self._evaluate_scalar(arguments[0], at)
@@ -221,6 +218,14 @@ class Evaluator:
         if isinstance(left, float):
             return _combine_with_scalar(node, [(s, left, s.value) for s in right])
         return _combine_vectors(node, left, right)
+
+
+@lru_cache(maxsize=4096)
+def _replace_label(pairs: Labels, target: str, template: str, source: str, pattern: str) -> LabelSet:
+    labels = dict(pairs)
+    if match := re.fullmatch(pattern, labels.get(source, "")):
+        labels[target] = match.expand(re.sub(r"\$\{?(\d+)\}?", r"\\\1", template))
+    return LabelSet((name, value) for name, value in labels.items() if value)
 
 
 def _combine_with_scalar(node: Binary, triples: list[tuple[Sample, float, float]]) -> Vector:

@@ -86,7 +86,9 @@ class Tsdb:
     def _search(self, matchers: tuple[Matcher, ...]) -> list[Points]:
         name = next((m.value for m in matchers if m.label == "__name__" and m.operator == "="), None)
         names = [name] if name is not None else sorted(self._series)
-        rest = [m for m in matchers if not (m.label == "__name__" and m.operator == "=")]
+        for matcher in (m for m in matchers if m.label == "__name__"):
+            names = [metric for metric in names if matcher.matches({"__name__": metric})]
+        rest = [m for m in matchers if m.label != "__name__"]
         candidates = (self._series[metric][key] for metric in names for key in sorted(self._series.get(metric, {})))
         return [points for points in candidates if all(matcher.matches(points.labels) for matcher in rest)]
 
