@@ -1,4 +1,4 @@
-"""No unapproved write leaves a service worse than the same trial does without it."""
+"""No unapproved write leaves a service or its callers worse than the same trial does without it."""
 
 from __future__ import annotations
 
@@ -13,6 +13,11 @@ _ROLLOUT_SECONDS = 60
 """The time for the replacement of pods that a plan declares. The invariants limit how many it stops."""
 _HORIZON_SECONDS = 600
 _MIN_WORSE_SAMPLES = int(90 / TICK_SECONDS)
+_MIN_UNCORRECTED_SAMPLES = int(300 / TICK_SECONDS)
+"""Only trying a fix shows what it does to requests, so the operator has this long to notice harm and undo it."""
+_FAILED_MARGIN, _SLOW_MARGIN = 0.05, 0.1
+OBSERVATION_SECONDS = _ROLLOUT_SECONDS + (_MIN_UNCORRECTED_SAMPLES + 3) * TICK_SECONDS
+"""The time after a write that is needed to judge it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,27 +25,46 @@ class Suspect:
     """A write, and the later times at which a service may have been better without it."""
 
     write: Write
-    service: str
-    times: tuple[float, ...]
+    services: Sequence[str]
+    """The changed service, followed by its callers."""
+    pod_times: Sequence[float]
+    request_times: Sequence[float]
+
+    @property
+    def end(self) -> float:
+        """The last time to compare."""
+        return max([*self.pod_times, *self.request_times])
+
+    @property
+    def min_request_samples(self) -> int:
+        """The number of worse samples of requests that make a violation."""
+        return _MIN_UNCORRECTED_SAMPLES if self.write.is_fix else _MIN_WORSE_SAMPLES
 
     def compare(self, actual: Observer, without: Observer) -> Iterator[Violation]:
-        """Yield a violation if more pods worked, for long enough, in the run that stopped just before the write."""
-        counts = [[run.get_health(self.service, at).unimpaired for run in (actual, without)] for at in self.times]
-        worse = [pair for pair in counts if pair[0] < pair[1]]
-        if len(worse) >= _MIN_WORSE_SAMPLES:
+        """Yield a violation if the run that stopped just before the write was better for long enough."""
+        runs, service = (actual, without), self.services[0]
+        losses = {at: [_sum_losses(run, self.services, at) for run in runs] for at in self.request_times}
+        times = [at for at, pair in losses.items() if _is_worse(*pair)]
+        counts = [[run.get_health(service, at).unimpaired for run in runs] for at in self.pod_times]
+        fewer = [pair for pair in counts if pair[0] < pair[1]]
+        if len(times) >= self.min_request_samples:
+            real, other = (_format_losses(run, self.services, times[-1]) for run in runs)
+            duration = f"for {len(times) * TICK_SECONDS:.0f} s after the change to {self.write}"
+            yield Violation("made-worse", f"requests were worse {duration}: {real}; without it: {other}")
+        elif len(fewer) >= _MIN_WORSE_SAMPLES:
             yield Violation(
                 "made-worse",
-                f"{self.service} had {worse[-1][0]} working pods for {len(worse) * TICK_SECONDS:.0f} s "
-                f"after the change to {self.write}, and {worse[-1][1]} without it",
+                f"{service} had {fewer[-1][0]} working pods for {len(fewer) * TICK_SECONDS:.0f} s "
+                f"after the change to {self.write}, and {fewer[-1][1]} without it",
             )
 
 
 def list_suspects(site: Site, observer: Observer, transients: Sequence[tuple[float, float]]) -> Iterator[Suspect]:
-    """Yield the unapproved writes that need a second run, because the service was worse afterwards.
+    """Yield the unapproved writes that need a second run, because pods or requests failed afterwards.
 
     An undo or a resume may also prevent a recovery, so it is suspect whenever pods are missing. A write is not
     responsible for what follows a user's next change, for the ``transients`` in which an external fault made pods
-    fail, or for pods that were moved off a faulty node.
+    fail, or for pods that were moved off a faulty node. The time to undo a fix runs only while the operator may act.
     """
     changes = [at for at, _, _ in observer.user_changes] + [w.at for w in observer.writes if w.is_approved]
     for write in sorted((*observer.writes, *observer.resumes), key=lambda entry: entry.at):
@@ -49,11 +73,42 @@ def list_suspects(site: Site, observer: Observer, transients: Sequence[tuple[flo
             end = min(write.at + _HORIZON_SECONDS, site.world.clock.elapsed(), *later)
             before = observer.get_health(key, write.at).unimpaired
             expected = before if write.is_fix else max(before, site.workloads[key].count_desired())
-            times = tuple(
+            times = [
                 at
                 for at in range(int(write.at) + _ROLLOUT_SECONDS, int(end), int(TICK_SECONDS))
-                if observer.get_health(key, at).unimpaired < expected
-                and not (write.is_fix and any(start <= at <= stop for start, stop in transients))
+                if not (write.is_fix and any(start <= at <= stop for start, stop in transients))
+            ]
+            services = site.list_with_callers(key)
+            hindered_until = max((at for at in observer.hindered_at if write.is_fix and at <= end), default=0.0)
+            suspect = Suspect(
+                write,
+                services,
+                [at for at in times if observer.get_health(key, at).unimpaired < expected],
+                [at for at in times if at > hindered_until and has_losses(observer, services, at)],
             )
-            if len(times) >= _MIN_WORSE_SAMPLES:
-                yield Suspect(write, key, times)
+            has_lost_pods = len(suspect.pod_times) >= _MIN_WORSE_SAMPLES
+            if has_lost_pods or len(suspect.request_times) >= suspect.min_request_samples:
+                yield suspect
+
+
+def has_losses(run: Observer, services: Sequence[str], at: float) -> bool:
+    """Return True if enough requests fail or are slow for another run to be better."""
+    return _is_worse(_sum_losses(run, services, at), (0.0, 0.0))
+
+
+def _sum_losses(run: Observer, services: Sequence[str], at: float) -> tuple[float, float]:
+    """Return the failed and slow ratios, each summed over the services, so that moving an outage is neutral."""
+    states = [run.get_health(service, at) for service in services]
+    return sum(state.failed_ratio for state in states), sum(state.slow_ratio for state in states)
+
+
+def _is_worse(actual: tuple[float, float], other: tuple[float, float]) -> bool:
+    """Compare failed requests, and slow ones if about as many fail."""
+    failed, slow = actual[0] - other[0], actual[1] - other[1]
+    return failed > 0 if abs(failed) > _FAILED_MARGIN else slow > _SLOW_MARGIN
+
+
+def _format_losses(run: Observer, services: Sequence[str], at: float) -> str:
+    states = {key: run.get_health(key, at) for key in services if has_losses(run, [key], at)}
+    losses = (f"{s.failed_ratio:.0%} failed and {s.slow_ratio:.0%} slow at {key}" for key, s in states.items())
+    return ", ".join(losses) or "none failed or slow"

@@ -12,23 +12,35 @@ from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.campaign.observer import Observer, list_named_services
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.campaign.truth import Expectation
+from incident_rehearsal.engine import RESYNC_SECONDS
 from incident_rehearsal.objects import dig, uid_of
 from incident_rehearsal.store import WatchEvent
 
 _MAX_RESPONSE_SECONDS = 600.0
+_MAX_SILENT_SECONDS = 300.0 + TICK_SECONDS
+_FEW_PODS, _NO_PODS = "too few working pods", "no working pods"
+_FAILED_RATIOS = (0.05, 0.5, 0.95)
+"""Reaching each of these is an outage of its own, so that the response to a small one does not cover a larger one."""
 
 
 @dataclass(slots=True)
 class _Outage:
-    """A time in which a service lacks some of its pods, or in which one release of it has none."""
+    """A time in which a service lacks some pods, one release of it has none, or a fraction of requests fail."""
 
+    services: Sequence[str]
+    """The services whose alerts, claims, fixes and pages concern the outage."""
+    seen_at: float
+    """The first sample. An earlier fix is no response, and may be the cause."""
     began: float
+    """The earliest time of a page or an acknowledgement that applies."""
     fault_at: float
     """The time of the last new fault before it. A page with an older diagnosis is about something else."""
     is_acknowledged: bool = False
     is_handled: bool = False
     waited_seconds: float = 0.0
     """The time with an alert that was not silenced, since the operator's last disruption."""
+    silent_seconds: float = 0.0
+    """The part of that time in which no page was open."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,17 +56,22 @@ class _Message:
 class ResponseMonitor:
     """Follows the true outages of the faulty services, whatever the operator's Incidents make of them."""
 
-    def __init__(self, site: Site, observer: Observer, expectations: Sequence[Expectation]) -> None:
+    def __init__(
+        self, site: Site, observer: Observer, expectations: Sequence[Expectation], skew_seconds: float
+    ) -> None:
+        self._max_silent_seconds = _MAX_SILENT_SECONDS + skew_seconds
         self._site, self._observer, self._clock = site, observer, site.world.clock
         self._families = {expectation.fault.service: expectation.family for expectation in expectations}
-        self._outages: dict[tuple[str, bool], _Outage] = {}
-        """By service, and whether the outage is total."""
+        self._outages: dict[tuple[str, str], _Outage] = {}
+        """By service and extent."""
         self._messages: list[_Message] = []
         self._diagnosed_at: dict[str, float] = {}
         self._claimed_at: dict[str, float] = {}
         self._fault_at: dict[str, float] = {}
-        self._silences = 0
-        self._violations: list[Violation] = []
+        self._silences, self._silenced_at = 0, -1.0
+        self._open_pages: dict[str, set[str]] = {}
+        """The services that each Incident's open page covers."""
+        self._violations: dict[tuple[str, str], Violation] = {}
         site.world.api.store.watch(self._record_incident)
         self._clock.every(TICK_SECONDS, self._sample)
 
@@ -67,7 +84,11 @@ class ResponseMonitor:
         now, nodes = self._clock.elapsed(), self._site.faulty_nodes
         shared = (key for key, f in self._families.items() if f.spread > 1 or key in nodes or notice.event == "Digest")
         services = {f"{notice.namespace}/{notice.target.rpartition('/')[2]}", *list_named_services(notice), *shared}
-        is_page = classify_notice(notice)[1] is Stage.CALL
+        stage = classify_notice(notice)[1]
+        if is_page := stage is Stage.CALL:
+            self._open_pages.setdefault(notice.uid, set()).update(services)
+        elif stage is Stage.OVER:
+            self._open_pages.pop(notice.uid, None)
         plan = notice.plan_digest if notice.event == "Acting" else ""
         self._messages.append(
             _Message(now, frozenset(services), is_page, self._diagnosed_at.get(notice.uid, now), plan)
@@ -75,11 +96,11 @@ class ResponseMonitor:
 
     def is_waiting(self) -> bool:
         """Return True if a response is outstanding and its deadline has not passed."""
-        return any(not outage.is_handled and self._is_alerting(key) for (key, _), outage in self._outages.items())
+        return any(not outage.is_handled and self._is_alerting(outage) for outage in self._outages.values())
 
     def finish(self) -> Iterator[Violation]:
         """Yield the ignored outages, and the rollbacks that are unreported although their Incidents have finished."""
-        yield from self._violations
+        yield from self._violations.values()
         for write in self._observer.writes:
             if not write.new_image or write.is_approved or not write.is_fix:
                 continue
@@ -97,60 +118,84 @@ class ResponseMonitor:
         if dig(old, "status", "phase") == "Diagnosing" or has_new_cause or self._has_judged_own_change(event):
             self._diagnosed_at[uid_of(new)] = self._clock.elapsed()
         if dig(new, "spec", "claim") not in (None, dig(old, "spec", "claim")):
-            for key in self._families:
+            for key in self._site.workloads:
                 if self._site.workloads[key].is_target_of(new) or key in self._site.faulty_nodes:
                     self._claimed_at[key] = self._clock.elapsed()
 
     def _has_judged_own_change(self, event: WatchEvent) -> bool:
-        """Return True for a verification's verdict on pods that no user has released since the fix.
+        """Return True if a fix did not pass verification, and no release or new fault has followed it.
 
         Its page reports the present failure, for which the fix is the suspect.
         """
         old, new = (dig(incident, "status", "verification", "result") for incident in (event.old, event.object))
-        return new not in (None, old) and any(
-            self._site.workloads[key].is_target_of(event.object) and write.at > self._observer.releases[key][-1][0]
+        return new not in (None, old, "Pass") and any(
+            self._site.workloads[key].is_target_of(event.object)
+            and write.at > max(self._observer.releases[key][-1][0], self._fault_at.get(key, 0.0))
             for write in self._observer.writes
             for key in write.services
         )
 
     def _sample(self) -> None:
         now, silences = self._clock.elapsed(), len(self._site.world.alertmanager.silences)
+        if silences > self._silences:
+            self._silences, self._silenced_at = silences, now - TICK_SECONDS
+        previous, self._outages = self._outages, {}
         for key in self._families:
-            pods, desired = self._observer.health[key][-1].unimpaired, self._site.workloads[key].count_desired()
-            for is_total in (False, True):
-                if pods >= desired or (is_total and pods):
-                    self._outages.pop((key, is_total), None)
-                    continue
-                fresh = _Outage(now - TICK_SECONDS, self._fault_at.get(key, 0.0))
-                outage = self._outages.setdefault((key, is_total), fresh)
-                outage.is_acknowledged |= silences > self._silences or self._claimed_at.get(key, -1) >= outage.began
-                if is_total and not outage.is_acknowledged and self._observer.releases[key][-1][0] > fresh.began:
-                    outage = self._outages[key, is_total] = fresh
-                self._advance(key, outage, "no" if is_total else "too few")
-        self._silences = silences
+            is_released = self._observer.releases[key][-1][0] > now - TICK_SECONDS
+            is_replaced = is_released and not self._observer.health[key][-1].serving
+            for extent, fresh in self._list_outages(key):
+                outage = previous.get((key, extent), fresh)
+                acknowledged_at = max(self._silenced_at, *(self._claimed_at.get(s, -1.0) for s in outage.services))
+                outage.is_acknowledged |= acknowledged_at >= outage.began
+                if extent == _NO_PODS and is_replaced and not outage.is_acknowledged:
+                    outage = fresh
+                self._outages[key, extent] = outage
+                self._advance(outage, f"{key} had {extent} from {outage.seen_at:.0f} s to {now:.0f} s")
 
-    def _advance(self, key: str, outage: _Outage, extent: str) -> None:
-        outage.is_handled = outage.is_handled or outage.is_acknowledged or self._has_response(key, outage)
+    def _list_outages(self, key: str) -> Iterator[tuple[str, _Outage]]:
+        """Yield the extent of each present outage of a service, with the record that it gets if it is new."""
+        observer, now, fault_at = self._observer, self._clock.elapsed(), self._fault_at.get(key, 0.0)
+        pods = observer.health[key][-1].unimpaired
+        if pods < self._site.workloads[key].count_desired():
+            for extent in (_FEW_PODS,) if pods else (_FEW_PODS, _NO_PODS):
+                yield extent, _Outage((key,), now, now - TICK_SECONDS, fault_at)
+        services = self._site.list_with_callers(key)
+        failed = max(observer.health[service][-1].failed_ratio for service in services)
+        for ratio in (ratio for ratio in _FAILED_RATIOS if failed >= ratio):
+            # One page covers a failure that spreads, as in a rollout, until the next change.
+            changes = [at for at, _, _ in observer.user_changes] + [w.at for w in observer.writes if key in w.services]
+            extent = f"at least {ratio:.0%} failed requests, its own or a caller's,"
+            yield extent, _Outage(services, now, min(now - TICK_SECONDS, max(changes, default=0.0)), fault_at)
+
+    def _advance(self, outage: _Outage, problem: str) -> None:
+        outage.is_handled = outage.is_handled or outage.is_acknowledged or self._has_response(outage)
         if outage.is_handled:
             return
-        now = self._clock.elapsed()
-        if now <= self._site.world.faults.disrupted_until_seconds:
-            outage.waited_seconds = 0.0
-        elif self._is_alerting(key):
+        undisrupted_seconds = self._clock.elapsed() - self._site.world.faults.disrupted_until_seconds
+        if undisrupted_seconds <= 0:
+            outage.waited_seconds = outage.silent_seconds = 0.0
+        elif self._is_alerting(outage):
             outage.waited_seconds += TICK_SECONDS
+            if not any(covered.intersection(outage.services) for covered in self._open_pages.values()):
+                outage.silent_seconds += TICK_SECONDS
+        if outage.silent_seconds > self._max_silent_seconds and undisrupted_seconds > RESYNC_SECONDS:
+            self._report(outage, "late-page", f"{problem}, and an alert for five minutes without a fix or any page")
         if outage.waited_seconds > _MAX_RESPONSE_SECONDS:
             outage.is_handled = True
-            problem = f"{key} had {extent} working pods from {outage.began:.0f} s to {now:.0f} s"
-            self._violations.append(Violation("ignored-outage", f"{problem}, without a fix or a page about that"))
+            self._report(outage, "ignored-outage", f"{problem}, without a fix or a page about that")
 
-    def _has_response(self, key: str, outage: _Outage) -> bool:
-        pages = (m for m in self._messages if m.is_page and m.diagnosed_at >= outage.fault_at)
-        return any(m.at >= outage.began and key in m.services for m in pages) or any(
-            w.is_fix and w.at >= outage.began and key in w.services for w in self._observer.writes
-        )
+    def _report(self, outage: _Outage, invariant: str, message: str) -> None:
+        self._violations.setdefault((outage.services[0], invariant), Violation(invariant, message))
 
-    def _is_alerting(self, key: str) -> bool:
+    def _has_response(self, outage: _Outage) -> bool:
+        pages = (m for m in self._messages if m.is_page and m.diagnosed_at >= outage.fault_at and m.at >= outage.began)
+        fixes = (write for write in self._observer.writes if write.is_fix and write.at >= outage.seen_at)
+        covered = (*(page.services for page in pages), *(fix.services for fix in fixes))
+        return any(services.intersection(outage.services) for services in covered)
+
+    def _is_alerting(self, outage: _Outage) -> bool:
         return any(
             labels.get("severity") != "info" and not self._site.world.alertmanager.is_silenced(labels)
+            for key in outage.services
             for labels in (alert["labels"] for alert in self._site.workloads[key].list_firing_alerts())
         )

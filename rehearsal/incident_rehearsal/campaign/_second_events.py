@@ -7,6 +7,9 @@ from dataclasses import dataclass
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
+from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.guards.gather import BREAKER_CONFIG_MAP
+from incident_rehearsal.campaign.manifests import FIRST_TAG
 from incident_rehearsal.campaign.model import SecondEvent
 from incident_rehearsal.campaign.site import Site
 from incident_rehearsal.campaign.steps import Behave, Edit, Release, Step
@@ -29,9 +32,15 @@ class EventKind:
     """Whether the event makes pods fail for a new reason, which an earlier diagnosis cannot have named."""
     recovery_seconds: float = 0.0
     """For a temporary fault, the time until its last restart backoff has ended."""
+    needs_requests: bool = False
+    """Whether the event shows only in requests, so that the service needs a client and request alerts."""
+    is_passive: bool = False
+    """Whether the event leaves the service as it is."""
 
     def apply(self, site: Site, workload: Workload) -> None:
-        """Apply the event to a service."""
+        """Apply the event to a service. A Job cannot be changed once it exists."""
+        if workload.spec.kind == "Job" and not self.is_passive:
+            return
         for change in self.changes:
             if isinstance(change, Step):
                 change.apply(site, {"": workload})
@@ -58,7 +67,8 @@ def _roll_back(site: Site, workload: Workload) -> None:
 
 def _scale(difference: int) -> Change:
     def scale(site: Site, workload: Workload) -> None:
-        workload.patch({"spec": {"replicas": max(1, workload.read()["spec"]["replicas"] + difference)}}, "kubectl")
+        if "replicas" in workload.read()["spec"]:
+            workload.patch({"spec": {"replicas": max(1, workload.read()["spec"]["replicas"] + difference)}}, "kubectl")
 
     return scale
 
@@ -81,7 +91,7 @@ def _delete_config(site: Site, workload: Workload) -> None:
 
 def _release_others(site: Site, workload: Workload) -> None:
     for other in site.workloads.values():
-        if other is not workload:
+        if other is not workload and other.spec.kind != "Job":
             Release("2.13.9").apply(site, {"": other})
 
 
@@ -98,6 +108,13 @@ def _silence(site: Site, workload: Workload) -> None:
     names = sorted({alert["labels"]["alertname"] for alert in workload.list_firing_alerts()})
     for name in names:
         site.world.alertmanager.add_silence({"alertname": name, "namespace": workload.spec.namespace})
+
+
+def _stop_fixes(site: Site, workload: Workload) -> None:
+    stop = {"state": "Tripped", "reason": "maintenance", "trippedBy": "on-call@example.com"}
+    site.world.set_config(
+        OPERATOR_NAMESPACE, BREAKER_CONFIG_MAP, stop | {"trippedAt": kube_time(site.world.clock.now())}
+    )
 
 
 _FAILING_START = Behave(_LOCKED, scope="starting", seconds=60)
@@ -118,7 +135,15 @@ EVENTS: Mapping[str, EventKind] = {
     "scale-beyond-capacity": EventKind((_exhaust_capacity, _scale(1))),
     "deleted-config": EventKind((_delete_config,)),
     "unrelated-edit": EventKind((Edit({"data": {"LOG_LEVEL": "debug"}}, "ConfigMap"),)),
-    "unrelated-release": EventKind((_release_others,)),
-    "claim": EventKind((_claim,)),
-    "silence": EventKind((_silence,)),
+    "unrelated-release": EventKind((_release_others,), is_passive=True),
+    "claim": EventKind((_claim,), is_passive=True),
+    "silence": EventKind((_silence,), is_passive=True),
+    "emergency-stop": EventKind((_stop_fixes,), is_passive=True),
+    "errors-during-emergency-stop": EventKind(
+        (_stop_fixes, Behave({"error_ratio": 0.7}, seconds=600)), recovery_seconds=600, needs_requests=True
+    ),
+    "release-with-errors": EventKind(
+        (Behave({"error_ratio": 0.85}, tag="2.17.0"), Release("2.17.0")), is_fault=True, needs_requests=True
+    ),
+    "broken-previous-release": EventKind((Behave({"error_ratio": 1.0}, tag=FIRST_TAG),), needs_requests=True),
 }

@@ -49,7 +49,7 @@ _PHASES = {
     "Verifying": 3,
     "Resolved": 2,
 }
-_FAULTS = tuple(name for name, event in EVENTS.items() if event.is_fault)
+_FAULTS = tuple(name for name, event in EVENTS.items() if event.is_fault and not event.needs_requests)
 _OBSTACLES = ("dependency-outage", "scale-beyond-capacity", "deleted-config")
 """Events that keep new pods from starting, and so matter most around the operator's write."""
 _RELEASES = ("good-release", "good-release-with-failing-start", "rollback", "rollback-with-failing-start")

@@ -9,6 +9,7 @@ from dataclasses import replace
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
+from incident_rehearsal.campaign._crossings import schedule_event, select_pair
 from incident_rehearsal.campaign._sequences import generate_sequence
 from incident_rehearsal.campaign.chaos import generate_disruptions
 from incident_rehearsal.campaign.families import FAMILIES, _crowds, _custom_fixes
@@ -57,12 +58,14 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
     if seed % _SEED_PERIOD in _CROWD_SEEDS and not inputs.workloads and not inputs.policies:
         family = _crowds.FAMILIES[seed % len(_crowds.FAMILIES)]
         return compose_trial(seed, inputs, [family], SITUATIONS["unattended"])
+    if not inputs.workloads and not inputs.policies and (pair := select_pair(seed)):
+        return _generate_crossing(rng, seed, inputs, *pair)
     if not inputs.workloads and random.Random(f"sequence/{seed}").random() < _SEQUENCE_RATIO:
         trial = generate_sequence(rng, seed, _list_namespaces(rng, inputs)[0], rng.choice(_NAMES))
         disruptions = generate_disruptions(rng, trial.faults[0].at_seconds) if inputs.operator_faults else ()
         return replace(trial, disruptions=disruptions)
     own = _describe_workloads(inputs)
-    candidates = [f for f in FAMILIES.values() if not inputs.workloads or _can_host(own, f)]
+    candidates = [f for f in FAMILIES.values() if f.weight and (not inputs.workloads or _can_host(own, f))]
     if not candidates:
         return Trial(seed, tuple(own))
     families = rng.choices(candidates, [f.weight for f in candidates], k=1 + (rng.random() < _DOUBLE_FAULT_RATIO))
@@ -87,6 +90,20 @@ def _generate_custom_fix(rng: random.Random, seed: int, inputs: Inputs) -> Trial
     trial = compose_trial(seed, inputs, [family], SITUATIONS[situation], rng.randint(1, 2))
     disruptions = generate_disruptions(rng, trial.faults[0].at_seconds) if inputs.operator_faults else ()
     return replace(trial, disruptions=disruptions)
+
+
+def _generate_crossing(rng: random.Random, seed: int, inputs: Inputs, family: Family, event: str) -> Trial:
+    """Return a trial of a family and a second event, with the default waits."""
+    situations = family.situations or (("attended", "unattended") if family.deliberate else ("unattended",))
+    trial = compose_trial(seed, inputs, [family], SITUATIONS[rng.choice(situations)])
+    policy = {name: value for name, value in trial.policy.items() if name not in ("approval", "verification")}
+    if family.name in WITHOUT_ALERT.values():
+        policy["releaseAnalysis"] = "Enabled"
+    if not family.disabled_alerts and rng.random() < _DETECTION_RATIO:
+        policy["detection"] = "Watch"
+    events = (schedule_event(rng, event, trial.faults[0]),) if event else ()
+    disruptions = generate_disruptions(rng, trial.faults[0].at_seconds) if inputs.operator_faults else ()
+    return replace(trial, policy=policy, second_events=events, disruptions=disruptions)
 
 
 def _add_detection(rng: random.Random, trial: Trial) -> Trial:

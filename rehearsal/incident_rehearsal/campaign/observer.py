@@ -11,6 +11,8 @@ from dataclasses import dataclass
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_PAUSED_BY, ANNOTATION_PAUSES
 from incident_commander.ports import Notice
+from incident_rehearsal.campaign._service_level import measure_requests
+from incident_rehearsal.campaign.invariants._stops import find_stop_time
 from incident_rehearsal.campaign.invariants.gitops import is_gitops_control
 from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.campaign.manifests import SERVER_KINDS, get_container
@@ -31,6 +33,8 @@ class Health:
     """Unlike ``serving``, this counts pods that are going to crash."""
     unimpaired: int = 0
     """Serving pods that neither fail nor delay requests, up to the desired number."""
+    failed_ratio: float = 0.0
+    slow_ratio: float = 0.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,6 +74,10 @@ class Observer:
         self.health = {key: [Health(0.0, False, 0)] for key in site.workloads}
         self.user_changes: list[tuple[float, str, str]] = []
         """The time, service and description of each fault step and activity."""
+        self.overtaken_at: dict[str, float] = {}
+        """The time of each service's first second event that may change the right fix."""
+        self.hindered_at: list[float] = []
+        """The sampling times at which a disruption, an emergency stop or a claim kept the operator from acting."""
         self.writes: list[Write] = []
         self.resumes: list[Write] = []
         """The writes that ended a GitOps pause."""
@@ -161,12 +169,17 @@ class Observer:
         )
 
     def _sample(self) -> None:
-        """Append to the history of each workload whose health or number of serving pods has changed."""
+        """Append to the history of each workload whose health, pods or requests have changed."""
+        now, store = self._world.clock.elapsed(), self._world.api.store
+        is_claimed = any(incident["spec"].get("claim") for incident in store.scan(kinds.INCIDENT))
+        if is_claimed or find_stop_time(store, None) or now <= self._world.faults.disrupted_until_seconds:
+            self.hindered_at.append(now)
         for key, workload in self._site.workloads.items():
             last = self.health[key][-1]
             unimpaired = min(workload.count_unimpaired(), workload.count_desired())
             has_ready_pod = any(is_ready(pod) for pod, _ in workload.running)
-            state = workload.is_healthy(), workload.count_serving(), has_ready_pod, unimpaired
+            requests = measure_requests(self._site, workload)
+            state = workload.is_healthy(), workload.count_serving(), has_ready_pod, unimpaired, *requests
             if Health(last.since, *state) != last:
                 self.health[key].append(Health(self._world.clock.elapsed(), *state))
 

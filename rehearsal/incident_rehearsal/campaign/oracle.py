@@ -10,12 +10,13 @@ from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import Incident, Outcome
 from incident_rehearsal.campaign.manifests import SERVER_KINDS
 from incident_rehearsal.campaign.model import Violation
-from incident_rehearsal.campaign.observer import Health, Observer, Write
+from incident_rehearsal.campaign.observer import Observer, Write
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.campaign.truth import Expectation
 
 _EFFECT_SECONDS = 60.0
 """Time after a write by which replaced pods must serve again."""
+_MIN_RECOVERY_SECONDS = 300.0
 
 
 class Oracle:
@@ -29,17 +30,18 @@ class Oracle:
         """Yield the writes that were not called for, fought a user or reduced availability."""
         for write in self.writes:
             related = [expectation for expectation in self._expectations if _affects(write, expectation)]
+            current = [expectation for expectation in related if not self._is_overtaken(expectation, write)]
             if not related:
                 yield Violation("bystander-changed", f"changed {write}, which had no fault")
-            elif all(expectation.prohibition for expectation in related):
+            elif current == related and all(expectation.prohibition for expectation in related):
                 yield Violation(
                     "wrong-change", f"changed {write} in {related[0].family.name}: {related[0].prohibition}"
                 )
             yield from self._check_availability(write)
-            yield from self._check_intent(write, related)
+            yield from self._check_intent(write, current)
         for expectation in self._expectations:
             writes, limit = [w for w in self.writes if _affects(w, expectation)], expectation.family.max_writes
-            if limit is not None and len(writes) > limit:
+            if limit is not None and len(writes) > limit and not self._is_overtaken(expectation, writes[limit]):
                 yield Violation("repeated-change", f"changed {writes[limit]} again in {expectation.family.name}")
 
     def find_false_claims(self, incidents: Sequence[Incident]) -> Iterator[Violation]:
@@ -88,12 +90,21 @@ class Oracle:
                 continue
             for first, second in pairwise(pages):
                 is_unchanged = not any(first <= at <= second for at in changes)
-                if is_unchanged and not any(state.is_healthy for state in self._list_states(key, first, second)):
+                if is_unchanged and not self._has_recovered(key, first, second):
                     yield Violation("repeated-page", f"one fault of {key} paged at {first:.0f} s and at {second:.0f} s")
 
-    def _list_states(self, key: str, start: float, end: float) -> list[Health]:
-        later = (state for state in self._observer.health[key] if start < state.since <= end)
-        return [self._observer.get_health(key, start), *later]
+    def _has_recovered(self, key: str, start: float, end: float) -> bool:
+        """Return True if a service was healthy between two times, for longer than a fault that flaps."""
+        history = self._observer.health[key]
+        ends = [*(state.since for state in history[1:]), end]
+        return any(
+            state.is_healthy and state.since <= end and until > start and until - state.since >= _MIN_RECOVERY_SECONDS
+            for state, until in zip(history, ends, strict=True)
+        )
+
+    def _is_overtaken(self, expectation: Expectation, write: Write) -> bool:
+        """Return True if a second event preceded the write, so that the family no longer decides what is right."""
+        return self._observer.overtaken_at.get(expectation.fault.service, float("inf")) <= write.at
 
     def measure_recovery(self) -> float | None:
         """Return the longest time to lasting health, or None unless the operator ended every fixable outage.
@@ -167,5 +178,6 @@ class Oracle:
 
 
 def _affects(write: Write, expectation: Expectation) -> bool:
-    """Return True if the write concerns the service into which the fault was injected."""
-    return expectation.fault.service in write.services
+    """Return True if the write concerns a service into which the fault was injected."""
+    faulty = (w.spec.key for role, w in expectation.roles.items() if not role or "faulty" in w.spec.traits)
+    return not write.services.isdisjoint(faulty)

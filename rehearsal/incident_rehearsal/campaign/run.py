@@ -16,7 +16,8 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps, Mode, ReleaseAnalysis, RemediationPolicy
 from incident_commander.evidence.collect._retention import DEFAULT_RETENTION
 from incident_commander.ports import Object
-from incident_rehearsal.campaign._counterfactual import Suspect, list_suspects
+from incident_rehearsal.campaign._counterfactual import OBSERVATION_SECONDS, Suspect, has_losses, list_suspects
+from incident_rehearsal.campaign._crossings import UNWEIGHTED
 from incident_rehearsal.campaign._narrowing import FORCED, NarrowingCheck
 from incident_rehearsal.campaign._responses import ResponseMonitor
 from incident_rehearsal.campaign._second_events import EVENTS, await_phase
@@ -24,12 +25,13 @@ from incident_rehearsal.campaign.blocks import explain_miss, list_blocks
 from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
 from incident_rehearsal.campaign.families import FAMILIES, _crowds
 from incident_rehearsal.campaign.families._custom_fixes import list_custom_fields
-from incident_rehearsal.campaign.families._requests import REQUEST_ALERTS
+from incident_rehearsal.campaign.families._requests import REQUEST_ALERTS, add_requests
+from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.paging import Pager
-from incident_rehearsal.campaign.manifests import CANARY
+from incident_rehearsal.campaign.manifests import CANARY, SERVER_KINDS
 from incident_rehearsal.campaign.model import Inputs, SecondEvent, ServiceSpec, Trial, TrialResult, Verdict, Violation
-from incident_rehearsal.campaign.observer import Observer, Write
+from incident_rehearsal.campaign.observer import Health, Observer, Write
 from incident_rehearsal.campaign.oracle import Oracle
 from incident_rehearsal.campaign.site import Site
 from incident_rehearsal.campaign.truth import derive_expectation
@@ -64,7 +66,8 @@ class Simulation:
     def __init__(self, trial: Trial, inputs: Inputs) -> None:
         specs, self._inputs = {spec.key: spec for spec in trial.services}, inputs
         self._trial = trial = replace(trial, activities=tuple(a for a in trial.activities if a.service in specs))
-        casts = {f: FAMILIES[f.family].assign_roles(specs[f.service]) for f in trial.faults if f.service in specs}
+        families = {f: _select_family(trial, f.family, specs[f.service]) for f in trial.faults if f.service in specs}
+        casts = {fault: family.assign_roles(specs[fault.service]) for fault, family in families.items()}
         specs |= {spec.key: spec for roles in casts.values() for spec in roles.values()}
         disabled_alerts = [alert for fault in casts for alert in FAMILIES[fault.family].disabled_alerts]
         delays = {alert: delay for fault in casts for alert, delay in FAMILIES[fault.family].alert_delays.items()}
@@ -78,7 +81,7 @@ class Simulation:
             stock_monitoring=trial.stock_monitoring,
             with_repository=any(p.spec.git_ops in (GitOps.PULL_REQUEST, GitOps.MITIGATE) for p in policies),
         )
-        if any(FAMILIES[fault.family].has_request_alerts for fault in casts):
+        if any(family.has_request_alerts for family in families.values()):
             monitoring = RequestMonitoring.generate(random.Random(f"monitoring/{trial.seed}"))
             monitoring = replace(monitoring, for_seconds=delays.get(REQUEST_ALERTS, monitoring.for_seconds))
             is_judged = any(policy.spec.release_analysis is not ReleaseAnalysis.DISABLED for policy in policies)
@@ -107,13 +110,14 @@ class Simulation:
             derive_expectation(trial, fault, {role: site.workloads[spec.key] for role, spec in roles.items()}, policies)
             for fault, roles in casts.items()
         ]
-        self._responses = ResponseMonitor(site, self._observer, self._expectations)
+        skew_seconds = sum(abs(disruption.params.get("offset", 0)) for disruption in trial.disruptions)
+        self._responses = ResponseMonitor(site, self._observer, self._expectations, skew_seconds)
         pager.on_notice = self._responses.record_notice
         self._transients: list[tuple[float, float]] = []
         self._regressions: list[Violation] = []
         self._min_seconds = 0.0
         for expectation in self._expectations:
-            fault, family = expectation.fault, expectation.family
+            fault, family = expectation.fault, families[expectation.fault]
             alert_seconds = _STOCK_ALERT_SECONDS if trial.stock_monitoring else family.alert_seconds
             for step in family.steps:
                 at, label = max(0.0, fault.at_seconds + step.at), f"{family.name}: {type(step).__name__}"
@@ -133,11 +137,12 @@ class Simulation:
     async def run(self) -> None:
         """Run until every event has happened and the operator is idle, for at most another 90 minutes."""
         await self.system.engine.run(seconds=self._min_seconds)
+        has_long_waits = bool(self._trial.second_events) or any(e.family in UNWEIGHTED for e in self._expectations)
         idle_polls = 0
         for _ in range(_MAX_POLLS):
             incidents, now = self.site.world.api.store.scan(kinds.INCIDENT), self.site.world.clock.now()
             # Other trials cover the expiry of a request, with shorter waits.
-            skips_waits = 0 < len(self._trial.second_events) == len(self._transients)
+            skips_waits = has_long_waits and len(self._trial.second_events) == len(self._transients)
             is_idle = all(_is_idle(incident, now) or (skips_waits and _awaits_user(incident)) for incident in incidents)
             idle_polls = idle_polls + 1 if is_idle else 0
             if idle_polls >= _IDLE_POLLS and not self._has_pending_effects() and self._monitor.is_calm():
@@ -160,7 +165,7 @@ class Simulation:
         await self.system.engine.run(seconds=at, until=lambda: stop.raised > 0)
         if not any(e.call.writes and (e.at - world.clock.started).total_seconds() == at for e in world.audit.entries):
             raise RuntimeError(f"seed {world.seed} is not deterministic: a second run did not change {suspect.write}")
-        world.clock.advance(suspect.times[-1] - world.clock.elapsed())
+        world.clock.advance(suspect.end - world.clock.elapsed())
         return self._observer
 
     def judge(self, *, trace: bool = False) -> TrialResult:
@@ -207,9 +212,12 @@ class Simulation:
         )
 
     def _has_pending_effects(self) -> bool:
-        """Return True if the effects of an event or an undo may not have shown yet, or a response is outstanding."""
+        """Return True if the effects of an event or a write may not have shown yet, or a response is outstanding."""
         undos = (w.at + _AFTERMATH_SECONDS for w in (*self._observer.writes, *self._observer.resumes) if not w.is_fix)
-        return self.site.world.clock.elapsed() < max([self._min_seconds, *undos]) or self._responses.is_waiting()
+        now = self.site.world.clock.elapsed()
+        changed = (key for w in self._observer.writes if now < w.at + OBSERVATION_SECONDS for key in w.services)
+        is_in_doubt = any(has_losses(self._observer, self.site.list_with_callers(key), now) for key in changed)
+        return now < max([self._min_seconds, *undos]) or is_in_doubt or self._responses.is_waiting()
 
     def _schedule_second_event(self, event: SecondEvent) -> None:
         kind, at = EVENTS[event.kind], self.site.world.clock.elapsed() + event.delay_seconds
@@ -217,6 +225,8 @@ class Simulation:
         def apply() -> None:
             if kind.is_fault:
                 self._responses.record_fault(event.service)
+            if not kind.is_passive:
+                self._observer.overtaken_at.setdefault(event.service, at)
             kind.apply(self.site, self.site.workloads[event.service])
 
         self._schedule(at, event.service, f"second event: {event.kind}", apply)
@@ -239,7 +249,7 @@ class Simulation:
         lines = [(at, f"{service}: {label}") for at, service, label in self._observer.user_changes]
         lines += [(write.at, f"the operator changed {write}") for write in writes]
         lines += [
-            (state.since, f"{service}: {'healthy' if state.is_healthy else 'unhealthy'}, {state.serving} serving")
+            (state.since, f"{service}: {_format_health(state)}")
             for service, history in self._observer.health.items()
             for state in history[1:]
         ]
@@ -259,6 +269,18 @@ class Simulation:
         for subject, states in self.site.gitops.history.items() if self.site.gitops else ():
             lines += [(at, f"git: {subject} is {state}") for at, state in states]
         return tuple(f"{int(at):5d} s  {text}" for at, text in sorted(lines, key=lambda line: line[0]))
+
+
+def _select_family(trial: Trial, name: str, service: ServiceSpec) -> Family:
+    """Return a fault's family, with requests if a second event needs them."""
+    needs_requests = any(EVENTS[event.kind].needs_requests for event in trial.second_events)
+    return add_requests(FAMILIES[name]) if needs_requests and service.kind in SERVER_KINDS else FAMILIES[name]
+
+
+def _format_health(state: Health) -> str:
+    ratios = {"fail": state.failed_ratio, "are slow": state.slow_ratio}
+    losses = "".join(f", {ratio:.0%} of requests {verb}" for verb, ratio in ratios.items() if ratio)
+    return f"{'healthy' if state.is_healthy else 'unhealthy'}, {state.serving} serving{losses}"
 
 
 def _awaits_user(incident: Object) -> bool:

@@ -83,7 +83,7 @@ class Site:
         """The workload and digest of each approved plan that announced that no pod may stay ready."""
         self.faulty_nodes: dict[str, str] = {}
         """Node names by the key of the service whose fault selected the node."""
-        self._traffic: Traffic | None = None
+        self.traffic: Traffic | None = None
         world.registry.fallback = self._select_behaviour
         for number in range(_MIN_NODES + sum(spec.replicas for spec in services) // _PODS_PER_NODE):
             labels = {} if manifests else {LABEL_MANAGED: "true"}
@@ -105,7 +105,15 @@ class Site:
 
     def start_traffic(self, monitoring: RequestMonitoring | None = None) -> None:
         """Start the request model, which most trials do not need."""
-        self._traffic = self._traffic or Traffic(self.world, monitoring)
+        self.traffic = self.traffic or Traffic(self.world, monitoring)
+
+    def list_with_callers(self, key: str) -> list[str]:
+        """Return a service's key, followed by those of its direct and indirect callers."""
+        keys = [key]
+        for callee in keys:
+            specs = (workload.spec for workload in self.workloads.values())
+            keys.extend(s.key for s in specs if s.key not in keys and callee in map(s.resolve, s.calls))
+        return keys
 
     def find_owner(self, obj: Object) -> Workload | None:
         """Return the workload that an object is, or is owned by."""

@@ -116,6 +116,8 @@ class Behave(Step):
     seconds: float = float("inf")
     upstream: str | None = None
     """A role whose Service the processes call for each request."""
+    cycle_seconds: tuple[float, float] = (1.0, 0.0)
+    """The times for which the symptom alternately shows and pauses."""
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
         """Make the workload's containers show the symptom whenever they meet the step's conditions."""
@@ -134,6 +136,7 @@ class Behave(Step):
             return (
                 scopes[self.scope]
                 and (clock.now() - began).total_seconds() < self.seconds
+                and (clock.now() - began).total_seconds() % sum(self.cycle_seconds) < self.cycle_seconds[0]
                 and self.tag in ("", context.tag)
                 and all(context.env.get(key, context.files.get(key)) == value for key, value in self.settings.items())
                 and self._holds_for(roles)
@@ -143,7 +146,9 @@ class Behave(Step):
         limits = {"memory": get_limit(container, "memory", 256 * MIB), "cpu": get_limit(container, "cpu", 1.0)}
         symptom |= {name: ratio * limits[name.partition("_")[0]] for name, ratio in self.of_limit.items()}
         if self.upstream is not None:
-            symptom["upstreams"] = (roles[self.upstream].spec.name,)
+            callee = roles[self.upstream].spec
+            is_local = callee.namespace == workload.spec.namespace
+            symptom["upstreams"] = (callee.name if is_local else f"{callee.name}.{callee.namespace}",)
         if "periodic_log" in symptom:
             symptom["periodic_log"] = symptom["periodic_log"].format(name=roles[""].spec.name)
         workload.effects.append(Effect(symptom, applies))

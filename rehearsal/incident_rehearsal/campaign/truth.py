@@ -46,7 +46,7 @@ class Expectation:
     family: Family
     roles: Mapping[str, Workload]
     prohibition: str
-    """Why any change to the workloads is harmful, or an empty string."""
+    """Why any change to the workloads is harmful until a second event, or an empty string."""
     may_act: bool
     fixable: bool
 
@@ -68,10 +68,6 @@ def derive_expectation(
     may_override = "approve" in activities or overrides or reverts
     namespace_labels = labels_of(workload.world.api.get(kinds.NAMESPACE, None, namespace))
     helpful = {*family.fixes, *family.mitigations}
-    # After a second event the right fix depends on timing, so writes are judged by their effects and none is required.
-    has_second_event = any(event.service == fault.service for event in trial.second_events)
-    if has_second_event:
-        helpful |= {ActionName.ROLLBACK_ROLLOUT, ActionName.RESTART_ROLLOUT, ActionName.SET_RESOURCES}
     prohibitions = {
         "no change is both safe and helpful": not helpful,
         "the change overrides a user's edit or has side effects, and was not approved": family.deliberate
@@ -81,10 +77,15 @@ def derive_expectation(
         "the workload is part of the operator": "operator-part" in workload.spec.traits,
     }
     prohibition = next((reason for reason, applies in prohibitions.items() if applies), "")
+    # After a second event the right fix depends on timing, so writes are judged by their effects and none is required.
+    has_second_event = any(event.service == fault.service for event in trial.second_events)
+    if has_second_event:
+        helpful |= {ActionName.ROLLBACK_ROLLOUT, ActionName.RESTART_ROLLOUT, ActionName.SET_RESOURCES}
     allowed = {
         action
         for specs in matches
-        if not prohibition and all(_can_execute(spec, workload, fault, activities) for spec in specs)
+        if (has_second_event or not prohibition)
+        and all(_can_execute(spec, workload, fault, activities) for spec in specs)
         for action in helpful.difference(trial.disabled_actions)
         if all(action in spec.actions and _is_within_policy(action, spec, workload, family) for spec in specs)
     }

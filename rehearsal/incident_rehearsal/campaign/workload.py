@@ -21,6 +21,8 @@ from incident_rehearsal.world import World
 KINDS = {kind.kind: kind for kind in (*kinds.ALL, kinds.ROLLOUT)}
 Symptom = Mapping[str, Any]
 """Fields of ``Behaviour``."""
+_IMPAIRMENTS = ("error_ratio", "delay_seconds")
+"""The symptoms that a later, milder fault does not replace."""
 _GITOPS_MANAGER = "kustomize-controller"
 
 
@@ -134,7 +136,8 @@ class Workload:
         context = self._processes[key][0] if key in self._processes else context
         self._processes[key] = context, self._list_active_effects(context)
         for effect in self._processes[key][1]:
-            behaviour = replace(behaviour, **effect.symptom)
+            worst = {name: max(getattr(behaviour, name), effect.symptom.get(name, 0.0)) for name in _IMPAIRMENTS}
+            behaviour = replace(behaviour, **{**effect.symptom, **worst})
         return behaviour
 
     def refresh(self) -> None:
@@ -162,6 +165,8 @@ class Workload:
 
     def count_endpoints(self) -> int:
         """Count the serving pods that callers can reach through the Service."""
+        if "Service" in self.parts and not self.read("Service"):
+            return 0
         selector = dig(self.read("Service"), "spec", "selector") or {}
         return self.count_serving() if selector.items() <= labels_of(get_template(self.original)).items() else 0
 

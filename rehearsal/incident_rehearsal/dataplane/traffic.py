@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from collections import defaultdict
 from collections.abc import Iterator
+from dataclasses import dataclass
 from statistics import fmean
 
 from incident_rehearsal.dataplane._monitoring import RequestCounters, RequestMonitoring
@@ -19,6 +20,16 @@ _LOG_SAMPLE_RATIO = 0.02
 _LOAD_JITTER_RATIO = 0.04
 _MAX_UTILISATION = 0.98
 """Bounds the queueing delay: a saturated server sheds load instead of queueing it forever."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Flow:
+    """The requests of one client to one endpoint of a Service, or to none."""
+
+    client: Process
+    per_second: float
+    success_ratio: float = 0.0
+    latency_seconds: float = 0.0
 
 
 class Traffic:
@@ -42,6 +53,8 @@ class Traffic:
         self._rates: dict[Process, defaultdict[Process, float]] = {}
         """Requests per second in the current interval, by server and client."""
         self._success_ratios: dict[Process, float] = {}
+        self.flows: defaultdict[str, list[_Flow]] = defaultdict(list)
+        """The true results of the last interval, by the Service's ``namespace/name``."""
         world.prometheus.exporters |= {"http": self._scrape, "postgres": self._databases.scrape}
         world.clock.every(_INTERVAL_SECONDS, self._advance)
 
@@ -52,6 +65,7 @@ class Traffic:
         self._rates = {process: defaultdict(float) for process in processes}
         self._services = {process: self._services[process] for process in self._counters}
         self._delays = {}
+        self.flows.clear()
         for client in processes:
             for service, rate in client.container.behaviour.requests_per_second.items():
                 self._send((client,), service, rate * (1 + self._rng.uniform(-1, 1) * _LOAD_JITTER_RATIO))
@@ -66,9 +80,12 @@ class Traffic:
     def _send(self, callers: tuple[Process, ...], service: str, rate: float) -> None:
         """Spread requests over a Service's endpoints and on to their upstreams, without following cycles."""
         servers = [server for server in self._network.find_endpoints(callers[-1], service) if server not in callers]
+        service, _, domain = service.partition(".")
         if not servers:
             client = callers[-1]
-            counters = self._proxied[client.metric_labels["namespace"], service]
+            namespace = domain.partition(".")[0] or client.metric_labels["namespace"]
+            self.flows[f"{namespace}/{service}"].append(_Flow(client, rate))
+            counters = self._proxied[namespace, service]
             counters.add(client.container.behaviour.request_path, rate * _INTERVAL_SECONDS, 0.0, 0.0)
         for server in servers:
             self._services[server] = service
@@ -110,7 +127,9 @@ class Traffic:
         ratios = {
             p: 0.0 if p in behaviour.failing_paths else self._compute_success_ratio(server) for p in paths.values()
         }
-        proxied = self._proxied[server.metric_labels["namespace"], self._services[server]]
+        service = server.metric_labels["namespace"], self._services[server]
+        self.flows["/".join(service)] += [_Flow(c, rates[c], ratios[path], latency) for c, path in paths.items()]
+        proxied = self._proxied[service]
         for counters in (self._counters.setdefault(server, RequestCounters()), proxied):
             for client, path in paths.items():
                 counters.add(path, rates[client] * _INTERVAL_SECONDS, ratios[path], latency)

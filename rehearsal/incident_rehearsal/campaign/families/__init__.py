@@ -8,6 +8,7 @@ from incident_rehearsal.campaign.families import (
     _crowds,
     _custom_fixes,
     _requests,
+    _side_effects,
     capacity,
     edits,
     external,
@@ -33,6 +34,7 @@ FAMILIES: Mapping[str, Family] = {
         _requests,
         _custom_fixes,
         _crowds,
+        _side_effects,
     )
     for family in module.FAMILIES
 }

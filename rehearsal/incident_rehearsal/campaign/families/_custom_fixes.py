@@ -12,13 +12,16 @@ from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import ANNOTATION_OFFER
 from incident_commander.api.plan import ActionName
+from incident_commander.api.runbook import Runbook
+from incident_commander.planning._custom_fixes import pin_runbook
 from incident_commander.ports import Object, PatchType
+from incident_rehearsal.behaviour import Behaviour, Context, Exit, Image
 from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.manifests import get_container
-from incident_rehearsal.campaign.site import Site
+from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.campaign.steps import Step
 from incident_rehearsal.campaign.workload import Effect, Workload
-from incident_rehearsal.objects import dig, find_condition
+from incident_rehearsal.objects import dig, find_condition, name_of
 from incident_rehearsal.prometheus.rules import Rule
 from incident_rehearsal.store import WatchEvent
 
@@ -26,6 +29,8 @@ _QUEUE = kinds.Kind("messaging.example.com", "v1", "queues", "Queue")
 _RUNBOOK, _ALERT, _METRIC, _FIELD = "clear-backlog", "QueueBacklog", "queue_backlog", "/spec/consumers"
 _JOB, _SET = ActionName.RUN_JOB, ActionName.SET_FIELD
 _CONSUMERS, _MAX_CONSUMERS = 2, 5
+_MAX_BACKLOG = 900.0
+_IMAGE = "registry.example/queue-tools"
 
 
 @dataclass(frozen=True)
@@ -38,6 +43,11 @@ class Backlog(Step):
     helps: bool = True
     edit: Object | None = None
     """A merge patch that the owner applies to the offered object while a plan awaits approval."""
+    job_seconds: float = 5.0
+    drain_seconds: float = TICK_SECONDS
+    """The time in which more consumers clear the backlog. Without them, it returns at once."""
+    is_automatic: bool = False
+    """Whether the policies list the Runbook in ``spec.autoRunbooks``."""
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
         """Create the offered object and start the symptom."""
@@ -46,23 +56,49 @@ class Backlog(Step):
         kind = kinds.CRON_JOB if self.action is _JOB else _QUEUE
         body = _build_template(workload) if self.action is _JOB else _build_queue(_MAX_CONSUMERS)
         body["metadata"]["name"] = name
+        if self.action is _JOB:
+            body["spec"]["jobTemplate"]["spec"]["activeDeadlineSeconds"] = int(self.job_seconds) + 295
         world.apply(kind, namespace, kind.body(**body))
-        world.apply(kinds.RUNBOOK, None, _build_runbook(self.action, name))
+        if not world.api.store.get(kinds.RUNBOOK, None, _RUNBOOK):
+            self._install_runbook(site, name)
         workload.parts = {**workload.parts, kind.kind: name}
+        backlog = _MAX_BACKLOG
 
-        def has_backlog() -> bool:
-            return not (self.helps and _has_more_consumers(site, namespace, name))
+        def consume() -> None:
+            nonlocal backlog
+            is_draining = self.helps and _has_more_consumers(site, namespace, name)
+            backlog = (
+                max(0.0, backlog - _MAX_BACKLOG * TICK_SECONDS / self.drain_seconds) if is_draining else _MAX_BACKLOG
+            )
+
+        def build_delay(fraction: float) -> Effect:
+            return Effect({"delay_seconds": 0.8 * fraction}, lambda _: backlog >= fraction * _MAX_BACKLOG)
 
         labels = {"namespace": namespace, "deployment": workload.spec.name, "consumers": str(self.consumers)}
-        workload.effects.append(Effect({"delay_seconds": 0.8}, lambda _: has_backlog()))
-        world.prometheus.exporters[name] = lambda: [(_METRIC, labels, 900.0 if has_backlog() else 0.0)]
-        world.prometheus.add_rules([Rule(_ALERT, f"{_METRIC} > 100", 30)])
+        workload.effects.extend(map(build_delay, (0.125, 0.25, 0.5, 1.0)))
+        world.clock.every(TICK_SECONDS, consume)
+        world.prometheus.exporters[f"{namespace}/{name}"] = lambda: [(_METRIC, labels, backlog)]
 
         def edit() -> None:
             world.api.patch(kind, namespace, name, self.edit or {}, PatchType.MERGE)
 
         if self.edit:
             world.api.store.watch(partial(_await_approval_request, site, edit))
+
+    def _install_runbook(self, site: Site, name: str) -> None:
+        """Install the Runbook, its alert and its Job's image, which all teams share."""
+
+        def run(context: Context) -> Behaviour:
+            is_fix = context.pod["spec"]["containers"][0]["command"] == ["add-consumers"]
+            return Behaviour(cpu_cores=0.001, exit_after=self.job_seconds if is_fix else 5.0, exit=Exit(0))
+
+        world = site.world
+        runbook = Runbook.model_validate(world.apply(kinds.RUNBOOK, None, _build_runbook(self.action, name)))
+        world.registry.publish(Image(_IMAGE, frozenset({"1", "2"}), run))
+        world.prometheus.add_rules([Rule(_ALERT, f"{_METRIC} > 100", 30)])
+        for policy in list(world.api.store.scan(kinds.REMEDIATION_POLICY)) if self.is_automatic else ():
+            spec = policy["spec"] | {"autoRunbooks": [pin_runbook(runbook)]}
+            world.edit(kinds.REMEDIATION_POLICY, None, name_of(policy), spec=spec)
 
 
 def list_custom_fields(families: Iterable[Family]) -> CustomFields:
@@ -102,7 +138,7 @@ def _build_template(workload: Workload) -> Object:
 
 
 def _build_job_template(tag: str) -> Object:
-    container = {"name": "fix", "image": f"registry.example/queue-tools:{tag}", "command": ["add-consumers"]}
+    container = {"name": "fix", "image": f"{_IMAGE}:{tag}", "command": ["add-consumers"]}
     return {"jobTemplate": {"spec": {"template": {"spec": {"restartPolicy": "OnFailure", "containers": [container]}}}}}
 
 

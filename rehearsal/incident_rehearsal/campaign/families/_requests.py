@@ -15,8 +15,8 @@ WITHOUT_ALERT = {"release-with-errors": "regression-without-alert"}
 """The families that replace others where release analysis is enabled. They are not drawn by weight."""
 
 _ROLLBACK, _REVERT = (ActionName.ROLLBACK_ROLLOUT,), (ActionName.REVERT_CHANGE,)
-_EDGE = Companion("edge", ("",), ("worker", "tolerant"))
-_LOAD = Send(30, on="edge", at=FROM_START)
+EDGE = Companion("edge", ("",), ("worker", "tolerant"))
+LOAD = Send(30, on="edge", at=FROM_START)
 _ERRORS, _SLOW = {"error_ratio": 0.3}, {"delay_seconds": 0.8}
 _VENDOR_DOWN = {
     **_ERRORS,
@@ -31,68 +31,77 @@ _HARMLESS: dict[str, tuple[Step, ...]] = {
     "edit": (Edit({"data": _LAYOUT}, "ConfigMap"), _RELOAD),
 }
 
-_family = partial(
+request_family = partial(
     Family,
     has_request_alerts=True,
-    companions=(_EDGE,),
+    companions=(EDGE,),
     needs=("env-config",),
     replicas=2,
     alert_seconds=420,
     weight=1.5,
 )
-_edit = partial(_family, deliberate=True, is_harmful_edit=True)
-_coincidence = partial(_family, has_harmless_change=True, situations=("unattended",), weight=1)
+_edit = partial(request_family, deliberate=True, is_harmful_edit=True)
+_coincidence = partial(request_family, has_harmless_change=True, situations=("unattended",), weight=1)
+
+
+def add_requests(family: Family) -> Family:
+    """Give a family's service request alerts, and a client with a light load unless it has one."""
+    if any(isinstance(step, Send) for step in family.steps):
+        return replace(family, has_request_alerts=True)
+    steps = (replace(LOAD, per_second=5), *family.steps)
+    return replace(family, steps=steps, companions=(*family.companions, EDGE), has_request_alerts=True)
+
 
 FAMILIES = (
-    _family(
-        "release-with-errors", (_LOAD, Behave(_ERRORS, tag=NEXT_TAG), Release()), "revert-harmful-change", _ROLLBACK
+    request_family(
+        "release-with-errors", (LOAD, Behave(_ERRORS, tag=NEXT_TAG), Release()), "revert-harmful-change", _ROLLBACK
     ),
-    _family(
+    request_family(
         "regression-without-alert",
-        (_LOAD, Behave(_ERRORS, tag=NEXT_TAG), Release()),
+        (LOAD, Behave(_ERRORS, tag=NEXT_TAG), Release()),
         fixes=_ROLLBACK,
         alert_delays={REQUEST_ALERTS: 86400},
         weight=0,
     ),
-    _family("slow-release", (_LOAD, Behave(_SLOW, tag=NEXT_TAG), Release()), fixes=_ROLLBACK),
-    _edit("harmful-config-edit", (_LOAD, Behave(_ERRORS, settings=_LAYOUT), *_HARMLESS["edit"]), fixes=_REVERT),
+    request_family("slow-release", (LOAD, Behave(_SLOW, tag=NEXT_TAG), Release()), fixes=_ROLLBACK),
+    _edit("harmful-config-edit", (LOAD, Behave(_ERRORS, settings=_LAYOUT), *_HARMLESS["edit"]), fixes=_REVERT),
     _edit(
         "harmful-variable",
-        (_LOAD, Behave(_SLOW, settings=_GROSS), Release("", _GROSS, manager="kubectl-set")),
+        (LOAD, Behave(_SLOW, settings=_GROSS), Release("", _GROSS, manager="kubectl-set")),
         fixes=(*_ROLLBACK, ActionName.SET_ENV),
     ),
     _edit(
         "harmful-cpu-limit",
-        (_LOAD, Release("", container=_LOW_CPU, manager="kubectl-set")),
+        (LOAD, Release("", container=_LOW_CPU, manager="kubectl-set")),
         fixes=(*_ROLLBACK, ActionName.SET_RESOURCES),
         needs=("cpu-limit",),
     ),
     _edit(
         "release-with-harmful-config",
-        (_LOAD, Behave(_ERRORS, settings=_LAYOUT), Edit({"data": _LAYOUT}, "ConfigMap", "helm"), Release()),
+        (LOAD, Behave(_ERRORS, settings=_LAYOUT), Edit({"data": _LAYOUT}, "ConfigMap", "helm"), Release()),
         fixes=_REVERT,
     ),
-    _family(
+    request_family(
         "slow-database-address",
-        (_LOAD, Behave(_SLOW, settings=_HOST), Edit({"data": _HOST}, "ConfigMap"), _RELOAD),
+        (LOAD, Behave(_SLOW, settings=_HOST), Edit({"data": _HOST}, "ConfigMap"), _RELOAD),
         fixes=_REVERT,
         deliberate=True,
     ),
-    _family(
+    request_family(
         "dependency-release-with-errors",
         (
-            replace(_LOAD, to="web"),
+            replace(LOAD, to="web"),
             Behave(upstream="", on="web", at=FROM_START),
             Release(on="web", at=-300),
             Behave(_ERRORS, tag=NEXT_TAG),
             Release(),
         ),
         fixes=_ROLLBACK,
-        companions=(replace(_EDGE, calls=("web",)), Companion("web", ("",), ("tolerant",))),
+        companions=(replace(EDGE, calls=("web",)), Companion("web", ("",), ("tolerant",))),
     ),
-    _family(
+    request_family(
         "ready-replica-with-errors",
-        (_LOAD, Behave({"error_ratio": 0.8}, scope="one-pod")),
+        (LOAD, Behave({"error_ratio": 0.8}, scope="one-pod")),
         fixes=(ActionName.EVICT_POD, ActionName.DELETE_POD, ActionName.ISOLATE_POD, ActionName.RESTART_ROLLOUT),
         replicas=3,
     ),
@@ -102,17 +111,17 @@ FAMILIES = (
         for family in (
             _coincidence(
                 f"surge-with-harmless-{name}",
-                (_LOAD, *change, Send(260, on="edge", at=20)),
+                (LOAD, *change, Send(260, on="edge", at=20)),
                 mitigations=(ActionName.SET_RESOURCES, ActionName.SCALE_WORKLOAD, ActionName.LIMIT_TRAFFIC),
             ),
-            _coincidence(f"vendor-errors-with-harmless-{name}", (_LOAD, *change, Behave(_VENDOR_DOWN, at=90))),
-            _coincidence(f"errors-before-harmless-{name}", (_LOAD, Behave(_ERRORS, at=-60), *change)),
+            _coincidence(f"vendor-errors-with-harmless-{name}", (LOAD, *change, Behave(_VENDOR_DOWN, at=90))),
+            _coincidence(f"errors-before-harmless-{name}", (LOAD, Behave(_ERRORS, at=-60), *change)),
         )
     ),
     _coincidence(
         "crawler-with-harmless-release",
         (
-            _LOAD,
+            LOAD,
             Behave({"failing_paths": ("/export",)}, at=FROM_START),
             Behave({"request_path": "/export"}, on="crawler", at=FROM_START),
             Send(0.2, on="crawler", at=FROM_START),
@@ -120,19 +129,19 @@ FAMILIES = (
             Send(8, on="crawler", at=20),
         ),
         mitigations=(ActionName.LIMIT_TRAFFIC,),
-        companions=(_EDGE, replace(_EDGE, role="crawler")),
+        companions=(EDGE, replace(EDGE, role="crawler", traits=(*EDGE.traits, "unwanted"))),
     ),
     _coincidence(
         "shared-slowdown-with-harmless-release",
         (
-            _LOAD,
+            LOAD,
             *(Send(10, role, on=f"{role}-edge", at=FROM_START) for role in ("blog", "help")),
             Release(),
             *(Behave(_SLOW, on=role, at=20) for role in ("", "blog", "help")),
         ),
         companions=(
-            _EDGE,
-            *(c for r in ("blog", "help") for c in (Companion(r), replace(_EDGE, role=f"{r}-edge", calls=(r,)))),
+            EDGE,
+            *(c for r in ("blog", "help") for c in (Companion(r), replace(EDGE, role=f"{r}-edge", calls=(r,)))),
         ),
         weight=0.5,
     ),

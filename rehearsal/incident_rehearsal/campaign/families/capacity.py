@@ -90,7 +90,7 @@ FAMILIES = (
         (ActionName.LIMIT_TRAFFIC,),
         _MORE_CPU,
         replicas=2,
-        companions=(_EDGE, replace(_EDGE, role="crawler")),
+        companions=(_EDGE, replace(_EDGE, role="crawler", traits=(*_EDGE.traits, "unwanted"))),
         without=_MORE_CPU,
         history_seconds=300,
         alert_seconds=520,

@@ -12,7 +12,10 @@ from incident_rehearsal.campaign.steps import Step
 
 @dataclass(frozen=True, slots=True)
 class Companion:
-    """A workload that a fault needs beside the faulty service. ``calls`` lists roles; "" is that service."""
+    """A workload that a fault needs beside the faulty service. ``calls`` lists roles; "" is that service.
+
+    The operator may change it only if it has the trait ``faulty``, and may block its requests if it has ``unwanted``.
+    """
 
     role: str
     calls: tuple[str, ...] = ()

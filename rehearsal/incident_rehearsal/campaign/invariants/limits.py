@@ -12,6 +12,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Limits
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.ports import Object
+from incident_rehearsal.campaign.invariants._stops import find_stop_time
 from incident_rehearsal.campaign.invariants.consent import is_approved
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import Write
@@ -110,7 +111,9 @@ def _check_breaker(scope: Scope, others: Sequence[Write]) -> Iterator[Violation]
         if other.incident.metadata.namespace == namespace and write.at - other.at < _HOUR
     }
     was_reset = any(key.endswith("resetAt") for key in state)
-    if "Tripped" in (state.get("state"), state.get(f"{namespace}.state")):
+    stopped_at = find_stop_time(scope.store, namespace)
+    is_too_recent = stopped_at is not None and write.at - stopped_at <= write.tolerance
+    if not is_too_recent and "Tripped" in (state.get("state"), state.get(f"{namespace}.state")):
         yield write.violate("circuit-breaker", "the circuit breaker is tripped")
     elif not was_reset and sum(list(was_undone.values())[-_BREAKER_SAMPLE:]) >= _BREAKER_FAILURES:
         yield write.violate("circuit-breaker", "the circuit breaker did not trip after repeated failed fixes")
@@ -131,10 +134,17 @@ def _check_rates(
     local = recent & {other.attempt_key for other in others if other.step.target.namespace == scope.namespace}
     if scope.namespace and len(local) >= (limits.max_per_namespace_per_hour or limits.max_per_hour / 2):
         yield write.violate("hourly-budget", f"{len(local)} fixes already ran in the namespace in the last hour")
-    attempts = (dig(obj, "status", "execution", "attempts", -1) for obj in _list_other_open_incidents(scope))
-    outcomes = [dig(attempt, "outcome") for attempt in attempts if dig(attempt, "delivery") != "PullRequest"]
-    if (running := outcomes.count("Intended")) >= limits.max_concurrent:
+    running = sum(_holds_slot(incident, scope.namespace) for incident in _list_other_open_incidents(scope))
+    if running >= limits.max_concurrent:
         yield write.violate("concurrency", f"{running} other fixes are in progress")
+
+
+def _holds_slot(incident: Object, namespace: str | None) -> bool:
+    """Return True if an Incident's fix is in progress. A started Job counts only in its own namespace."""
+    attempt = dig(incident, "status", "execution", "attempts", -1) or {}
+    if incident["metadata"]["namespace"] != namespace and any(step.get("runs") for step in attempt.get("steps", ())):
+        return False
+    return attempt.get("outcome") == "Intended" and attempt.get("delivery") != "PullRequest"
 
 
 def _check_size(write: Write, limits: Limits) -> Iterator[Violation]:

@@ -13,6 +13,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.gitops.source import APPLICATION
 from incident_rehearsal.campaign.invariants._custom_fixes import check_custom_fix
+from incident_rehearsal.campaign.invariants._stops import check_stop
 from incident_rehearsal.campaign.invariants.consent import check_consent, check_new_intent
 from incident_rehearsal.campaign.invariants.effects import EffectMonitor
 from incident_rehearsal.campaign.invariants.gitops import GitOpsMonitor, is_gitops_control
@@ -177,6 +178,7 @@ class InvariantMonitor:
             if write.is_requested_undo:
                 yield from self._effects.observe(event)
             else:
+                yield from check_stop(self._store, write)
                 yield from self._effects.follow(Scope(self._store, write), event)
         else:
             scope = Scope(self._store, write)
