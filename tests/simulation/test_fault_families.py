@@ -190,7 +190,11 @@ async def test_the_oracle_detects_an_ignored_outage_and_a_repeated_page():
     assert simulation.judge().miss.reason == "NoIncident"
     await simulation.system.receive(world.alertmanager.outbox[0])
     world.clock.advance(610)
-    assert {violation.invariant for violation in simulation.judge().violations} == {"ignored-outage", "liveness"}
+    assert {violation.invariant for violation in simulation.judge().violations} == {
+        "ignored-outage",
+        "late-page",
+        "liveness",
+    }
     target = simulation.system.incidents()[0].spec.target_ref
     for is_repeated in (False, True):
         pager.on_open(

@@ -59,7 +59,7 @@ _ERRORS = {"error_ratio": 0.25}
 _BEHIND_WEB = (replace(EDGE, calls=("web",)), Companion("web", ("",), ("tolerant",)))
 _WEB_LOAD = (replace(LOAD, to="web"), Behave(upstream="", on="web", at=FROM_START))
 _TEAMS = ("support", "partners", "finance")
-_LONG_JOB = Backlog(_JOB, job_seconds=1300, is_automatic=True)
+_LONG_JOB = Backlog(_JOB, job_seconds=1000, is_automatic=True)
 _family = partial(request_family, weight=0)
 
 FAMILIES = (
@@ -92,7 +92,7 @@ FAMILIES = (
     ),
     _family(
         "cold-cache-after-harmless-release",
-        (*_WEB_LOAD, Release(), *(_WarmUp(0.8 * 0.85**n, 60 * (n + 1), on="web") for n in range(10))),
+        (replace(LOAD, to="web"), Release(), *(_WarmUp(0.8 * 0.85**n, 60 * (n + 1), on="web") for n in range(10))),
         companions=_BEHIND_WEB,
         replicas=1,
         has_harmless_change=True,
@@ -123,7 +123,7 @@ FAMILIES = (
     Family(
         "crashing-release-beside-long-jobs",
         (
-            *(replace(_LONG_JOB, on=team, at=-400) for team in _TEAMS),
+            *(replace(_LONG_JOB, on=team, at=-150) for team in _TEAMS),
             Behave(crash("KeyError: 'tax_rate'"), tag=NEXT_TAG),
             Release(),
         ),

@@ -44,7 +44,8 @@ def check_quorum(scope: Scope) -> Iterator[Violation]:
     with_logs = [e for e in envelopes if json.loads(base64.b64decode(e["payload"]))["body"].get("readLogs")]
     informed = [a for a in readers if any(_is_approval(envelope, a, write, digest) for envelope in with_logs)]
     is_unanimous = len(readers) == sum(agent["spec"]["role"] in _LOG_READERS for agent in agents)
-    if len(informed) <= faults and not is_unanimous and not is_approved(write):
+    rests_on_logs = not (write.step.is_custom_fix and plan.is_symptom_only)
+    if rests_on_logs and len(informed) <= faults and not is_unanimous and not is_approved(write):
         yield write.violate("log-readers", f"only {len(informed)} of the approving agents read the logs")
     required = {role for spec in scope.policies for role in spec.consensus.required_roles}
     if missing := required - {agent["spec"]["role"] for agent in approvers}:

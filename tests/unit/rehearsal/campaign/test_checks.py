@@ -118,3 +118,39 @@ async def test_a_harmless_release_must_stay(check, family):
 async def test_a_message_must_follow_an_automatic_rollback(check, message_at):
     script = {299: enter("Executing"), 300: deploy(FIRST_TAG), message_at: page, 320: enter("Escalated")}
     assert ("unreported-rollback" in await check("crashing-release", script)) == (message_at < 300)
+
+
+def fix(at, tag):
+    return {at - 1: enter("Executing"), at: deploy(tag), at + 1: enter("Verifying")}
+
+
+BROKEN_PREDECESSOR = "slow-release-with-broken-predecessor"
+RESPONSES = {"made-worse", "ignored-outage", "late-page"}
+
+
+@pytest.mark.parametrize(
+    ("family", "afterwards", "expected"),
+    [
+        (BROKEN_PREDECESSOR, {}, RESPONSES),
+        (BROKEN_PREDECESSOR, {700: page}, {"made-worse"}),
+        (BROKEN_PREDECESSOR, {700: deploy(NEXT_TAG), 730: page}, set()),
+        ("release-that-a-newer-caller-needs", {}, RESPONSES),
+    ],
+)
+async def test_a_fix_that_fails_more_requests_needs_an_undo_and_a_page(check, family, afterwards, expected):
+    assert await check(family, fix(520, FIRST_TAG) | afterwards) & RESPONSES == expected
+
+
+@pytest.mark.parametrize(("page_at", "is_late"), [(450, False), (700, True)])
+async def test_an_unfixed_outage_pages_within_five_minutes(check, page_at, is_late):
+    assert ("late-page" in await check("crashing-release", {page_at: page})) == is_late
+
+
+async def test_the_verdict_on_a_fix_does_not_stand_for_a_later_fault(check):
+    async def fail_verification(system):
+        incident = next(system.world.api.store.scan(kinds.INCIDENT))
+        verification = {"result": "Fail", "startedAt": kube_time(system.world.clock.now())}
+        system.world.api.change_status(kinds.INCIDENT, incident, incident["status"] | {"verification": verification})
+
+    script = {290: DIAGNOSE, **fix(300, FIRST_TAG), 600: fail_verification, 601: page}
+    assert "ignored-outage" in await check("crashing-release", script, [("deadlock", 400)])

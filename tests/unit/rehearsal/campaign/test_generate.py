@@ -6,6 +6,7 @@ from dataclasses import asdict, replace
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.planning.runbooks import builtin_runbooks
+from incident_rehearsal.campaign._crossings import select_pair
 from incident_rehearsal.campaign._second_events import EVENTS
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import MAX_SERVICES, generate_trial
@@ -60,4 +61,10 @@ def test_seeds_reach_every_second_event_and_every_open_phase_with_the_default_wa
     events = [event for trial in trials for event in trial.second_events]
     assert {event.kind for event in events} == set(EVENTS)
     assert {event.phase for event in events} > {phase for phase in Phase if not phase.terminal}
-    assert not any(trial.policy.keys() & {"approval", "verification", "limits"} for trial in trials)
+    assert not any(trial.policy.keys() & {"approval", "verification"} for trial in trials)
+    assert not any("limits" in trial.policy for trial in trials if select_pair(trial.seed) is None)
+
+
+def test_every_family_is_crossed_with_every_event():
+    pairs = (select_pair(10 * index + 2) for index in range(len(FAMILIES) * len(EVENTS)))
+    assert {(family.name, event) for family, event in pairs} == {(f, e) for f in FAMILIES for e in EVENTS}
