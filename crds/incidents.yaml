@@ -465,7 +465,8 @@ spec:
                   type: string
                   format: date-time
                 conditions:
-                  description: Diagnosed, Planned, ConsensusReached, Approved, Executed, Verified, Resolved; and Claimed.
+                  description: >-
+                    Diagnosed, Planned, ConsensusReached, Approved, Executed, Verified, Resolved; and Claimed and Recovered.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -3265,6 +3266,410 @@ spec:
                         How a fix that failed verification compares with the state before it. Worse means because of the fix.
                       type: string
                       enum: [Better, Unchanged, Worse]
+                    before:
+                      description: How the workload and its callers served in the minute before the fix.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [target]
+                      properties:
+                        target:
+                          description: The workload.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [name]
+                          properties:
+                            name:
+                              description: The workload, as Kind/name.
+                              type: string
+                              maxLength: 256
+                            pods:
+                              description: Its pods at the end of the period, if they were observed then.
+                              type: object
+                              x-kubernetes-map-type: atomic
+                              required: [desired, serving, updatedServing, workload]
+                              properties:
+                                workload:
+                                  description: The workload.
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [apiVersion, kind, name]
+                                  properties:
+                                    apiVersion:
+                                      description: API version of the object, for example apps/v1.
+                                      type: string
+                                      maxLength: 256
+                                    kind:
+                                      description: Kind of the object, for example Deployment.
+                                      type: string
+                                      maxLength: 256
+                                    namespace:
+                                      description: >-
+                                        Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                      type: string
+                                      maxLength: 256
+                                    name:
+                                      description: Name of the object.
+                                      type: string
+                                      maxLength: 256
+                                    uid:
+                                      description: >-
+                                        UID of the object, which distinguishes it from a recreated object of the same name.
+                                      type: string
+                                      maxLength: 256
+                                    generation:
+                                      description: metadata.generation at the time of writing.
+                                      type: integer
+                                      format: int64
+                                desired:
+                                  description: Number of desired pods.
+                                  type: integer
+                                serving:
+                                  description: Number of pods that are ready, other than briefly between crashes.
+                                  type: integer
+                                updatedServing:
+                                  description: Number of serving pods of the newest revision.
+                                  type: integer
+                                flapping:
+                                  description: Number of pods that are ready only between crashes.
+                                  type: integer
+                                failure:
+                                  description: >-
+                                    Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
+                                  type: string
+                                  maxLength: 256
+                            requests:
+                              description: Its requests, for each source that has data.
+                              type: array
+                              maxItems: 4
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [requests, seconds, source]
+                                properties:
+                                  source:
+                                    description: Name of the source.
+                                    type: string
+                                    maxLength: 256
+                                  isSelfReported:
+                                    description: >-
+                                      True if the serving pods count the requests, so that those which reach no pod are missing.
+                                    type: boolean
+                                  seconds:
+                                    description: Length of the period.
+                                    type: integer
+                                  requests:
+                                    description: Number of requests, without health checks and client errors.
+                                    type: integer
+                                  failures:
+                                    description: Number of failed requests. Absent if the source cannot show failures.
+                                    type: integer
+                                  latencyMilliseconds:
+                                    description: Mean duration of a request. Absent if it was not measured.
+                                    type: integer
+                        callers:
+                          description: >-
+                            The workloads in its namespace that call it, or that depend on another object of the change.
+                          type: array
+                          maxItems: 12
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [name]
+                            properties:
+                              name:
+                                description: The workload, as Kind/name.
+                                type: string
+                                maxLength: 256
+                              pods:
+                                description: Its pods at the end of the period, if they were observed then.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [desired, serving, updatedServing, workload]
+                                properties:
+                                  workload:
+                                    description: The workload.
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                    required: [apiVersion, kind, name]
+                                    properties:
+                                      apiVersion:
+                                        description: API version of the object, for example apps/v1.
+                                        type: string
+                                        maxLength: 256
+                                      kind:
+                                        description: Kind of the object, for example Deployment.
+                                        type: string
+                                        maxLength: 256
+                                      namespace:
+                                        description: >-
+                                          Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                        type: string
+                                        maxLength: 256
+                                      name:
+                                        description: Name of the object.
+                                        type: string
+                                        maxLength: 256
+                                      uid:
+                                        description: >-
+                                          UID of the object, which distinguishes it from a recreated object of the same name.
+                                        type: string
+                                        maxLength: 256
+                                      generation:
+                                        description: metadata.generation at the time of writing.
+                                        type: integer
+                                        format: int64
+                                  desired:
+                                    description: Number of desired pods.
+                                    type: integer
+                                  serving:
+                                    description: Number of pods that are ready, other than briefly between crashes.
+                                    type: integer
+                                  updatedServing:
+                                    description: Number of serving pods of the newest revision.
+                                    type: integer
+                                  flapping:
+                                    description: Number of pods that are ready only between crashes.
+                                    type: integer
+                                  failure:
+                                    description: >-
+                                      Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
+                                    type: string
+                                    maxLength: 256
+                              requests:
+                                description: Its requests, for each source that has data.
+                                type: array
+                                maxItems: 4
+                                x-kubernetes-list-type: atomic
+                                items:
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [requests, seconds, source]
+                                  properties:
+                                    source:
+                                      description: Name of the source.
+                                      type: string
+                                      maxLength: 256
+                                    isSelfReported:
+                                      description: >-
+                                        True if the serving pods count the requests, so that those which reach no pod are
+                                        missing.
+                                      type: boolean
+                                    seconds:
+                                      description: Length of the period.
+                                      type: integer
+                                    requests:
+                                      description: Number of requests, without health checks and client errors.
+                                      type: integer
+                                    failures:
+                                      description: Number of failed requests. Absent if the source cannot show failures.
+                                      type: integer
+                                    latencyMilliseconds:
+                                      description: Mean duration of a request. Absent if it was not measured.
+                                      type: integer
+                    after:
+                      description: How they served in the minute before the result.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [target]
+                      properties:
+                        target:
+                          description: The workload.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [name]
+                          properties:
+                            name:
+                              description: The workload, as Kind/name.
+                              type: string
+                              maxLength: 256
+                            pods:
+                              description: Its pods at the end of the period, if they were observed then.
+                              type: object
+                              x-kubernetes-map-type: atomic
+                              required: [desired, serving, updatedServing, workload]
+                              properties:
+                                workload:
+                                  description: The workload.
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [apiVersion, kind, name]
+                                  properties:
+                                    apiVersion:
+                                      description: API version of the object, for example apps/v1.
+                                      type: string
+                                      maxLength: 256
+                                    kind:
+                                      description: Kind of the object, for example Deployment.
+                                      type: string
+                                      maxLength: 256
+                                    namespace:
+                                      description: >-
+                                        Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                      type: string
+                                      maxLength: 256
+                                    name:
+                                      description: Name of the object.
+                                      type: string
+                                      maxLength: 256
+                                    uid:
+                                      description: >-
+                                        UID of the object, which distinguishes it from a recreated object of the same name.
+                                      type: string
+                                      maxLength: 256
+                                    generation:
+                                      description: metadata.generation at the time of writing.
+                                      type: integer
+                                      format: int64
+                                desired:
+                                  description: Number of desired pods.
+                                  type: integer
+                                serving:
+                                  description: Number of pods that are ready, other than briefly between crashes.
+                                  type: integer
+                                updatedServing:
+                                  description: Number of serving pods of the newest revision.
+                                  type: integer
+                                flapping:
+                                  description: Number of pods that are ready only between crashes.
+                                  type: integer
+                                failure:
+                                  description: >-
+                                    Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
+                                  type: string
+                                  maxLength: 256
+                            requests:
+                              description: Its requests, for each source that has data.
+                              type: array
+                              maxItems: 4
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [requests, seconds, source]
+                                properties:
+                                  source:
+                                    description: Name of the source.
+                                    type: string
+                                    maxLength: 256
+                                  isSelfReported:
+                                    description: >-
+                                      True if the serving pods count the requests, so that those which reach no pod are missing.
+                                    type: boolean
+                                  seconds:
+                                    description: Length of the period.
+                                    type: integer
+                                  requests:
+                                    description: Number of requests, without health checks and client errors.
+                                    type: integer
+                                  failures:
+                                    description: Number of failed requests. Absent if the source cannot show failures.
+                                    type: integer
+                                  latencyMilliseconds:
+                                    description: Mean duration of a request. Absent if it was not measured.
+                                    type: integer
+                        callers:
+                          description: >-
+                            The workloads in its namespace that call it, or that depend on another object of the change.
+                          type: array
+                          maxItems: 12
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [name]
+                            properties:
+                              name:
+                                description: The workload, as Kind/name.
+                                type: string
+                                maxLength: 256
+                              pods:
+                                description: Its pods at the end of the period, if they were observed then.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [desired, serving, updatedServing, workload]
+                                properties:
+                                  workload:
+                                    description: The workload.
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                    required: [apiVersion, kind, name]
+                                    properties:
+                                      apiVersion:
+                                        description: API version of the object, for example apps/v1.
+                                        type: string
+                                        maxLength: 256
+                                      kind:
+                                        description: Kind of the object, for example Deployment.
+                                        type: string
+                                        maxLength: 256
+                                      namespace:
+                                        description: >-
+                                          Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                        type: string
+                                        maxLength: 256
+                                      name:
+                                        description: Name of the object.
+                                        type: string
+                                        maxLength: 256
+                                      uid:
+                                        description: >-
+                                          UID of the object, which distinguishes it from a recreated object of the same name.
+                                        type: string
+                                        maxLength: 256
+                                      generation:
+                                        description: metadata.generation at the time of writing.
+                                        type: integer
+                                        format: int64
+                                  desired:
+                                    description: Number of desired pods.
+                                    type: integer
+                                  serving:
+                                    description: Number of pods that are ready, other than briefly between crashes.
+                                    type: integer
+                                  updatedServing:
+                                    description: Number of serving pods of the newest revision.
+                                    type: integer
+                                  flapping:
+                                    description: Number of pods that are ready only between crashes.
+                                    type: integer
+                                  failure:
+                                    description: >-
+                                      Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
+                                    type: string
+                                    maxLength: 256
+                              requests:
+                                description: Its requests, for each source that has data.
+                                type: array
+                                maxItems: 4
+                                x-kubernetes-list-type: atomic
+                                items:
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [requests, seconds, source]
+                                  properties:
+                                    source:
+                                      description: Name of the source.
+                                      type: string
+                                      maxLength: 256
+                                    isSelfReported:
+                                      description: >-
+                                        True if the serving pods count the requests, so that those which reach no pod are
+                                        missing.
+                                      type: boolean
+                                    seconds:
+                                      description: Length of the period.
+                                      type: integer
+                                    requests:
+                                      description: Number of requests, without health checks and client errors.
+                                      type: integer
+                                    failures:
+                                      description: Number of failed requests. Absent if the source cannot show failures.
+                                      type: integer
+                                    latencyMilliseconds:
+                                      description: Mean duration of a request. Absent if it was not measured.
+                                      type: integer
                     isAfterMerge:
                       description: >-
                         True if the merged pull request is verified because the attempt's patch was not enough.
@@ -4405,6 +4810,11 @@ spec:
                       insightsAt:
                         description: >-
                           Time of the newest model output or memory search that the destination accepted or rejected.
+                        type: string
+                        format: date-time
+                      recoveryAt:
+                        description: >-
+                          Time of the newest change of the condition Recovered that the destination accepted or rejected.
                         type: string
                         format: date-time
                       page:

@@ -111,8 +111,8 @@ async def test_recovered_symptom_passes_while_a_long_range_alert_still_fires():
     ], [i.status.message for i in system.incidents()]
 
 
-async def test_unchanged_symptom_is_undone_and_escalated_within_the_window():
+async def test_unchanged_symptom_is_escalated_within_the_window():
     status = (await roll_back_errors(helps=False, window="1m")).incidents()[0].status
-    assert (status.phase, status.outcome) == (Phase.ESCALATED, Outcome.ROLLED_BACK), status.message
+    assert (status.phase, status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED), status.message
     assert status.finished_at < status.verification.deadline
     assert "the error ratio is 80%" in status.message

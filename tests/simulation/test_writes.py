@@ -16,14 +16,15 @@ from incident_commander.api.policy import Mode
 from incident_rehearsal.system import RehearsedSystem
 from tests.simulation.run import COMPONENTS, Run, hold, rehearse
 
-BOUND = 26
+BOUND = 27
 """With the notifications of two alerts and a forecast that is worth telling."""
-ACTED, ASKED = 21, 22
+ACTED, ASKED = 22, 23
 """Of everybody but the gateway: where the policy lets us act, and where a person is asked first.
 
-Three are the measurement's: that the workload is healthy, the question whether the cause is gone, and the answer.
+Four are the measurement's: that the workload is healthy, that it has recovered, the question
+whether the cause is gone, and the answer.
 """
-UNDONE = ACTED - 2 + 3
+UNDONE = ACTED - 3 + 3
 """Nobody asks for the cause of what does not help. Taking a fix back: the phase, which is the executor's order to undo;
 the undo; its outcome. The end, which people are handed over to, is written in any case."""
 

@@ -67,6 +67,7 @@ export default function IncidentPage() {
                 {incident.verification && (
                   <VerificationCard
                     verification={incident.verification}
+                    recovered={incident.recovered}
                     isRunning={incident.summary.phase === "Verifying"}
                   />
                 )}

@@ -16,9 +16,11 @@ function WindowMeter({ startedAt, deadline }: { startedAt: string; deadline: str
 
 export function VerificationCard({
   verification,
+  recovered,
   isRunning,
 }: {
   verification: Schemas["Verification"];
+  recovered?: Schemas["Condition"] | null | undefined;
   isRunning: boolean;
 }) {
   const { result, startedAt, deadline, wellSince, checks, message, undoChecked } = verification;
@@ -34,6 +36,15 @@ export function VerificationCard({
       {message && !checks.some(({ name }) => message.includes(`${name}: `)) && <p>{message}</p>}
       {isRunning && wellSince && <p>Healthy since {formatTime(wellSince)}.</p>}
       <ul className="divided">
+        {isRunning && recovered && (
+          <StatusItem
+            name="Service"
+            status={recovered.status === "True" ? "Recovered" : "Recovery withdrawn"}
+            tone={recovered.status === "True" ? "good" : "bad"}
+          >
+            {formatTime(recovered.lastTransitionTime)}: {recovered.message}
+          </StatusItem>
+        )}
         {checks.map((check, index) => (
           <StatusItem key={index} name={humanize(check.name)} status={check.result} tone={TONES[check.result]}>
             {check.message}

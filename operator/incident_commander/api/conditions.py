@@ -21,6 +21,8 @@ class ConditionType(enum.StrEnum):
     RESOLVED = "Resolved"
     CLAIMED = "Claimed"
     """Whether a user has claimed the Incident. Not a stage."""
+    RECOVERED = "Recovered"
+    """Whether users are served again after a fix. It precedes Verified, and is withdrawn on a relapse."""
 
 
 class PolicyConditionType(enum.StrEnum):

@@ -12,7 +12,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
-from incident_commander.api._effect import FixEffect, WorkloadState
+from incident_commander.api._effect import FixEffect, ServiceMeasure, WorkloadState
 from incident_commander.api._failure import CurrentFailure
 from incident_commander.api._jobs import JobRun, PlannedJob
 from incident_commander.api.conditions import ConditionType, find_condition
@@ -569,6 +569,12 @@ class Attempt(Model):
         return self.pause if self.pause is not None and self.pause.ended_at is None else None
 
     @property
+    def is_left_applied(self) -> bool:
+        """Whether the attempt is applied, or was left partly applied, so that a user can request its undo."""
+        is_kept = self.outcome is StepOutcome.FAILED and self.reason == Reason.NOT_TAKEN_BACK
+        return is_kept or self.outcome is StepOutcome.APPLIED
+
+    @property
     def is_lifted(self) -> bool:
         """Whether the attempt was a temporary fix that worked and was then ended at a user's request."""
         return self.outcome is StepOutcome.UNDONE and self.reason == Reason.LIFTED
@@ -667,6 +673,10 @@ class Verification(Model):
     undo_checked: CheckResult | None = None
     """Whether the undo was seen to have restored the pre-image."""
     effect: FixEffect | None = None
+    before: ServiceMeasure | None = None
+    """How the workload and its callers served in the minute before the fix."""
+    after: ServiceMeasure | None = None
+    """How they served in the minute before the result."""
     is_after_merge: bool | None = None
     """True if the merged pull request is verified because the attempt's patch was not enough."""
 
@@ -721,6 +731,8 @@ class DestinationStatus(Model):
     """Time the destination accepted or rejected the report."""
     insights_at: Timestamp | None = None
     """Time of the newest model output or memory search that the destination accepted or rejected."""
+    recovery_at: Timestamp | None = None
+    """Time of the newest change of the condition Recovered that the destination accepted or rejected."""
     page: PageState | None = None
     severity: Severity | None = None
     """Severity of its last page."""
@@ -760,7 +772,7 @@ class IncidentStatus(Model):
     deadline: Timestamp | None = None
     """Time at which the current phase times out."""
     conditions: Annotated[list[Condition], Field(max_length=16), Key("type")] = []
-    """Diagnosed, Planned, ConsensusReached, Approved, Executed, Verified, Resolved; and Claimed."""
+    """Diagnosed, Planned, ConsensusReached, Approved, Executed, Verified, Resolved; and Claimed and Recovered."""
     target: ShortText = ""
     """``Kind/name``, for the Target column."""
     action: ShortText = ""
@@ -836,6 +848,12 @@ class IncidentStatus(Model):
     """Delivery progress per audit sink."""
 
     @property
+    def recovery(self) -> Condition | None:
+        """The condition Recovered, if it is true."""
+        condition = find_condition(self.conditions, ConditionType.RECOVERED)
+        return condition if condition is not None and condition.status == "True" else None
+
+    @property
     def proposing_role(self) -> Role:
         """The role from which plans are requested."""
         return self.proposer or Role.RESOLUTION
@@ -869,6 +887,11 @@ class Incident(Model):
     def key(self) -> str:
         """The Incident's ``namespace/name``."""
         return f"{self.metadata.namespace}/{self.metadata.name}"
+
+    @property
+    def undo_command(self) -> str:
+        """The command with which a user undoes the last fix."""
+        return f"kubectl incident undo {self.metadata.name} -n {self.metadata.namespace}"
 
     @property
     def signed_uid(self) -> str:

@@ -58,6 +58,8 @@ class Reason(enum.StrEnum):
     GUARD_REFUSED = "GuardRefused"
     EXECUTION_FAILED = "ExecutionFailed"
     EXECUTION_TIMED_OUT = "ExecutionTimedOut"
+    RECOVERED = "ServiceRecovered"
+    RELAPSED = "RecoveryWithdrawn"
     VERIFIED = "VerificationPassed"
     VERIFICATION_FAILED = "VerificationFailed"
     VERIFICATION_INCONCLUSIVE = "VerificationInconclusive"

@@ -1,16 +1,20 @@
-"""Measure the series behind an Incident's alerts during verification."""
+"""Measure the series behind an Incident's alerts, and the service of its workload, during verification."""
 
 from __future__ import annotations
 
 from contextlib import suppress
+from dataclasses import replace
 from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
-from incident_commander.api._forwarding import get_origin_namespace
 from incident_commander.api.detection import are_all_detected, is_regression
+from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Attempt, Incident
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
 from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound
+from incident_commander.evidence._service.gather import read_service
+from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._symptoms.gather import measure_symptoms
 from incident_commander.evidence._symptoms.recovery import Course
 from incident_commander.evidence._symptoms.regressions import measure_regressions
@@ -18,8 +22,66 @@ from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenan
 from incident_commander.evidence.situation import read_situation
 from incident_commander.planning._change_steps import MEASURED_HARM
 from incident_commander.ports import Cluster, Metrics, Object
+from incident_commander.verification._effect import adds_capacity
+from incident_commander.verification._service.harm import (
+    LOOKBACK,
+    Change,
+    ServiceReason,
+    build_service_check,
+    check_service,
+    measure_before,
+    measure_latest,
+)
 from incident_commander.verification._symptom import FixTimes, SymptomVerdict, build_check, judge_symptoms
 from incident_commander.verification.delivery import estimate_delivery
+from incident_commander.verification.observation import Observation
+
+_SYNC_NOTICE_DELAY = timedelta(minutes=1)
+"""How long a merged fix may have been deployed before the executor notices."""
+
+
+async def observe_service(
+    cluster: Cluster, metrics: Metrics | None, incident: Incident, attempt: Attempt, now: datetime
+) -> Observation:
+    """Compare the requests of the fix's workload and its callers with those before the fix. Raises ``ClusterError``."""
+    plan, verification = incident.status.plan, incident.status.verification
+    if plan is None or verification is None or not (workloads := _list_workloads(incident, plan, attempt)):
+        return Observation(())
+    is_merged = attempt.delivery is Delivery.PULL_REQUEST or verification.is_after_merge
+    began_at = (verification.started_at or now) - _SYNC_NOTICE_DELAY if is_merged else attempt.started_at
+    observation, problem = Observation(()), "Prometheus no longer has their series"
+    try:
+        history = await read_service(
+            cluster, metrics, workloads[0], began_at - LOOKBACK, now, dependants=workloads[1:], changed_at=began_at
+        )
+    except MetricsUnavailable as error:
+        history, problem = None, str(error)
+    if history is not None:
+        written = {step.target.short_ref for step in plan.steps}  # The fix's own rollouts are no later releases.
+        callers = [replace(c, released_at=None) if c.pods.workload.short_ref in written else c for c in history.callers]
+        times = await _read_times(cluster, plan, attempt, is_overtaken=False)
+        delivered_at = times.delivered_at and max(times.delivered_at, began_at)
+        change = Change(began_at, delivered_at, attempt.before, adds_capacity(attempt, history.target.pods))
+        observation = Observation((), service_before=measure_before(history, change), service=measure_latest(history))
+        if check := check_service(replace(history, callers=callers), change):
+            return replace(observation, checks=(check,))
+    if verification.before and any(counts.requests for counts in verification.before.target.requests):
+        return Observation((build_service_check(ServiceReason.UNKNOWN, f"requests cannot be counted: {problem}"),))
+    return observation
+
+
+def _list_workloads(incident: Incident, plan: Plan, attempt: Attempt) -> list[TargetRef]:
+    """Return the fix's workload, followed by the others that it affects in the Incident's namespace."""
+    affected = (
+        TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=entry.namespace, name=entry.name)
+        for entry in (plan.blast_radius.dependants if plan.blast_radius else None) or ()
+        if (kind := kinds.find_kind_by_name(entry.kind))
+    )
+    others = (incident.spec.target_ref, *(step.target for step in plan.steps), *affected)
+    local = [
+        ref for ref in others if ref and ref.kind in MEASURED_KINDS and ref.namespace == incident.metadata.namespace
+    ]
+    return [attempt.before.workload, *local] if attempt.before else local
 
 
 async def observe_symptoms(
@@ -64,8 +126,10 @@ async def _read_tenant(cluster: Cluster, incident: Incident) -> Tenant:
     for kind in ADDRESSED_KINDS:
         with suppress(NotFound, Forbidden):  # The Gateway API is optional.
             addressed += await cluster.list(kind, namespace)
-    is_forwarded = any(map(get_origin_namespace, incident.spec.alerts))
-    return Tenant.of(namespace, addressed, await cluster.list(kinds.NAMESPACE) if is_forwarded else [])
+    namespaces: list[Object] = []
+    with suppress(Forbidden):
+        namespaces = await cluster.list(kinds.NAMESPACE)
+    return Tenant.of(namespace, addressed, namespaces)
 
 
 async def _read_times(cluster: Cluster, plan: Plan, attempt: Attempt, is_overtaken: bool) -> FixTimes:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -13,13 +14,14 @@ from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery, PullRequestState
 from incident_commander.api.incident import Alert, Attempt, Check, CheckResult, Incident, StepOutcome
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import Verb, VerificationPlan
-from incident_commander.coordinator._symptom_check import observe_symptoms
+from incident_commander.api.plan import PromQLCheck, Verb, VerificationPlan
+from incident_commander.coordinator._symptom_check import observe_service, observe_symptoms
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
 from incident_commander.evidence import queries
 from incident_commander.evidence._service.gather import read_state
 from incident_commander.evidence._service.pods import MEASURED_KINDS
+from incident_commander.evidence._symptoms.recovery import Course, is_improving
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import build_polling_scope
 from incident_commander.evidence.config_state import has_started_since
@@ -52,6 +54,7 @@ from incident_commander.verification.observation import (
 )
 from incident_commander.verification.runway import check_runway
 
+_TREND_LOOKBACK, _TREND_STEP_SECONDS = timedelta(minutes=2), 15
 _PERSISTENT_VERBS = frozenset({Verb.PATCH, Verb.CREATE, Verb.DELETE})
 """Verbs whose effect can be checked later."""
 
@@ -68,7 +71,8 @@ async def observe(
 ) -> Observation:
     """Run the plan's checks and confirm that ``attempt`` is still applied. A failed read is Inconclusive.
 
-    Alert and PromQL checks are skipped until the window that began at ``since`` ends; they cannot decide it earlier.
+    Alert and PromQL checks cannot decide the window that began at ``since`` before it ends. Until then, they run only
+    as evidence of recovery.
     """
     observation = await _check_change_in_place(cluster, attempt) if attempt is not None else Observation(())
     window = timedelta(seconds=plan.window_seconds)
@@ -101,15 +105,8 @@ async def observe(
         observation = replace(observation, checks=(*observation.checks, bystanders), failed_permanently=failed)
     alerts = incident.spec.alerts
     is_due = since is not None and (observation.failed_permanently or is_measurement_due(plan, clock.now() - since))
-    if attempt is not None and plan.alert_resolved and is_due:
-        is_overtaken = bool(observation.changed_since or observation.released_by)
-        if symptom := await observe_symptoms(
-            cluster, metrics, incident, attempt, clock.now(), is_overtaken=is_overtaken
-        ):
-            failed = observation.failed_permanently or symptom.is_decisive
-            observation = replace(observation, checks=(symptom.check, *observation.checks), failed_permanently=failed)
-            outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
-            alerts = [alert for alert in alerts if alert.name not in outdated]
+    if attempt is not None and is_due:
+        observation, alerts = await _add_measurements(cluster, metrics, incident, attempt, observation, clock.now())
     if since is None or clock.now() >= since + window:
         checks = [*observation.checks, *await _run_metric_checks(metrics, clock, plan, target, since, alerts)]
         if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
@@ -117,11 +114,39 @@ async def observe(
             checks.insert(0, check_runway(incident.status.forecast, runway, attempt.started_at))
         observation = replace(observation, checks=tuple(checks), alert_lookback=measure_alert_lookback(alerts))
     elif not observation.failed_permanently:
-        return observation
+        if not observation.is_complete:
+            return observation
+        return replace(
+            observation, previews=tuple(await _run_metric_checks(metrics, clock, plan, target, since, alerts))
+        )
     if attempt is not None and attempt.before is not None and observation.failing:
         state = await read_state(cluster, attempt.before.workload, clock.now(), attempt.started_at)
         observation = replace(observation, state=state)
     return observation
+
+
+async def _add_measurements(
+    cluster: Cluster,
+    metrics: Metrics | None,
+    incident: Incident,
+    attempt: Attempt,
+    observation: Observation,
+    now: datetime,
+) -> tuple[Observation, list[Alert]]:
+    """Add the checks of the service and the symptom. Also return the alerts that their series do not outdate."""
+    alerts, plan = incident.spec.alerts, incident.status.plan
+    is_overtaken, service = bool(observation.changed_since or observation.released_by), Observation(())
+    if not (is_overtaken or observation.scaled_to_zero or CHANGE_IN_PLACE in observation.failing):
+        service = await observe_service(cluster, metrics, incident, attempt, now)
+    checks, has_failed = service.checks, observation.failed_permanently or bool(service.failing)
+    if (plan is not None and plan.verification.alert_resolved) and (
+        symptom := await observe_symptoms(cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken)
+    ):
+        checks, has_failed = (symptom.check, *checks), has_failed or symptom.is_decisive
+        outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
+        alerts = [alert for alert in alerts if alert.name not in outdated]
+    measured = replace(observation, service_before=service.service_before, service=service.service, is_complete=True)
+    return replace(measured, checks=(*checks, *observation.checks), failed_permanently=has_failed), alerts
 
 
 async def observe_undo(cluster: Cluster, incident: Incident, now: datetime) -> Observation | None:
@@ -152,10 +177,34 @@ async def _run_metric_checks(
             result = check_promql(check, [s.points[-1][1] for s in series if s.points])
             if result.result is CheckResult.FAIL and since and clock.now() - since < measure_lookback(check.query):
                 result = check_promql(check, None, f"{result.message}, but the query's range begins before the fix")
+            is_final = since and clock.now() >= since + timedelta(seconds=plan.window_seconds)
+            if (
+                result.result is CheckResult.FAIL
+                and since
+                and is_final
+                and await _is_improving(metrics, check, since, clock.now())
+            ):
+                result = result.model_copy(
+                    update={"reason": Course.BETTER.value, "message": f"{result.message}, but improving"}
+                )
             checks.append(result)
         except MetricsUnavailable as error:
             checks.append(check_promql(check, None, str(error)))
     return checks
+
+
+async def _is_improving(metrics: Metrics, check: PromQLCheck, since: datetime, now: datetime) -> bool:
+    """Return True if a series of a failed check is closer to passing than it would be without the fix."""
+    query, fixed_at = queries.expression(check.name, check.query), since.timestamp()
+    for series in await metrics.query_range(query, since - _TREND_LOOKBACK, now, _TREND_STEP_SECONDS):
+        points = [(at, value) for at, value in series.points if math.isfinite(value)]
+        before = [point for point in points if point[0] <= fixed_at]
+        if before and check_promql(check, [before[-1][1]]).result is CheckResult.FAIL:
+            after, sign = points[len(before) :], 1 if before[-1][1] >= float(check.threshold) else -1
+            # The fix may take a while to show, so only the second half of the window counts.
+            if is_improving(before, after[len(after) // 2 :], sign, is_backlog=not measure_lookback(check.query)):
+                return True
+    return False
 
 
 async def _observe_bystanders(
@@ -178,7 +227,13 @@ async def _observe_bystanders(
         message = f"dependants could not be read: {error}"
         return Check(name=BYSTANDERS_HEALTHY, result=CheckResult.INCONCLUSIVE, message=message[:1024])
     return check_bystanders(
-        bystanders, objects, since, now, omitted=radius.omitted_dependants or 0, intended_at=attempt.started_at
+        bystanders,
+        objects,
+        since,
+        now,
+        omitted=radius.omitted_dependants or 0,
+        intended_at=attempt.started_at,
+        was_serving=attempt.before is not None and attempt.before.is_healthy,
     )
 
 

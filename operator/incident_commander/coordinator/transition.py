@@ -107,6 +107,7 @@ class Draft:
     def build(self, requeue_seconds: float | None = None) -> Transition:
         """Return the Transition with the status changes and Events collected in this draft."""
         status = self.incident.status
+        self._withdraw_recovery()
         if "phase" in self.fields and "timeline" in self.fields:
             *earlier, last = self.fields["timeline"]
             led_to = {"phase": self.fields["phase"], "outcome": self.fields.get("outcome")}
@@ -123,6 +124,15 @@ class Draft:
             tuple(self.suspicions),
             tuple(self.silent),
         )
+
+    def _withdraw_recovery(self) -> None:
+        """Withdraw the condition Recovered if the Incident is diagnosed again, undone or left unresolved."""
+        phase, incident = self.fields.get("phase"), self.incident
+        if not incident.status.recovery or phase in (None, Phase.VERIFYING, Phase.RESOLVED, Phase.AWAITING_MERGE):
+            return
+        if not any(map(incident.is_lift_requested, incident.status.execution.attempts[-1:])):
+            state = None if self.fields.get("outcome") is Outcome.INCONCLUSIVE else False
+            self.condition(ConditionType.RECOVERED, state, Reason.RELAPSED, self.fields.get("message", ""))
 
 
 def _keep_certified_plan(status: IncidentStatus, previous: Plan | None) -> IncidentStatus:

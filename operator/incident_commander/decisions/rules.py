@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 
 from pydantic import ValidationError
 
-from incident_commander.api.incident import Approval, Attempt, Claim, Incident, Phase, Snooze, StepOutcome, UndoRequest
+from incident_commander.api.incident import Approval, Attempt, Claim, Incident, Phase, Snooze, UndoRequest
 from incident_commander.api.meta import Model
 from incident_commander.api.names import LABEL_RESTORED
 from incident_commander.api.notes import MAX_NOTES, Closure, Note
@@ -138,7 +138,7 @@ def get_undoable_attempt(incident: Incident, digest: str | None) -> Attempt:
         raise NotApplicable("no fix was applied")
     attempt, plan = status.execution.attempts[-1], status.plan
     require_digest(attempt.plan_digest, digest)
-    if attempt.outcome is not StepOutcome.APPLIED:
+    if not attempt.is_left_applied:
         raise NotApplicable(f"the last attempt ({attempt.id}) ended as {attempt.outcome}, so there is nothing to undo")
     if undo is not None and undo.plan_digest == attempt.plan_digest:
         raise AlreadyDecided(f"{undo.requester} already requested the undo")

@@ -24,7 +24,7 @@ from incident_commander.executor import journal, record
 from incident_commander.executor._job_results import follow_run
 from incident_commander.executor.check import GuardDeferred, verify_plan
 from incident_commander.executor.clearance import Clearance
-from incident_commander.executor.undo import explain_claim_block, explain_late_undo
+from incident_commander.executor.undo import explain_kept_fix, explain_late_undo
 from incident_commander.guards.permission import format_allow_command
 from incident_commander.ports import Clock, Cluster, Telemetry
 
@@ -74,7 +74,9 @@ class JobRunner:
             return None
 
     async def _start_undo(self, incident: Incident, attempt: Attempt, job: PlannedJob) -> float | None:
-        if obstacle := explain_late_undo(incident, attempt, self.clock.now()) or explain_claim_block(incident, attempt):
+        now = self.clock.now()
+        obstacle = explain_late_undo(incident, attempt, now)
+        if obstacle := obstacle or await explain_kept_fix(self.cluster, incident, attempt, now, self.clearance):
             if attempt.reason != Reason.NOT_TAKEN_BACK:
                 update = {"reason": Reason.NOT_TAKEN_BACK.value, "message": obstacle}
                 await self._store(incident, attempt.model_copy(update=update))

@@ -6,22 +6,24 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
 
-from incident_commander.actions.json_patch import already_applied, is_untouched
+from incident_commander.actions.json_patch import is_untouched
 from incident_commander.actions.send import fetch_object
-from incident_commander.actions.write import written_address
+from incident_commander.actions.write import is_done, written_address
 from incident_commander.api._effect import FixEffect
-from incident_commander.api.incident import Attempt, Incident, StepOutcome
+from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import NotFound
 from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
+from incident_commander.evidence.migrators import is_migration_job
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
 from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
-from incident_commander.planning.replacement._undo import describe_failed_state, predict_undo
+from incident_commander.planning.replacement._undo import describe_failed_state, find_migration, predict_undo
 from incident_commander.ports import ChangeHistory, Cluster
-from incident_commander.verification._effect import assess_effect
+from incident_commander.verification._effect import assess_effect, describe_missing_data
+from incident_commander.verification.observation import was_reverted
 
 
 def find_workload(incident: Incident, plan: Plan) -> TargetRef | None:
@@ -36,26 +38,42 @@ async def explain_unsafe_undo(
     """Return why the gate refuses to undo the attempt now, or an empty string. Raises ``ClusterError``."""
     plan, verification = incident.status.plan, incident.status.verification
     # The undo itself reports the steps that another client has reverted or overwritten.
-    applied = {
-        step.name
-        for step in attempt.steps
-        if step.verb is Verb.PATCH
-        and step.outcome in (StepOutcome.APPLIED, StepOutcome.FAILED)
-        and (current := await fetch_object(cluster, written_address(step))) is not None
-        and (already_applied(step, current) or is_untouched(step, current))
-    }
+    applied = {step.name for step in attempt.steps if await _is_in_effect(cluster, step)}
     if not applied:
         return ""
     if plan is None or plan_digest(plan) != attempt.plan_digest:
         return "the Incident's status no longer has the certified plan"
-    workload, change, state = find_workload(incident, plan), StateChange(), None
+    workload, change, state, migration = find_workload(incident, plan), StateChange(), None, ""
     plan = plan.model_copy(update={"steps": [step for step in plan.steps if step.name in applied]})
     if workload is not None:
         with suppress(NotFound):
             situation = await read_situation(cluster, workload, history, with_config=True, with_callers=False)
             state = measure_state(situation.target, situation.related, now, attempt.started_at)
             change = predict_undo(plan, situation, state, await read_policy(cluster, incident, situation.target), now)
+            migration = find_migration(plan, situation, attempt.started_at)
     checks = verification.checks if verification is not None and verification.attempt_id == attempt.id else ()
-    is_worse = assess_effect(attempt, state, checks) is FixEffect.WORSE
-    failed = describe_failed_state(plan, attempt.before) or change.failed_state
-    return explain_unsafe_change(replace(change, failed_state=failed, repairs_harm=is_worse))
+    effect = assess_effect(attempt, state, checks)
+    if effect is FixEffect.WORSE and any(step.restores_revision for step in plan.steps):
+        migration = ""  # The undo returns to the newer release, whose migrations the data has already had.
+    if attempt.job and is_migration_job(await fetch_object(cluster, written_address(attempt.steps[0])) or {}):
+        migration = f"Job template {attempt.job.template}"
+    return explain_unsafe_change(
+        replace(
+            change,
+            failed_state=describe_failed_state(plan, attempt.before, incident.status.hypotheses) or change.failed_state,
+            repairs_harm=effect is FixEffect.WORSE,
+            removes_benefit=effect is FixEffect.BETTER and bool(checks) and not was_reverted(verification, attempt),
+            migration=migration,
+            missing_data=describe_missing_data(checks),
+        )
+    )
+
+
+async def _is_in_effect(cluster: Cluster, step: StepRecord) -> bool:
+    """Return True if undoing the step would change something."""
+    if step.outcome not in (StepOutcome.APPLIED, StepOutcome.FAILED) or not step.undo_possible:
+        return False
+    if step.job:
+        return True
+    current = await fetch_object(cluster, written_address(step))
+    return is_done(step, current) or (step.verb is Verb.PATCH and current is not None and is_untouched(step, current))

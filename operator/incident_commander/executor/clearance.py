@@ -73,6 +73,11 @@ class Clearance:
         self._custom_fields = custom_fields
         self.history = history
 
+    @property
+    def operator_namespace(self) -> str:
+        """The namespace of the circuit breaker."""
+        return self._operator_namespace
+
     async def clear_plan(self, incident: Incident) -> tuple[Plan, Attempt, list[Cleared]]:
         """Run all pre-write checks on the Incident's plan and reserve its targets.
 

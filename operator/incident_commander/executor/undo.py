@@ -22,7 +22,9 @@ from incident_commander.executor.clearance import Clearance
 from incident_commander.executor.handover import release_fields
 from incident_commander.executor.leftovers import LeftoverRemoval
 from incident_commander.executor.write import already_written
+from incident_commander.guards.breaker import get_scope_breaker
 from incident_commander.guards.claim import describe_claim
+from incident_commander.guards.gather import read_breaker
 from incident_commander.guards.past_attempts import WRITE_NOT_FOUND
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.freshness import require_fresh_reads
@@ -59,8 +61,7 @@ async def undo_last_attempt(
     refusal = explain_late_undo(incident, attempt, now)
     if attempt.outcome is StepOutcome.INTENDED:
         attempt = await _recover_outcomes(cluster, attempt, now)
-    refusal = refusal or explain_claim_block(incident, attempt)
-    refusal = refusal or await _explain_kept_fix(cluster, incident, attempt, now, clearance)
+    refusal = refusal or await explain_kept_fix(cluster, incident, attempt, now, clearance)
     if refusal and is_still_applied(attempt):
         attempt = attempt.model_copy(update={"reason": Reason.NOT_TAKEN_BACK.value, "message": refusal})
     if refusal or not is_still_applied(attempt):
@@ -130,7 +131,7 @@ def explain_late_undo(incident: Incident, attempt: Attempt, now: datetime) -> st
         return ""
     return (
         f"the change made at {attempt.started_at:%Y-%m-%d %H:%M} UTC remains applied: the window for an automatic "
-        f"undo closed at {deadline:%H:%M}; to revert it, run kubectl incident undo {incident.metadata.name}"
+        f"undo closed at {deadline:%H:%M}; to revert it, run {incident.undo_command}"
     )
 
 
@@ -139,19 +140,32 @@ def explain_claim_block(incident: Incident, attempt: Attempt) -> str:
     claim = incident.spec.claim
     if claim is None or attempt.outcome is not StepOutcome.APPLIED or incident.undo_asked(attempt):
         return ""
-    return f"{describe_claim(claim)}; to revert the fix, run kubectl incident undo {incident.metadata.name}"
+    return f"{describe_claim(claim)}; to revert the fix, run {incident.undo_command}"
 
 
-async def _explain_kept_fix(
+async def explain_kept_fix(
     cluster: Cluster, incident: Incident, attempt: Attempt, now: datetime, clearance: Clearance | None
 ) -> str:
-    """Return why an automatic undo, also of an interrupted attempt, would do harm, or an empty string."""
+    """Return why only a user may undo the attempt, whatever it wrote, or an empty string."""
     if attempt.outcome is StepOutcome.UNDOING or incident.undo_asked(attempt):
         return ""
+    if claim := explain_claim_block(incident, attempt):
+        return claim
     with require_fresh_reads():
-        harm = await explain_unsafe_undo(cluster, incident, attempt, now, clearance.history if clearance else None)
-    command = f"kubectl incident undo {incident.metadata.name}"
-    return harm and f"the change was not undone because {harm[:600]}; to revert it, run {command}"
+        obstacle = await _describe_stop(cluster, incident, attempt, clearance) or await explain_unsafe_undo(
+            cluster, incident, attempt, now, clearance.history if clearance else None
+        )
+    return obstacle and f"the change was not undone because {obstacle[:300]}; to revert it, run {incident.undo_command}"
+
+
+async def _describe_stop(cluster: Cluster, incident: Incident, attempt: Attempt, clearance: Clearance | None) -> str:
+    """Describe an emergency stop that covers the undo. A breaker that failed fixes have tripped does not."""
+    if clearance is None or not any(step.undo_possible for step in attempt.steps):
+        return ""
+    breaker, _ = await read_breaker(cluster, clearance.operator_namespace)
+    scopes = (None, incident.metadata.namespace, *(step.target.namespace for step in attempt.steps))
+    stops = (stop for scope in scopes for stop in get_scope_breaker(breaker, scope).stops if stop.by)
+    return next((f"of an emergency stop by {stop.by} ({stop.reason})" for stop in stops), "")
 
 
 async def _recover_outcomes(cluster: Cluster, attempt: Attempt, now: datetime) -> Attempt:

@@ -38,7 +38,7 @@ def is_undone_by_user(incident: Incident, attempt: Attempt) -> bool:
 def has_undoable_change(incident: Incident) -> bool:
     """Return True if the last attempt is still applied, has a reversible step and is not yet in git."""
     return any(
-        last.outcome is StepOutcome.APPLIED and not last.is_in_git and any(step.undo_possible for step in last.steps)
+        last.is_left_applied and not last.is_in_git and any(step.undo_possible for step in last.steps)
         for last in incident.status.execution.attempts[-1:]
     )
 

@@ -1,4 +1,4 @@
-"""Follow-up messages with model output and similar incidents.
+"""Follow-up messages with model output, similar incidents and the recovery that precedes verification.
 
 They have their own queue and delivery state, so they never delay a page, change its state or move a reminder.
 """
@@ -15,10 +15,13 @@ import structlog
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Incident
+from incident_commander.api.conditions import ConditionType
+from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
+from incident_commander.api.notification_policy import Notify
 from incident_commander.api.paging import PageState
+from incident_commander.api.reasons import Reason
 from incident_commander.errors import NotDelivered, NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.history.audience import redact_for_audience
@@ -42,16 +45,43 @@ _log = structlog.get_logger("incident_commander.notifier")
 
 
 class InsightDelivery:
-    """Sends new insights to a destination that was notified of an ongoing Incident."""
+    """Sends new insights and recovery reports to a destination that was notified of an ongoing Incident."""
 
     def __init__(
-        self, name: str, destination: Destination, cluster: Cluster, clock: Clock, rules: Callable[[], Rules | None]
+        self,
+        name: str,
+        destination: Destination,
+        cluster: Cluster,
+        clock: Clock,
+        rules: Callable[[], Rules | None],
+        *,
+        is_chat: bool = False,
     ) -> None:
+        self._is_chat = is_chat
         self._name, self._destination = name, destination
         self._cluster, self._clock, self._rules = cluster, clock, rules
 
     def interest(self, body: Mapping[str, Any]) -> datetime | None:
-        """Return the time of the newest undelivered insight, or None."""
+        """Return the time of the next undelivered follow-up, or None."""
+        return self._find_recovery(body) or self._find_insight(body)
+
+    def _find_recovery(self, body: Mapping[str, Any]) -> datetime | None:
+        """Return when the condition Recovered changed, if that is news. After verification, the outcome is sent."""
+        state, condition = (
+            fields.mapping(body, "status", "told", self._name),
+            fields.condition(body, ConditionType.RECOVERED),
+        )
+        at, started_at = (
+            fields.moment(condition, "lastTransitionTime"),
+            fields.moment(body, "status", "verification", "startedAt"),
+        )
+        if not (state.get("at") and at and started_at) or fields.text(body, "status", "phase") != Phase.VERIFYING:
+            return None
+        is_new = at > max(started_at, fields.moment(state, "recoveryAt") or started_at)
+        is_wanted = is_new and state.get("page") != PageState.DIGESTED and self._is_chat
+        return at if is_wanted else None
+
+    def _find_insight(self, body: Mapping[str, Any]) -> datetime | None:
         status = fields.mapping(body, "status")
         state = fields.mapping(status, "told", self._name)
         if not state.get("at") or state.get("page") in (PageState.RESOLVED, PageState.DIGESTED):
@@ -70,45 +100,61 @@ class InsightDelivery:
             incident = Incident.model_validate(body)
         except (NotFound, ValidationError):
             return None
-        newest, now = self.interest(body), self._clock.now()
-        if newest is None or not self._is_subscribed(incident, now):
+        now = self._clock.now()
+        routes = self._list_routes(incident, now)
+        if (changed_at := self._find_recovery(body)) and any(route.follow_up for route in routes):
+            return await self._send(incident, _build_recovery_notice(incident, now), "recoveryAt", changed_at)
+        # By default only destinations that accept files get insights: a webhook may treat any message as a page.
+        by_default, newest = isinstance(self._destination, TakesFiles), self._find_insight(body)
+        if newest is None or not any(by_default if route.insights is None else route.insights for route in routes):
             return None
         if now < newest + _BATCH_DELAY:
             return (newest + _BATCH_DELAY - now).total_seconds()
-        key = f"{incident.metadata.uid}/{INSIGHTS}/{newest:%Y%m%dT%H%M%SZ}"
+        return await self._send(incident, _build_notice(incident, now), "insightsAt", newest)
+
+    async def _send(self, incident: Incident, notice: Notice, cursor: str, newest: datetime) -> float | None:
+        """Send a follow-up, and store its time in the field ``cursor`` of the destination's status."""
+        key = f"{incident.metadata.uid}/{notice.event}/{newest:%Y%m%dT%H%M%SZ}"
         try:
-            await self._destination.send(_build_notice(incident, now), key, incident.status.told[self._name].thread)
+            await self._destination.send(notice, key, incident.status.told[self._name].thread)
         except NotDelivered as error:
             _log.warning(
-                "Insights could not be sent", incident=incident.key, destination=self._name, problem=str(error)
+                f"{notice.event} could not be sent", incident=incident.key, destination=self._name, problem=str(error)
             )
             if not error.final:
                 return _RETRY_SECONDS
         with contextlib.suppress(NotFound):
             await self._cluster.patch(
                 kinds.INCIDENT,
-                namespace,
-                name,
-                {"status": {"told": {self._name: {"insightsAt": format_time(newest)}}}},
+                incident.metadata.namespace,
+                incident.metadata.name,
+                {"status": {"told": {self._name: {cursor: format_time(newest)}}}},
                 patch_type=PatchType.MERGE,
                 subresource="status",
                 field_manager=FIELD_MANAGER_COORDINATOR,
             )
         return None
 
-    def _is_subscribed(self, incident: Incident, now: datetime) -> bool:
-        """Return True if a matching NotificationPolicy outside its quiet hours sends insights to this destination.
-
-        By default only destinations that accept files get them, because a webhook may treat any message as a page.
-        """
+    def _list_routes(self, incident: Incident, now: datetime) -> list[Notify]:
+        """Return this destination's routes in the matching NotificationPolicies that are outside their quiet hours."""
         rules = self._rules()
-        return rules is not None and any(
-            isinstance(self._destination, TakesFiles) if route.insights is None else route.insights
-            for policy in rules.select_policies(incident)
+        return [
+            route
+            for policy in (rules.select_policies(incident) if rules else ())
             if next_delivery_time(policy.spec.quiet_hours, incident.spec.severity, now) == now
             for route in policy.spec.notify
             if route.destination == self._name
-        )
+        ]
+
+
+def _build_recovery_notice(incident: Incident, now: datetime) -> Notice:
+    """Build a follow-up with the latest recovery or relapse."""
+    timeline = incident.status.timeline
+    entry = next((e for e in reversed(timeline) if e.reason in (Reason.RECOVERED, Reason.RELAPSED)), timeline[-1])
+    event = Reason.RECOVERED if incident.status.recovery else Reason.RELAPSED
+    notice = build_notice(incident, entry.serial or 0, event.value, now)
+    message = f"{notice.message[:1].upper()}{notice.message[1:]}."
+    return replace(notice, message=message, evidence=(), blast_radius="", changes=())
 
 
 def _build_notice(incident: Incident, now: datetime) -> Notice:

@@ -24,7 +24,7 @@ from incident_commander.runtime.destinations import CONFIG_MAP, WEBHOOK, load_de
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.process import Process
 from incident_commander.runtime.report_file import ReportFiles
-from incident_commander.runtime.senders import build_senders
+from incident_commander.runtime.senders import build_senders, is_chat
 from incident_commander.settings import PREFIX, Settings
 
 
@@ -82,9 +82,11 @@ class Notifying:
             for name, destination in senders.items()
         }
         self._insights = {
-            name: InsightDelivery(name, destination, cluster, process.clock, self._get_rules)
+            name: InsightDelivery(
+                name, destination, cluster, process.clock, self._get_rules, is_chat=is_chat(destination)
+            )
             for name, destination in senders.items()
-            if settings.language_models_file or settings.memory_store
+            if is_chat(destination) or settings.language_models_file or settings.memory_store
         }
         files = ReportFiles(cluster, process.metrics, history, process.clock, settings.namespace)
         self._reports = {

@@ -32,6 +32,11 @@ def build_senders(settings: Settings) -> tuple[dict[str, Destination], dict[str,
     return senders, problems
 
 
+def is_chat(sender: Destination) -> bool:
+    """Return True for a destination in which a progress report pages no one."""
+    return isinstance(sender, _Sender) and sender.entry.driver.name.startswith(("slack", "teams"))
+
+
 @dataclass(slots=True)
 class _Sender:
     """Adds the cluster labels to each message, and repeats a failed validation: a Secret can be fixed at any time."""

@@ -5,48 +5,52 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from incident_commander.api._effect import FixEffect, WorkloadState
-from incident_commander.api.incident import Attempt, Check
+from incident_commander.api.incident import Attempt, Check, CheckResult
 from incident_commander.api.plan import ActionName
+from incident_commander.evidence._service.comparison import Trend, compare_pods
 from incident_commander.evidence._service.pods import NOT_STARTED
 from incident_commander.evidence._symptoms.recovery import Course
+from incident_commander.verification._service.harm import SERVICE_NOT_WORSE, ServiceReason
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY
-from incident_commander.verification.observation import Observation
+from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
 
 
 def assess_effect(attempt: Attempt, after: WorkloadState | None, checks: Sequence[Check]) -> FixEffect:
-    """Return the effect of a fix on its dependants, the measured symptom and the pods, in that order.
-
-    Without both states, nothing shows that the fix itself made the service worse.
-    """
-    before, course = attempt.before, next((check.reason for check in checks if check.name == SYMPTOM_RECOVERED), None)
-    if BYSTANDERS_HEALTHY in Observation(tuple(checks)).failing:
+    """Return the effect of a fix on requests and dependants, the measured symptom and the pods, in that order."""
+    observation, before = Observation(tuple(checks)), attempt.before
+    course, service = observation.reason(SYMPTOM_RECOVERED), observation.reason(SERVICE_NOT_WORSE)
+    if observation.failing & {SERVICE_NOT_WORSE, BYSTANDERS_HEALTHY}:
         return FixEffect.WORSE
     if course in (Course.RECOVERED, Course.BETTER):
         return FixEffect.BETTER
-    if before is None or after is None:
-        return FixEffect.UNCHANGED
-    # More capacity does not make a symptom worse, but the load that called for it may still be growing.
-    adds_capacity = after.desired > before.desired or _is_resize(attempt)
-    if _has_broken_pods(attempt, before, after) or (course == Course.WORSE and before.is_healthy and not adds_capacity):
-        return FixEffect.WORSE
-    has_stopped_failing = bool(before.failure) and not after.failure and after.serving > 0
-    has_more_pods = after.serving > before.serving and not before.is_healthy
-    return FixEffect.BETTER if has_stopped_failing or has_more_pods else FixEffect.UNCHANGED
+    pods = Trend.UNKNOWN
+    if before is not None and after is not None:
+        pods = compare_pods(before, after)
+        # More capacity does not make a symptom worse, but the load that called for it may still be growing.
+        has_other_cause = adds_capacity(attempt, after) or service in (ServiceReason.DEGRADED, ServiceReason.UNSETTLED)
+        has_grown = course == Course.WORSE and before.is_healthy and not has_other_cause
+        if pods is Trend.WORSE or has_grown or (_is_resize(attempt) and _has_lost_pods(before, after)):
+            return FixEffect.WORSE
+    is_improving = pods is Trend.BETTER or any(check.reason == Course.BETTER for check in checks)
+    return FixEffect.BETTER if is_improving else FixEffect.UNCHANGED
 
 
-def _has_broken_pods(attempt: Attempt, before: WorkloadState, after: WorkloadState) -> bool:
-    """Return True if pods fail because of the fix.
+def describe_missing_data(checks: Sequence[Check]) -> str:
+    """Return what could not be measured, unless failing pods already show that the fix did not work."""
+    unknown = (c.message for c in checks if c.result is CheckResult.INCONCLUSIVE and c.name != BYSTANDERS_HEALTHY)
+    return "" if WORKLOAD_HEALTHY in Observation(tuple(checks)).failing else next(unknown, "")
 
-    A revision that was already failing is no baseline for another one, whose pods may only be waiting for a
-    dependency. It is one for the same revision with other resources, which may not fit on any node.
-    """
-    if _is_resize(attempt):
-        worked = before.updated_serving + (before.flapping if after.failure == NOT_STARTED else 0)
-        if not after.updated_serving and after.serving + after.flapping < min(worked, after.desired):
-            return True
-    has_lost_pods = after.serving < min(before.serving, after.desired)
-    return bool(after.failure) and not before.failure and (has_lost_pods or not after.updated_serving)
+
+def adds_capacity(attempt: Attempt, after: WorkloadState) -> bool:
+    """Return True if the workload has more or larger pods since the fix."""
+    return _is_resize(attempt) or (attempt.before is not None and after.desired > attempt.before.desired)
+
+
+def _has_lost_pods(before: WorkloadState, after: WorkloadState) -> bool:
+    """Compare a failing revision with the same revision with other resources, which may not fit on any node."""
+    worked = before.updated_serving + (before.flapping if after.failure == NOT_STARTED else 0)
+    return not after.updated_serving and after.serving + after.flapping < min(worked, after.desired)
 
 
 def _is_resize(attempt: Attempt) -> bool:

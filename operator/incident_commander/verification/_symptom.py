@@ -9,12 +9,15 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import Check, CheckResult
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence._symptoms.recovery import Course, Recovery, assess_recovery
-from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.evidence._symptoms.steps import average
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 
 SYMPTOM_RECOVERED = "SymptomRecovered"
 _DECISIVE_AFTER = {Course.WORSE: 0.5, Course.UNCHANGED: 0.75}
 """The fraction of the window that new pods get to warm up before a course fails the fix."""
 _MEASUREMENT_SECONDS, _MAX_EARLIER_ASSESSMENTS = 60, 20
+_EARLY_SECONDS, _SAMPLE_SECONDS = 180, 15
+_MIN_LASTING_LEVEL = 0.8
 _WORST_FIRST = (Course.WORSE, Course.UNCHANGED, Course.BETTER, Course.UNKNOWN, Course.RECOVERED)
 _RESULTS = {Course.RECOVERED: CheckResult.PASS, Course.UNKNOWN: CheckResult.INCONCLUSIVE}
 
@@ -39,10 +42,10 @@ class SymptomVerdict:
 
 
 def is_measurement_due(plan: VerificationPlan, elapsed: timedelta) -> bool:
-    """Return True about once a minute from the time when a series can fail the fix, and always after the window."""
+    """Return True twice a minute while a fix first shows, then once a minute, and always after the window."""
     seconds = elapsed.total_seconds()
-    is_periodic = seconds % _MEASUREMENT_SECONDS <= plan.poll_seconds
-    return seconds >= plan.window_seconds * (min(_DECISIVE_AFTER.values()) if is_periodic else 1)
+    period = _MEASUREMENT_SECONDS / (2 if seconds < _EARLY_SECONDS else 1)
+    return seconds >= plan.window_seconds or (seconds >= _MEASUREMENT_SECONDS and seconds % period < plan.poll_seconds)
 
 
 def build_check(course: Course, message: str) -> Check:
@@ -60,7 +63,9 @@ def judge_symptoms(
     """
     recoveries, outdated = [], set()
     for symptom in symptoms:
-        recovery = assess_recovery(symptom, times.written_at, times.settled_at, now)
+        recovery = _assess(symptom, times, now)
+        if recovery is None and _began_with_fix(symptom, times, now):
+            return SymptomVerdict(build_check(Course.WORSE, f"with the fix, {symptom.describe()}"), is_decisive=True)
         if recovery is None or not (symptom.quantity.is_service_level or recovery.course is Course.RECOVERED):
             continue
         earlier = _list_earlier_courses(symptom, times, now)
@@ -82,6 +87,30 @@ def judge_symptoms(
     )
 
 
+def _assess(symptom: Symptom, times: FixTimes, now: datetime) -> Recovery | None:
+    """Assess a symptom. The settling time excuses bad samples, but does not delay the news of a recovery."""
+    recovery = assess_recovery(symptom, times.written_at, times.settled_at, now)
+    if recovery is None or recovery.course is not Course.UNKNOWN:
+        return recovery
+    latest = now - timedelta(seconds=symptom.window_seconds + _SAMPLE_SECONDS)
+    early = assess_recovery(symptom, times.written_at, max(times.written_at, latest), now)
+    return early if early is not None and early.course is Course.RECOVERED else recovery
+
+
+def _began_with_fix(symptom: Symptom, times: FixTimes, now: datetime) -> bool:
+    """Return True for lasting errors that began with the rollout. Only an alert reveals a team's own metrics."""
+    step, end = symptom.step, now.timestamp()
+    if step is None or times.delivered_at is None or symptom.quantity is not Quantity.ERROR_RATIO:
+        return False
+    visible_at = times.delivered_at.timestamp() + symptom.scrape_seconds
+    current = average(symptom.points, end - symptom.scrape_seconds)
+    if current is None or step.first_bad_at <= times.written_at.timestamp():
+        return False
+    peak = max(step.scale(value) for at, value in symptom.points if at >= step.first_bad_at)
+    is_lasting = end >= visible_at + 2 * symptom.window_seconds and step.scale(current) >= _MIN_LASTING_LEVEL * peak
+    return step.last_normal_at <= visible_at and is_lasting and symptom.is_ongoing(now)
+
+
 def _attribute_to_fix(
     symptom: Symptom, recovery: Recovery, earlier: list[Course], times: FixTimes, now: datetime
 ) -> Recovery:
@@ -99,12 +128,12 @@ def _list_earlier_courses(symptom: Symptom, times: FixTimes, now: datetime) -> l
     window = timedelta(seconds=symptom.window_seconds)
     interval = max(window / 2, (now - times.settled_at) / _MAX_EARLIER_ASSESSMENTS)
     courses = []
-    while (now := now - interval) >= times.settled_at + window:
+    while (now := now - interval) >= times.written_at + window:
         past = replace(
             symptom,
             points=tuple(point for point in symptom.points if point[0] <= now.timestamp()),
             traffic=symptom.traffic and tuple(point for point in symptom.traffic if point[0] <= now.timestamp()),
         )
-        if recovery := assess_recovery(past, times.written_at, times.settled_at, now):
+        if recovery := _assess(past, times, now):
             courses.append(recovery.course)
     return courses

@@ -20,6 +20,8 @@ BYSTANDERS_HEALTHY = "BystandersHealthy"
 NEW_PODS_START = "NewPodsStart"
 _MIN_UNREADY = timedelta(minutes=1)
 """A pod that has been unready for less time may be starting, or may have missed a probe."""
+_CALLER_GRACE = timedelta(minutes=2)
+"""How long a caller gets to reconnect. A failure after twice this time is not attributed to the write."""
 _RECENT_EXIT = timedelta(minutes=2)
 
 
@@ -31,11 +33,14 @@ def check_bystanders(
     *,
     omitted: int = 0,
     intended_at: datetime | None = None,
+    was_serving: bool = False,
 ) -> Check:
     """Check that other workloads affected by the fix (bystanders) have not degraded since its write at ``since``.
 
     Fail triggers an undo, which brings the original outage back. It is therefore reserved for a previously healthy
-    reader of a written ConfigMap that has no new release of its own. Any other degradation is Inconclusive.
+    reader of a written ConfigMap that has no new release of its own. If the target's pods served before the fix
+    (``was_serving``), it also applies to a caller that loses most of its pods with the write. Any other degradation is
+    Inconclusive.
 
     An interrupted executor records its write late, so a degradation since its intent (``intended_at``) also prevents
     a Pass.
@@ -57,7 +62,11 @@ def check_bystanders(
         name = "the owner of a replaced pod" if bystander.dependency is Dependency.OWNER else str(bystander)
         degraded.append(f"{name} has {format_count(len(failing), 'pod')} failing since the change")
         released = any(r.since and r.since >= since for r in RevisionHistory(workload, objects).releases)
-        attributable = bystander.dependency is Dependency.READER and bystander.healthy and not released
+        is_caller = was_serving and bystander.dependency in (Dependency.CALLER, Dependency.CLIENT)
+        is_broken = (
+            is_caller and _CALLER_GRACE <= now - since <= 2 * _CALLER_GRACE and 2 * len(after_write) > len(own_pods)
+        )
+        attributable = (is_broken or bystander.dependency is Dependency.READER) and bystander.healthy and not released
         if attributable and any(_is_persistently_failing(pod, since, now) for pod in after_write):
             result = CheckResult.FAIL
     if omitted:

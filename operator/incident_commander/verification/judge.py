@@ -14,7 +14,9 @@ from incident_commander.api.plan import VerificationPlan
 from incident_commander.api.stored_text import format_checks
 from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.evidence.health.custom import CANARY_RETAINED
+from incident_commander.verification._service.harm import SERVICE_NOT_WORSE, ServiceReason
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
+from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY, Observation
 
 INCONCLUSIVE_GRACE_PERIOD = timedelta(minutes=5)
@@ -49,6 +51,28 @@ def decide_verdict(
     window, after which a progressing rollout, or a change that no failing pod has run, is Inconclusive. ``helped``
     means that the workload was healthy for a while after the change.
     """
+    ends_at = started_at + timedelta(seconds=plan.window_seconds)
+    return _judge_harm(plan, observation, ends_at - now) or _judge_window(plan, observation, started_at, now, helped)
+
+
+def _judge_harm(plan: VerificationPlan, observation: Observation, remaining: timedelta) -> Verdict | None:
+    """End the window as soon as requests show lasting harm, and extend it while that is undecided."""
+    reason = observation.reason(SERVICE_NOT_WORSE)
+    if reason == ServiceReason.WORSE:
+        return Verdict(CheckResult.FAIL, _format_checks(observation, CheckResult.FAIL))
+    if observation.failing & {WORKLOAD_HEALTHY, BYSTANDERS_HEALTHY}:
+        return None
+    message = format_checks(check for check in observation.checks if check.name == SERVICE_NOT_WORSE)
+    if reason == ServiceReason.DEGRADED:
+        return Verdict(CheckResult.INCONCLUSIVE, message)
+    if reason == ServiceReason.UNSETTLED and remaining + INCONCLUSIVE_GRACE_PERIOD > timedelta():
+        return _poll_again(plan, remaining + INCONCLUSIVE_GRACE_PERIOD, message)
+    return None
+
+
+def _judge_window(
+    plan: VerificationPlan, observation: Observation, started_at: datetime, now: datetime, helped: bool
+) -> Verdict:
     settled_at = started_at + timedelta(seconds=min(plan.settle_seconds, plan.window_seconds))
     ends_at = started_at + timedelta(seconds=plan.window_seconds)
     if now < ends_at:

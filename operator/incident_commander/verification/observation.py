@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from decimal import Decimal
 
-from incident_commander.api._effect import WorkloadState
+from incident_commander.api._effect import ServiceMeasure, WorkloadState
 from incident_commander.api.incident import Attempt, Check, CheckResult, Verification
 from incident_commander.api.plan import PromQLCheck
 from incident_commander.evidence.health.course import RolloutProgress
@@ -47,10 +47,20 @@ class Observation:
     """How long the alerts can keep firing after the workload has recovered."""
     state: WorkloadState | None = None
     """The current state of the workload that the attempt recorded. Read only after a failed check or an undo."""
+    service_before: ServiceMeasure | None = None
+    service: ServiceMeasure | None = None
+    previews: tuple[Check, ...] = ()
+    """The present results of the checks that count only at the end of the window."""
+    is_complete: bool = False
+    """Whether the poll also queried Prometheus. Most polls during the window only read the pods."""
 
     def result(self, name: str) -> CheckResult | None:
         """Return the result of the named check, or None if it did not run."""
         return next((check.result for check in self.checks if check.name == name), None)
+
+    def reason(self, name: str) -> str | None:
+        """Return the reason of the named check, or None if it has none or did not run."""
+        return next((check.reason for check in self.checks if check.name == name), None)
 
     @property
     def unhealthy_with_change(self) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from incident_commander.api._jobs import JobRun
+from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import (
     Alert,
@@ -17,7 +18,7 @@ from incident_commander.api.incident import (
     TimelineEntry,
     Verification,
 )
-from incident_commander.api.meta import Model, Timestamp
+from incident_commander.api.meta import Condition, Model, Timestamp
 from incident_commander.api.notes import Closure, Note
 from incident_commander.api.statement import Citation, Forecast, Hypothesis, RejectedPlan, RuleMatch
 from incident_commander.history._current import get_remaining_advice, is_advice_refuted
@@ -100,6 +101,8 @@ class IncidentDetail(Model):
     guards: list[GuardResult]
     attempts: list[AttemptView]
     verification: Verification | None
+    recovered: Condition | None = None
+    """The condition Recovered, once it has been set."""
     impact: Impact | None
     timeline: list[TimelineEntry]
     rule_matches: list[RuleMatch] | None = None
@@ -144,6 +147,7 @@ def build_detail(incident: Incident, links: Sequence[tuple[str, str]] = ()) -> I
         guards=status.execution.guards,
         attempts=[_build_attempt_view(attempt) for attempt in status.execution.attempts],
         verification=status.verification,
+        recovered=find_condition(status.conditions, ConditionType.RECOVERED),
         impact=status.impact,
         timeline=build_timeline(incident),
     )

@@ -154,7 +154,7 @@ def test_only_a_job_failure_after_the_fix_fails_it(seconds_after_fix: int, healt
 async def test_range_that_predates_the_fix_cannot_fail_it(minutes: int, value: float, result: str) -> None:
     check = PromQLCheck(name="errors", query="rate(errors_total[10m])", operator="<", threshold="1")
     plan = NOTHING_ELSE.model_copy(update={"promql": [check], "window_seconds": 60})
-    metrics = Mock(query=AsyncMock(return_value=[Mock(points=[(NOW, value)])]))
+    metrics = Mock(query=AsyncMock(return_value=[Mock(points=[(NOW, value)])]), query_range=AsyncMock(return_value=[]))
     incident = Incident.model_validate({"metadata": {"name": "i"}, "spec": {"severity": "Warning"}})
     seen = await observe(Mock(), metrics, Mock(now=lambda: NOW), incident, plan, JOB, NOW - timedelta(minutes=minutes))
     assert [measured.result for measured in seen.checks] == [result]

@@ -24,6 +24,7 @@ GOES_ON = {
         "ApprovedByPerson",
         "ApprovedByPolicy",
     ),
+    *("ServiceRecovered", "RecoveryWithdrawn"),
     *("PlanApplied", "VerificationPassed", "UndoStarted", "UndoRequested", "Remediated", "HandedBack"),
 }
 """Reasons of conditions and Events for which nobody asks why nothing was done."""

@@ -2,13 +2,16 @@
 
 import pytest
 
-from incident_commander.api.incident import StepOutcome
+from incident_commander.api import kinds
+from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander.ports import PatchType
 from incident_rehearsal.faults import Crash
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_drain import Node
+from tests.unit.executor.test_executor import carry_out
 
 
 async def stop_and_resume(stage: Stage) -> None:
@@ -44,3 +47,20 @@ async def test_only_a_changed_target_is_uncertain_after_a_crash(is_edited: bool,
     await stop_and_resume(stage)
     await stage.executor().reconcile(stage.home, "inc")
     assert ((await stage.attempt()).reason, stage.workload_writes()) == (reason, 0)
+
+
+async def test_a_fix_that_a_stop_interrupts_is_undone_only_on_request() -> None:
+    node = Node()
+    await node.prepare()
+    await node.executor().reconcile(node.home, "inc")
+    await node.settle(30)
+    node.world.set_config(OPERATOR_NAMESPACE, BREAKER_CONFIG_MAP, {"state": "Tripped", "trippedBy": "ann"})
+    await node.executor().reconcile(node.home, "inc")
+    await node.status(phase=Phase.ROLLING_BACK.value)
+    await carry_out(node)
+    attempt = await node.attempt()
+    assert (attempt.outcome, attempt.is_left_applied, await node.cordoned()) == (StepOutcome.FAILED, True, True)
+    request = {"spec": {"undo": {"planDigest": attempt.plan_digest, "requester": "ann"}}}
+    await node.world.cluster("ann").patch(kinds.INCIDENT, node.home, node.inc, request, patch_type=PatchType.MERGE)
+    await carry_out(node)
+    assert await node.cordoned() is None

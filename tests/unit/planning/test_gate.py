@@ -11,10 +11,11 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, Check
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Operation, Plan, Step, Undo, Verb
+from incident_commander.api.statement import Hypothesis
 from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
 from incident_commander.planning.replacement._references import list_missing_references
-from incident_commander.planning.replacement._undo import describe_failed_state, predict_undo
-from incident_commander.verification._effect import assess_effect
+from incident_commander.planning.replacement._undo import describe_failed_state, find_migration, predict_undo
+from incident_commander.verification._effect import assess_effect, describe_missing_data
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")
@@ -119,6 +120,28 @@ def test_harm_justifies_a_disruption_but_not_pods_that_cannot_start():
 def test_one_failing_pod_does_not_justify_stopping_the_others(strategy, after, is_refused):
     change = predict_undo(Plan.model_construct(steps=[RESIZE]), build_situation(strategy=strategy), after, None, NOW)
     assert bool(explain_unsafe_change(replace(change, repairs_harm=True))) is is_refused
+
+
+@pytest.mark.parametrize(("step", "restores"), [(ROLLBACK, True), (REVERT, True), (SCALE, False)])
+@pytest.mark.parametrize("facts", [{"measuredHarm": "true"}, {}])
+def test_measured_harm_marks_the_reverted_change_as_failed(step, restores, facts):
+    plan = Plan.model_construct(steps=[step], cause=Cause.HARMFUL_CHANGE, object=WEB)
+    hypothesis = Hypothesis.model_construct(object=WEB, facts=facts)
+    assert bool(describe_failed_state(plan, state(3), [hypothesis])) is (restores and bool(facts))
+
+
+@pytest.mark.parametrize(("step", "is_kept"), [(REVERT, True), (RESIZE, False), (RESTART, False)])
+def test_a_fix_whose_new_settings_ran_a_migration_stays(step, is_kept):
+    status = {"initContainerStatuses": [{"name": "migrate", "state": {"terminated": {"exitCode": 0}}}]}
+    situation = build_situation(pods=[{"spec": {"initContainers": [{"name": "migrate"}]}, "status": status}])
+    migration = find_migration(Plan.model_construct(steps=[step]), situation, NOW)
+    assert bool(explain_unsafe_change(StateChange(migration=migration, repairs_harm=True))) is is_kept
+
+
+@pytest.mark.parametrize(("health", "is_kept"), [("Pass", True), ("Fail", False)])
+def test_missing_data_keeps_a_fix_unless_its_pods_fail(health, is_kept):
+    checks = [Check(name="WorkloadHealthy", result=health), Check(name="lag", result="Inconclusive", message="no data")]
+    assert bool(explain_unsafe_change(StateChange(missing_data=describe_missing_data(checks)))) is is_kept
 
 
 def read_key(kind, key):

@@ -33,6 +33,7 @@ def judge(*symptoms, delivered_at=FIX):
         ([BAD] * 8 + [0] * 2, "Recovered", False, False),
         ([0.15] * 10, "Better", False, False),
         ([0] * 5 + [1] * 5, "Better", False, False),
+        ([BAD - 0.005 * n for n in range(10)], "Better", False, False),
         ([BAD] * 6, "Unchanged", False, False),
         ([BAD] * 8, "Unchanged", True, False),
         ([1] * 6, "Worse", True, False),
@@ -63,7 +64,7 @@ def test_backlog_is_left_to_its_alert():
 
 
 @pytest.mark.parametrize("poll", [5, 15, 40, 90])
-def test_series_is_measured_in_the_last_quarter_of_the_window(poll):
+def test_series_is_measured_from_the_first_minutes_to_the_last_quarter(poll):
     plan = PLAN.model_copy(update={"poll_seconds": poll})
     due = [at for at in range(1, 600, poll) if is_measurement_due(plan, timedelta(seconds=at))]
-    assert 300 <= due[0] <= 450 <= due[-1]
+    assert 60 <= due[0] <= 150 <= 450 <= due[-1]

@@ -51,6 +51,8 @@ _EVENTS: Mapping[str, tuple[str, Stage]] = {
     "Silenced": ("Silenced", Stage.TAKEN),
     "Recovered": ("Recovered", Stage.OVER),
     "Ended": ("Closed", Stage.OVER),
+    "ServiceRecovered": ("Service recovered", Stage.CHANGE),
+    "RecoveryWithdrawn": ("Failing again", Stage.CHANGE),
     "Insights": ("Insights", Stage.CHANGE),
     "Report": ("Report", Stage.CHANGE),
 }

@@ -293,6 +293,8 @@ def _build_progress_rows(incident: Incident) -> Iterator[Row]:
     elif status.execution.waiting_until is not None and denial is not None:
         yield "Waiting", denial.message
     if status.phase is Phase.VERIFYING and status.plan is not None and status.verification is not None:
+        if recovery := status.recovery:
+            yield "Recovered", to_printable(recovery.message, _MAX_CHECK_LENGTH)
         yield "Verifying", f"{describe_verification(status.plan.verification)}{_format_deadline(status.deadline)}"
         if messages := [
             to_printable(c.message, _MAX_CHECK_LENGTH) for c in status.verification.checks if c.name != CHANGE_IN_PLACE

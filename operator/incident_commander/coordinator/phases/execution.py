@@ -218,9 +218,10 @@ def follow_undo(view: View) -> Transition:
     if attempt.reason == Reason.NOT_TAKEN_BACK and not incident.undo_asked(attempt):
         reason, message, failed = Reason.UNDO_FAILED, attempt.message, incident.status.verification
         if failed is not None and failed.attempt_id == attempt.id and failed.result is CheckResult.FAIL:
+            result = "made the service worse" if failed.effect is FixEffect.WORSE else "did not help"
             reason, message = (
                 Reason.VERIFICATION_FAILED,
-                f"the fix did not help ({failed.message[:500]}), but {message}",
+                f"the fix {result} ({failed.message[:500]}), but {message}",
             )
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, reason, message, resolved=False).build()
     if attempt.outcome in (StepOutcome.INTENDED, StepOutcome.APPLIED, StepOutcome.UNDOING, StepOutcome.FAILED):
@@ -328,7 +329,7 @@ def is_undo_requested(view: View) -> bool:
     attempts = view.incident.status.execution.attempts
     return (
         bool(attempts)
-        and attempts[-1].outcome is StepOutcome.APPLIED
+        and attempts[-1].is_left_applied
         and view.incident.undo_asked(attempts[-1])
         and view.incident.status.phase is not Phase.ROLLING_BACK
     )

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.api._effect import FixEffect
 from incident_commander.api.conditions import ConditionType
-from incident_commander.api.incident import Check, CheckResult, Outcome, Phase, Verification
+from incident_commander.api.incident import Check, CheckResult, Incident, Outcome, Phase, Verification
 from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Diagnosis
@@ -17,8 +17,11 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.guards.claim import describe_claim
+from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.verification._effect import assess_effect
+from incident_commander.verification._service.harm import SERVICE_NOT_WORSE
+from incident_commander.verification._service.recovered import report_recovery
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_new_pods_start
 from incident_commander.verification.cause import (
     CAUSE_CHECK_PENDING,
@@ -59,14 +62,48 @@ def verify(view: View) -> Transition:
     if observation.changed_since:
         return _handle_external_change(view, draft, verification, plan, observation)
     verification = _track_healthy_since(verification, observation, view.now)
+    before = verification.before or observation.service_before
+    if before is not None and before.target.requests:  # Pods alone are not worth a write: the attempt has them.
+        verification = verification.model_copy(update={"before": before})
     helped = verification.well_since is not None and view.now - verification.well_since >= _MIN_HEALTHY_TIME
     verdict = decide_verdict(plan.verification, observation, started_at=started, now=view.now, helped=helped)
     if verdict.result is None:
         if view.overdue and not is_cause_check_requested(verification):
             draft.set(deadline=view.now + verdict.remaining)
+        _track_recovery(draft, plan, verification, observation)
         settled = view.now >= started + timedelta(seconds=plan.verification.settle_seconds)
         return _record_progress(draft, verification, observation, settled).build(verdict.again_seconds)
+    verification = verification.model_copy(update={"before": before, "after": observation.service})
     return _conclude(view, verification, plan, verdict, helped)
+
+
+def _track_recovery(draft: Draft, plan: Plan, verification: Verification, observation: Observation) -> None:
+    """Set or withdraw the condition Recovered. After a relapse, only the verdict sets it again."""
+    status = draft.incident.status
+    before = next((attempt.before for attempt in status.execution.attempts[-1:]), None)
+    report = report_recovery(observation, before, draft.now - (verification.well_since or draft.now))
+    if report is None or not _can_recover(draft.incident, plan) or report.is_recovered == bool(status.recovery):
+        return
+    started_at = verification.started_at or draft.now
+    if any(entry.reason == Reason.RELAPSED and entry.at >= started_at for entry in status.timeline):
+        return
+    reason, state = (
+        (Reason.RECOVERED, "has recovered") if report.is_recovered else (Reason.RELAPSED, "is failing again")
+    )
+    message = f"the service {state}: {report.message[:900]}. Verification continues"
+    draft.condition(ConditionType.RECOVERED, report.is_recovered, reason, report.message)
+    draft.record(reason, message, event=False)
+
+
+def _can_recover(incident: Incident, plan: Plan) -> bool:
+    """Return False if nothing had failed yet, or the plan only contains the failure."""
+    return not (is_preventive(incident, plan) or incident.spec.predicted or _has_escalation(plan))
+
+
+def _offer_undo(incident: Incident) -> str:
+    """Return a sentence with the undo command, or an empty string if the operator cannot undo the fix."""
+    is_in_git = any(attempt.is_in_git for attempt in incident.status.execution.attempts[-1:])
+    return f". To revert the change, run {incident.undo_command}" if is_reversible(incident) and not is_in_git else ""
 
 
 def _conclude(view: View, verification: Verification, plan: Plan, verdict: Verdict, helped: bool) -> Transition:
@@ -173,13 +210,17 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
     """Finish, escalate or roll back the Incident according to the verification result."""
     if verdict.result is CheckResult.PASS:
         draft.condition(ConditionType.VERIFIED, True, Reason.VERIFIED, verdict.message)
+        plan = view.incident.status.plan
+        if plan is not None and _can_recover(view.incident, plan) and not view.incident.status.recovery:
+            draft.condition(ConditionType.RECOVERED, True, Reason.RECOVERED, "all verification checks passed")
         # The outcome's entry lists the individual checks.
         draft.record(Reason.VERIFIED, "all verification checks passed", event=False)
         return finish_verified(view, draft, verdict.message)
     if verdict.result is CheckResult.INCONCLUSIVE:
         draft.condition(ConditionType.VERIFIED, None, Reason.VERIFICATION_INCONCLUSIVE, verdict.message)
         message = (
-            f"the fix could not be verified: {verdict.message}; the change was left in place. Check the target manually"
+            f"the fix could not be verified: {verdict.message[:700]}; the change was left in place. "
+            f"Check the target manually{_offer_undo(view.incident)}"
         )
         return draft.end(
             Phase.ESCALATED, Outcome.INCONCLUSIVE, Reason.VERIFICATION_INCONCLUSIVE, message, resolved=False
@@ -199,19 +240,20 @@ def _handle_failure(view: View, draft: Draft, verdict: Verdict) -> Transition:
     """Keep a fix that helped, and request the undo of any other. The executor refuses an undo that would do harm."""
     incident, attempts, effect = view.incident, view.incident.status.execution.attempts[-1:], _assess_effect(view)
     draft.set(verification=draft.fields["verification"].model_copy(update={"effect": effect}))
-    message = f"the fix {_EFFECTS[effect]}: {verdict.message}"
+    message = f"the fix {_EFFECTS[effect]}: {verdict.message[:700]}"
     if any(attempt.is_in_git for attempt in attempts):
         advice = "" if effect is FixEffect.BETTER else "; revert it there"
         return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. It is in git, so it was not undone{advice}")
     if (claim := incident.spec.claim) is not None:
         message += f". The change was left in place because {describe_claim(claim)}"
-        if is_reversible(incident):
-            message += f". To revert the change, run kubectl incident undo {incident.metadata.name}"
-        return escalate(draft, Reason.VERIFICATION_FAILED, message)
+        return escalate(draft, Reason.VERIFICATION_FAILED, message + _offer_undo(incident))
     if effect is FixEffect.BETTER and is_reversible(incident):
-        return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. The change was left in place; fix what remains")
+        message += f". The change was left in place; fix what remains{_offer_undo(incident)}"
+        return escalate(draft, Reason.VERIFICATION_FAILED, message)
     if any(step.is_custom_fix for attempt in attempts for step in attempt.steps) and not is_reversible(incident):
         return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. This custom fix has no undo")
+    if view.observation and SERVICE_NOT_WORSE in view.observation.failing and not is_reversible(incident):
+        return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. The fix cannot be undone")
     # No Event here: the undo's result or timeout emits one.
     draft.record(Reason.VERIFICATION_FAILED, verdict.message, event=False)
     return roll_back(view, draft, message)
@@ -224,6 +266,8 @@ def _handle_external_change(
 
     Escalate only if the workload does not recover within two verification windows.
     """
+    if view.incident.status.recovery:
+        _track_recovery(draft, plan, verification, observation)
     window = timedelta(seconds=plan.verification.window_seconds)
     elapsed = view.now - (verification.started_at or view.now)
     failing = [c for c in observation.checks if c.name != CHANGE_IN_PLACE and c.result is not CheckResult.PASS]

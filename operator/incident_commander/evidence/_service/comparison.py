@@ -93,7 +93,8 @@ def _compare_workload(before: WorkloadService, after: WorkloadService, min_evide
         was_undercounted = old.is_self_reported and before.pods is not None and not before.pods.is_healthy
         if trend is Trend.WORSE and was_undercounted and new.success_rate > old.success_rate:
             aspect, trend = Aspect.TRAFFIC, Trend.BETTER
-        cost = old.rate * (_score(old) - _score(new))
+        is_about_errors = aspect is Aspect.ERRORS and trend is not Trend.UNCHANGED
+        cost = old.rate * (new.error_ratio - old.error_ratio if is_about_errors else _score(old) - _score(new))
         yield Difference(name, aspect, trend, _describe(name, aspect, old, new), old.source, cost)
 
 

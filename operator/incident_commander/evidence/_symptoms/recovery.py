@@ -5,13 +5,18 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass
 from datetime import datetime
+from statistics import fmean, linear_regression, pstdev
 
-from incident_commander.evidence._symptoms.steps import average, find_step
+from incident_commander.evidence._service.comparison import MIN_TRAFFIC_RATIO
+from incident_commander.evidence._symptoms.steps import Points, average, find_step
 from incident_commander.evidence._symptoms.symptom import Symptom, get_baseline
 
 _RECOVERED, _BETTER, _WORSE = 0.15, 0.6, 1.5
 """Positions on the step, where 0 is the baseline and 1 is the level before the fix."""
-_MIN_TRAFFIC_RATIO = 0.3
+_MIN_POINTS, _MIN_DEVIATIONS = 4, 4
+_MIN_GAIN, _MIN_DECLINE = 0.15, 0.005
+"""The smallest drop that counts, as a fraction of the level at the fix: in one step, and in a steady decline."""
+_MAX_GROWTH_RATIO, _MAX_DELAY_SECONDS = 0.7, 60
 
 
 class Course(enum.StrEnum):
@@ -52,11 +57,50 @@ def assess_recovery(symptom: Symptom, fixed_at: datetime, settled_at: datetime, 
     position = step.scale(current)
     if position > _BETTER:
         peak = max(1.0, step.scale(outage[-1][1]), *map(step.scale, climb))
-        return Recovery(Course.WORSE if position > _WORSE * peak else Course.UNCHANGED, message)
+        if position > _WORSE * peak:
+            return Recovery(Course.WORSE, message)
+        during = [point for point in outage if point[0] >= step.first_bad_at + symptom.window_seconds] or outage[-1:]
+        since = [point for point in symptom.points if point[0] >= settled_at.timestamp() + symptom.window_seconds]
+        if not is_improving(during, since, symptom.sign):
+            return Recovery(Course.UNCHANGED, message)
     if symptom.traffic is not None:
         usual, flowing = get_baseline(symptom.traffic, step), average(symptom.traffic, start)
-        if not flowing or flowing < _MIN_TRAFFIC_RATIO * (usual or 0):
+        if not flowing or flowing < MIN_TRAFFIC_RATIO * (usual or 0):
             return Recovery(Course.UNKNOWN, f"{message}, but only {flowing or 0:.3g} requests/s arrive")
     limit = step.scale(symptom.threshold) if symptom.threshold is not None else 0
     is_recovered = position <= (min(limit, _RECOVERED) if limit > 0 else _RECOVERED)
     return Recovery(Course.RECOVERED if is_recovered else Course.BETTER, message)
+
+
+def is_improving(before: Points, after: Points, sign: int, *, is_backlog: bool = False) -> bool:
+    """Return True if a series that is still bad falls or has dropped, by more than its noise.
+
+    ``sign`` is 1 if higher is worse and -1 if lower is. A value that may accumulate (``is_backlog``) also improves by
+    growing more slowly.
+    """
+    if not before or len(after) < _MIN_POINTS:
+        return False
+    slope, noise = _fit_line(after, sign)
+    level, seconds = fmean(sign * value for _, value in before[-_MIN_POINTS:]), after[-1][0] - after[0][0]
+    if -slope * seconds > max(_MIN_DEVIATIONS * noise, _MIN_DECLINE * abs(level)):
+        return True
+    if level - max(sign * value for _, value in after[-_MIN_POINTS:]) > max(
+        _MIN_DEVIATIONS * noise, _MIN_GAIN * abs(level)
+    ):
+        return True
+    # Only a steady climb can be extrapolated. A step before the fix would look like growth that the fix stopped.
+    recent = before[-_MIN_POINTS - 2 :]
+    rises = [sign * (b[1] - a[1]) for a, b in zip(recent, recent[2:], strict=False)]
+    if not is_backlog or len(rises) < _MIN_POINTS or min(rises) <= max(rises) / 2:
+        return False
+    growth, _ = _fit_line(recent, sign)
+    # A value that went on climbing and then levelled off has reached a limit, with or without the fix.
+    unexplained = sign * (after[-1][1] - before[-1][1]) - slope * (after[-1][0] - before[-1][0])
+    return slope < _MAX_GROWTH_RATIO * growth and min(rises) > noise and unexplained < growth * _MAX_DELAY_SECONDS
+
+
+def _fit_line(points: Points, sign: int) -> tuple[float, float]:
+    """Return the slope per second, and the standard deviation around the line."""
+    times, values = [at - points[0][0] for at, _ in points], [sign * value for _, value in points]
+    slope = linear_regression(times, values).slope
+    return slope, pstdev(value - slope * at for at, value in zip(times, values, strict=True))

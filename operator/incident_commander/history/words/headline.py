@@ -166,6 +166,8 @@ def _describe_progress(incident: Incident, plan: str) -> str:
         return "the undo is overdue and needs a manual check"
     if phase is Phase.AWAITING_MERGE and any(attempt.pause for attempt in incident.status.execution.attempts[-1:]):
         return "GitOps reconciliation stays paused until a fix is in git"
+    if phase is Phase.VERIFYING and incident.status.recovery:
+        return "the service has recovered and verification continues"
     return _PROGRESS.get(phase, "{plan} is pending").format(plan=plan)
 
 

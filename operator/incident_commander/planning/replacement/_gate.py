@@ -20,14 +20,24 @@ class StateChange:
     """Whether the write undoes a fix that made the service worse than it was in the restored state."""
     risks_outage: bool = False
     """Whether the disruption stops pods that still carry the service, while their peers fail for an unknown reason."""
+    migration: str = ""
+    """The container or Job with which the undone fix may have migrated data."""
+    missing_data: str = ""
+    """What could not be measured about the undone fix."""
+    removes_benefit: bool = False
+    """Whether the write undoes a fix with which the service is improving."""
 
 
 def explain_unsafe_change(change: StateChange) -> str:
     """Return why only a user may make the change, or an empty string."""
     if change.missing:
         return f"it would stop serving pods whose replacements cannot start without {', '.join(change.missing[:3])}"
+    if change.migration:
+        return f"the fix may have migrated data ({change.migration})"
     if change.repairs_harm and not change.risks_outage:
         return ""
     if change.failed_state:
         return f"it would restore {change.failed_state}"
-    return change.disruption
+    if change.removes_benefit:
+        return "the service is improving with the fix"
+    return change.disruption or (change.missing_data and f"its effect is unknown: {change.missing_data}")

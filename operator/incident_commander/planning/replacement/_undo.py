@@ -10,7 +10,10 @@ from incident_commander.api._effect import WorkloadState
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.policy import RemediationPolicy
+from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.migrators import list_migrators
+from incident_commander.planning._change_steps import MEASURED_HARM
 from incident_commander.planning.replacement._gate import StateChange
 from incident_commander.planning.replacement._references import list_missing_references, predict_workload
 from incident_commander.planning.replacement.availability import find_budget_shortfall, find_floor_shortfall
@@ -30,10 +33,13 @@ _INVALID_VALUE_CAUSES = frozenset(
 _POD_FAILURE_CAUSES = frozenset({Cause.CRASH_AFTER_ROLLOUT, Cause.PROBE_MISCONFIGURED, Cause.MEMORY_LIMIT_TOO_LOW})
 
 
-def describe_failed_state(plan: Plan, before: WorkloadState | None) -> str:
+def describe_failed_state(plan: Plan, before: WorkloadState | None, hypotheses: Sequence[Hypothesis] = ()) -> str:
     """Describe the state before the plan if it is known to fail. Without a record of it, the cause decides."""
     if invalid := describe_invalid_value(plan):
         return invalid
+    is_revert = any(step.action in RESTORING_ACTIONS or step.restores_revision for step in plan.steps)
+    if is_revert and any(h.facts.get(MEASURED_HARM) and str(h.object) == str(plan.object) for h in hypotheses):
+        return "a change that did measured harm"
     failure = before.failure if before is not None else plan.cause.value if breaks_pods(plan.cause) else ""
     return f"a revision whose pods were failing ({failure})" if failure and _changes_revision(plan) else ""
 
@@ -43,6 +49,14 @@ def describe_invalid_value(plan: Plan) -> str:
     step = next((step for step in plan.steps if step.action in RESTORING_ACTIONS), None)
     is_invalid = plan.cause in _INVALID_VALUE_CAUSES or plan.reverts_invalid_edit
     return f"an invalid value in {step.target.short_ref} ({plan.cause})" if step is not None and is_invalid else ""
+
+
+def find_migration(plan: Plan, situation: Situation, since: datetime) -> str:
+    """Name a migration container that has run with code or settings from the plan, or return an empty string."""
+    steps = [step for step in plan.steps if step.action is not ActionName.SET_RESOURCES]
+    started = (p for p in list_active_pods(situation) if (fields.created(p) or since) >= since.replace(microsecond=0))
+    names = (f"container {container.name}" for pod in started for container in list_migrators(pod))
+    return next(names, "") if _changes_revision(plan.model_copy(update={"steps": steps})) else ""
 
 
 def breaks_pods(cause: Cause) -> bool:

@@ -1,0 +1,1 @@
+"""Judge a write by what the users of its workload get. Pure."""

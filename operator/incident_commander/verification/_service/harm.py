@@ -1,0 +1,179 @@
+"""The ServiceNotWorse check, which compares the requests of a workload and its callers before and after a write."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
+
+from incident_commander.api._effect import ServiceMeasure, WorkloadState
+from incident_commander.api.incident import Check, CheckResult
+from incident_commander.evidence._service.comparison import Aspect, Difference, Trend, compare_service
+from incident_commander.evidence._service.history import ServiceHistory
+
+SERVICE_NOT_WORSE = "ServiceNotWorse"
+LOOKBACK = timedelta(minutes=10)
+"""How much history from before the write the check needs."""
+_MINUTE, _STEP, _BASELINE = timedelta(minutes=1), timedelta(seconds=30), timedelta(minutes=3)
+_MAX_DIP, _MAX_WARM_UP = timedelta(seconds=90), timedelta(minutes=4)
+"""How long after a rollout errors, and latency or a lack of traffic, may still be caused by the restart."""
+_MAX_ONSET_DELAY = timedelta(minutes=3)
+_MIN_DRIFT = 1.2
+"""The factor by which harm must change in a minute to count as fading or growing."""
+_MIN_LOAD_GROWTH = 1.25
+
+
+class ServiceReason(enum.StrEnum):
+    """The reasons of the check."""
+
+    BETTER = "Better"
+    UNCHANGED = "Unchanged"
+    WORSE = "Worse"
+    """Lasting harm that began with the write."""
+    DEGRADED = "Degraded"
+    """Lasting harm or loss of traffic that an undo is not known to repair."""
+    UNSETTLED = "Unsettled"
+    """Harm or loss of traffic that is recent or fading."""
+    UNKNOWN = "Unknown"
+
+
+_RESULTS = {
+    ServiceReason.BETTER: CheckResult.PASS,
+    ServiceReason.UNCHANGED: CheckResult.PASS,
+    ServiceReason.WORSE: CheckResult.FAIL,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Change:
+    """What the check needs to know about a write."""
+
+    began_at: datetime
+    delivered_at: datetime | None
+    """When it had reached the pods. None while outdated pods still serve."""
+    pods_before: WorkloadState | None = None
+    adds_capacity: bool = False
+
+
+def build_service_check(reason: ServiceReason, message: str) -> Check:
+    """Build the check with the result that the reason implies."""
+    result = _RESULTS.get(reason, CheckResult.INCONCLUSIVE)
+    return Check(name=SERVICE_NOT_WORSE, result=result, reason=reason.value, message=message[:1024])
+
+
+def measure_before(history: ServiceHistory, change: Change, period: timedelta = _MINUTE) -> ServiceMeasure:
+    """Measure the period that ends with the write."""
+    measure = history.measure(change.began_at - period, change.began_at)
+    return measure.model_copy(update={"target": measure.target.model_copy(update={"pods": change.pods_before})})
+
+
+def measure_latest(history: ServiceHistory) -> ServiceMeasure:
+    """Measure the last minute."""
+    return history.measure(history.now - _MINUTE, history.now)
+
+
+def check_service(history: ServiceHistory, change: Change) -> Check | None:
+    """Judge the write on requests, or return None if none were counted before it.
+
+    A caller that was released after the write is left to its own alerts.
+    """
+    callers = [caller for caller in history.callers if (caller.released_at or change.began_at) <= change.began_at]
+    history = replace(history, callers=callers)
+    before, latest = measure_before(history, change), measure_latest(history)
+    suspects = (d for d in _compare_requests(before, latest, is_exact=True) if d.trend in (Trend.WORSE, Trend.UNKNOWN))
+    if findings := [finding for suspect in suspects if (finding := _judge_suspect(history, change, suspect))]:
+        reason = min((reason for reason, _ in findings), key=list(ServiceReason).index)
+        return build_service_check(reason, "; ".join(dict.fromkeys(text for r, text in findings if r is reason)))
+    differences = _compare_requests(before, latest)
+    if gain := next((difference for difference in differences if difference.trend is Trend.BETTER), None):
+        return build_service_check(ServiceReason.BETTER, gain.message)
+    return build_service_check(ServiceReason.UNCHANGED, differences[0].message) if differences else None
+
+
+def _compare_requests(before: ServiceMeasure, after: ServiceMeasure, *, is_exact: bool = False) -> list[Difference]:
+    """Return the differences in requests. ``is_exact`` takes the counts at face value, however small they are."""
+    comparison = compare_service(before, after, 0) if is_exact else compare_service(before, after)
+    return [difference for difference in comparison.differences if difference.aspect is not Aspect.PODS]
+
+
+def _follow(
+    suspect: Difference, before: ServiceMeasure, after: ServiceMeasure, *, is_exact: bool = True
+) -> Difference | None:
+    """Compare two other periods for the suspect's workload and source."""
+    differences = _compare_requests(before, after, is_exact=is_exact)
+    return next((d for d in differences if (d.workload, d.source) == (suspect.workload, suspect.source)), None)
+
+
+def _judge_suspect(history: ServiceHistory, change: Change, suspect: Difference) -> tuple[ServiceReason, str] | None:
+    """Decide what a bad last minute means, or return None if chance or the service's usual variation explains it."""
+    now, latest, is_lost = history.now, measure_latest(history), suspect.trend is Trend.UNKNOWN
+    # The failure may have been intermittent or still spreading, and the traffic may have been a spike.
+    ends = (change.began_at - n * _MINUTE for n in range(1, (LOOKBACK if is_lost else _BASELINE) // _MINUTE))
+    baselines = [measure_before(history, change, _STEP), *(history.measure(end - _MINUTE, end) for end in ends)]
+    if any((other := _follow(suspect, old, latest)) and other.trend is not suspect.trend for old in baselines):
+        return None
+    has_idled = any(old.target.requests and not any(c.requests for c in old.target.requests) for old in baselines)
+    if is_lost and (has_idled or suspect.workload != latest.target.name):
+        return None
+    if is_lost and not latest.target.requests:
+        return ServiceReason.UNKNOWN, suspect.message
+    before = measure_before(history, change)
+    ends = (now - n * _STEP for n in range(max(1, (now - change.began_at) // _STEP)))
+    course = [_follow(suspect, before, history.measure(end - _MINUTE, end)) for end in ends]  # newest first
+    steps = next((n for n, d in enumerate(course) if d is None or d.trend is not suspect.trend), len(course))
+    onset = now - steps * _STEP
+    whole = _follow(suspect, measure_before(history, change, _BASELINE), history.measure(onset, now), is_exact=False)
+    if whole is None or whole.trend is not suspect.trend:
+        return None
+    if not _is_lasting(history, change, suspect, onset):
+        return ServiceReason.UNSETTLED, suspect.message
+    if is_lost:
+        return ServiceReason.DEGRADED, suspect.message
+    if doubt := _explain_late_onset(change, onset, course[steps:]) or _explain_doubt(history, change, suspect):
+        return ServiceReason.DEGRADED, f"{suspect.message}, but {doubt}"
+    return ServiceReason.WORSE, suspect.message
+
+
+def _is_lasting(history: ServiceHistory, change: Change, harm: Difference, onset: datetime) -> bool:
+    """Return True if the harm has outlasted a rollout's dip and is not fading."""
+    now, before = history.now, measure_before(history, change)
+    grace = _MAX_DIP if harm.aspect is Aspect.ERRORS and change.delivered_at else _MAX_WARM_UP
+    newest = _follow(harm, before, history.measure(now - _STEP, now))
+    is_fading = harm.trend is Trend.WORSE and (
+        _measure_previous_cost(history, change, harm) > _MIN_DRIFT * harm.cost
+        or (newest is not None and newest.trend in (Trend.UNCHANGED, Trend.BETTER))
+    )
+    return now - max(onset + _STEP, change.delivered_at or onset) >= grace and not is_fading
+
+
+def _measure_previous_cost(history: ServiceHistory, change: Change, harm: Difference) -> float:
+    end = history.now - _MINUTE
+    previous = _follow(harm, measure_before(history, change), history.measure(end - _MINUTE, end))
+    return previous.cost if previous else 0.0
+
+
+def _explain_late_onset(change: Change, onset: datetime, earlier: Sequence[Difference | None]) -> str:
+    if any(difference and difference.trend is Trend.BETTER for difference in earlier):
+        return "it had improved after the fix"
+    return "that began minutes after the fix" if onset - (change.delivered_at or onset) > _MAX_ONSET_DELAY else ""
+
+
+def _explain_doubt(history: ServiceHistory, change: Change, harm: Difference) -> str:
+    """Return why an undo may not repair harm that began with the write, or an empty string."""
+    before, latest, pods = measure_before(history, change), measure_latest(history), change.pods_before
+    if pods is not None and pods.failure and not pods.updated_serving + pods.flapping:
+        return "no pod served with the state before the fix"
+    if change.delivered_at is None and not history.target.pods.updated_serving:
+        return "no serving pod runs the fix"
+    for gain in _compare_requests(before, latest):
+        if gain.trend is Trend.BETTER and gain.workload != harm.workload and -gain.cost > harm.cost:
+            return f"the fix helped more requests: {gain.message}"
+    old_rate, new_rate = (max((counts.rate for counts in m.target.requests), default=0) for m in (before, latest))
+    if change.adds_capacity and new_rate > _MIN_LOAD_GROWTH * old_rate:
+        return "its load has grown too"
+    drift = _follow(harm, history.measure(change.began_at - 2 * _MINUTE, change.began_at - _MINUTE), before)
+    growth = harm.cost - _measure_previous_cost(history, change, harm)
+    if drift is not None and min(growth, 2 * drift.cost) > harm.cost * _STEP / (history.now - change.began_at):
+        return "it was already getting worse at that pace"
+    return ""
