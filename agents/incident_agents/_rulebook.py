@@ -44,6 +44,7 @@ class Rulebook:
     disabled_actions: Collection[ActionName] = ()
     broken: GuardVerdict | None = None
     custom_fields: CustomFields = NO_CUSTOM_FIELDS
+    reverts_objects: bool = False
 
     @property
     def policy(self) -> RemediationPolicy | None:
@@ -62,7 +63,7 @@ class Rulebook:
         In Observe mode and for proposal-only plans, the only possible denial is a disabled action or field.
         """
         for step in plan.steps:
-            if problem := explain_disabled_action(step, self.disabled_actions):
+            if problem := explain_disabled_action(step, self.disabled_actions, self.reverts_objects):
                 return [deny(Reason.ACTION_DISABLED, f"step {step.name}: {problem}", guard="enabled")]
             if step.sets_field and (problem := self.custom_fields.explain_unlisted(step.target, step.parameters)):
                 return [deny("FieldNotListed", f"step {step.name}: {problem}", guard="enabled")]
@@ -100,6 +101,7 @@ class Rulebook:
             operator_namespace=self.operator_namespace,
             disabled_actions=self.disabled_actions,
             custom_fields=self.custom_fields,
+            reverts_objects=self.reverts_objects,
         )
         return [verdict for verdict in evaluate(guard_input, BEFORE_APPROVAL) if not verdict.allowed]
 

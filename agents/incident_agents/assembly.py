@@ -86,6 +86,7 @@ def build_agent(
     traces: Traces | None = None,
     log_store: LogStore | None = None,
     custom_fields: CustomFields = NO_CUSTOM_FIELDS,
+    reverts_objects: bool = False,
 ) -> JudgingAgent:
     """Build the agent for a role, wrapped so that it re-derives every plan before approving it.
 
@@ -104,7 +105,9 @@ def build_agent(
         traces=traces,
         log_store=log_store,
     )
-    rules = RulebookReader(cluster, operator_namespace, disabled_actions, history, metrics, custom_fields)
+    rules = RulebookReader(
+        cluster, operator_namespace, disabled_actions, history, metrics, custom_fields, reverts_objects
+    )
     agent: Agent
     match role:
         case Role.DETECTION:
@@ -118,6 +121,6 @@ def build_agent(
         case Role.COMMUNICATION:
             agent = CommunicationAgent(rules)
         case Role.VERIFICATION:
-            agent = VerificationAgent(cluster, metrics, rules)
+            agent = VerificationAgent(cluster, metrics, rules, history)
             agent = StandbyProposer(agent, ResolutionAgent(cluster, runbooks, rules, evidence, role=role))
     return JudgingAgent(agent, Judge(evidence, cluster, rules, runbooks, relies_on_readers=role not in LOG_READERS))

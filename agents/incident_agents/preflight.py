@@ -21,6 +21,7 @@ import structlog
 
 from incident_agents._rulebook import Rulebook
 from incident_agents._symptom_matches import match_symptoms
+from incident_commander.actions._restore.span import VERSIONS
 from incident_commander.actions.action import Situation
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import Incident, Phase
@@ -38,6 +39,7 @@ from incident_commander.guards.enabled import how_to_enable
 from incident_commander.guards.gather import list_recorded_attempts, read_breaker, read_history, read_policies
 from incident_commander.guards.guard import Breaker, PastAttempt, deny
 from incident_commander.guards.rejections import apply_rejections
+from incident_commander.planning._change_steps import list_restored_targets
 from incident_commander.planning._symptoms import apply_default_target, apply_plan_target, list_matching_alerts
 from incident_commander.planning.planner import (
     Candidates,
@@ -76,6 +78,7 @@ class RulebookReader:
         changes: ChangeHistory | None = None,
         metrics: Metrics | None = None,
         custom_fields: CustomFields = NO_CUSTOM_FIELDS,
+        reverts_objects: bool = False,
     ) -> None:
         self._cluster = cluster
         self._operator_namespace = operator_namespace
@@ -83,6 +86,7 @@ class RulebookReader:
         self._changes = changes
         self._metrics = metrics
         self._custom_fields = custom_fields
+        self._reverts_objects = reverts_objects
         self._history: list[PastAttempt] = []
         self._history_expires_at: datetime | None = None
         self._history_stamp = 0
@@ -104,9 +108,15 @@ class RulebookReader:
         return reads[key]
 
     async def read(
-        self, incident: Incident, targets: Iterable[TargetRef], now: datetime, *, with_job_templates: bool = False
+        self,
+        incident: Incident,
+        targets: Iterable[TargetRef],
+        now: datetime,
+        *,
+        with_job_templates: bool = False,
+        restored: Iterable[TargetRef] = (),
     ) -> Rulebook:
-        """Read the guard inputs for the targets. May raise ``ClusterError``."""
+        """Read the guard inputs for the targets, and the versions of those ``restored``. May raise ``ClusterError``."""
         if incident.status.phase not in (Phase.DIAGNOSING, Phase.PLANNING):
             incident = apply_plan_target(incident, incident.status.plan)
         cluster, target = self._cluster, incident.spec.target_ref
@@ -119,6 +129,10 @@ class RulebookReader:
         plan = incident.status.plan
         is_vote = incident.status.phase is Phase.VOTING and plan is not None and plan.blast_radius is not None
         with_job_templates = with_job_templates or bool(plan and plan.job)
+        versioned = {
+            *map(str, restored),
+            *(str(s.target) for s in (plan.steps if plan else ()) if VERSIONS in s.parameters),
+        }
 
         def read_target(ref: TargetRef) -> Awaitable[Situation]:
             is_listed = self._custom_fields.has_kind(ref)
@@ -130,6 +144,7 @@ class RulebookReader:
                 trust_templates=is_vote,
                 with_custom=is_listed,
                 with_job_templates=with_job_templates,
+                for_restore=str(ref) in versioned,
             )
 
         policies, situations, namespaces = await asyncio.gather(
@@ -137,7 +152,9 @@ class RulebookReader:
             _gather_existing(
                 {
                     n: self._read_once(
-                        incident, f"{n} {with_job_templates}", partial(_try_read_situation, read_target, ref)
+                        incident,
+                        f"{n} {with_job_templates} {n in versioned}",
+                        partial(_try_read_situation, read_target, ref),
                     )
                     for n, ref in refs.items()
                 }
@@ -158,6 +175,7 @@ class RulebookReader:
             operator_namespace=self._operator_namespace,
             disabled_actions=self._disabled,
             custom_fields=self._custom_fields,
+            reverts_objects=self._reverts_objects,
         )
         if rulebook.mode is Mode.OBSERVE:
             return rulebook  # nothing is written, so neither history nor the breaker matters
@@ -222,7 +240,9 @@ class RulebookReader:
         refs = list_targets(incident, hypotheses, runbooks, tried)
         matched = match_runbooks(incident, hypotheses, runbooks, tried)
         has_template = any(step.runs_template for _, runbook in matched for step in runbook.spec.steps)
-        read = partial(self.read, incident, now=now, with_job_templates=has_template)
+        read = partial(
+            self.read, incident, now=now, with_job_templates=has_template, restored=list_restored_targets(hypotheses)
+        )
         rulebook = await read(refs)
         if pods := list_drained_pods(incident, hypotheses, runbooks, tried, rulebook.situations):
             rulebook = await read([*refs, *pods])

@@ -232,6 +232,8 @@ class Settings:
     """IDENTITY: Holder identity for leader election. Defaults to the hostname, which is the pod name."""
     custom_fields: CustomFields = NO_CUSTOM_FIELDS
     """CUSTOM_RESOURCE_FIELDS: The chart value ``customResourceFields`` as JSON, for the executor and the agents."""
+    revert_objects: bool = False
+    """REVERT_OBJECTS: The chart value ``executor.revertObjects``, for the executor and the agents."""
 
     @classmethod
     def from_environment(cls, environment: Mapping[str, str]) -> Settings:
@@ -273,6 +275,7 @@ class Settings:
             prometheus_shared=shared == "true",
             disabled_actions=_parse_actions(text("DISABLED_ACTIONS") or ""),
             custom_fields=_parse_custom_fields(text("CUSTOM_RESOURCE_FIELDS") or ""),
+            revert_objects=one_of("REVERT_OBJECTS", "false", "true") == "true",
             investigate_automatically=one_of("INVESTIGATE_AUTOMATICALLY", "true", "false") == "true",
             changes=one_of("CHANGES", "true", "false") == "true",
             changes_resources=_parse_resources(text("CHANGES_RESOURCES") or ""),

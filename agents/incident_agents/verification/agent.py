@@ -10,6 +10,7 @@ from incident_agents.agent import Ballot, Case
 from incident_agents.preflight import RulebookReader
 from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, explain_unknown_health, vote
 from incident_commander.actions._admission import explain_denied_client
+from incident_commander.actions._restore.span import recreates_target
 from incident_commander.actions.send import fetch_object, send
 from incident_commander.actions.write import build_apply_request, get_address, written_address
 from incident_commander.api.detection import is_detected, is_regression
@@ -35,7 +36,7 @@ from incident_commander.errors import (
 from incident_commander.evidence import queries
 from incident_commander.evidence.collect.listing import SELECTING_KINDS, format_selector
 from incident_commander.evidence.collect.scope import build_polling_scope
-from incident_commander.ports import Cluster, Metrics, Object
+from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object
 from incident_commander.ports.freshness import require_fresh_reads
 
 _MAX_ATTEMPTS = 3
@@ -49,10 +50,13 @@ class VerificationAgent:
     role = Role.VERIFICATION
     speaks_in: frozenset[Phase] = frozenset()
 
-    def __init__(self, cluster: Cluster, metrics: Metrics | None, rules: RulebookReader) -> None:
+    def __init__(
+        self, cluster: Cluster, metrics: Metrics | None, rules: RulebookReader, history: ChangeHistory | None = None
+    ) -> None:
         self._cluster = cluster
         self._metrics = metrics
         self._rules = rules
+        self._history = history
 
     async def speak(self, case: Case) -> Body | None:
         """Return None: this agent only votes."""
@@ -109,9 +113,10 @@ class VerificationAgent:
     async def _send_dry_run(self, step: Step) -> None:
         address = written_address(step) if step.verb is Verb.PATCH else get_address(step.target)
         current = await fetch_object(self._cluster, address)
-        if current is None:
+        if current is None and not recreates_target(step):
             raise NotFound(f"{step.target} does not exist")
-        await send(self._cluster, build_apply_request(step, current), dry_run=True, field_manager=_FIELD_MANAGER)
+        request = build_apply_request(step, current or {})
+        await send(self._cluster, request, dry_run=True, field_manager=_FIELD_MANAGER, history=self._history)
 
     async def _probe_checks(self, incident: Incident, plan: Plan, now: datetime) -> CheckAvailability:
         """Test whether the health, alert and PromQL checks that would verify the plan can be evaluated now."""

@@ -7,8 +7,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
+from incident_commander.actions._restore.span import VERSIONS
 from incident_commander.api.plan import ActionName, Step
+from incident_commander.errors import Refusal
 from incident_commander.evidence._workloads.situation import Situation as Situation
+from incident_commander.evidence.evidence import reference
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,6 +83,8 @@ class Action(ABC):
         Raises ``Refusal`` if a parameter is invalid, a precondition fails, a limit would be exceeded, or there is
         nothing to change (reason ``NothingToChange``).
         """
+        if situation.is_deleted and VERSIONS not in parameters:
+            raise Refusal("TargetNotFound", f"{reference(situation.target)} does not exist")
         return self.step(StepRequest(self, situation, parameters, bounds, issued_at, step_name))
 
     @abstractmethod

@@ -6,10 +6,13 @@ so that is checked on ``current``. The resourceVersion test ensures that the API
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Sequence
 
+import jsonpointer
+
 from incident_commander.actions import withheld
-from incident_commander.actions.fields import ABSENT, decode, has_recorded_value, pointer, read, same
+from incident_commander.actions.fields import ABSENT, decode, has_recorded_value, parent, pointer, read, same
 from incident_commander.api.incident import StepRecord
 from incident_commander.api.plan import Op, Operation, Step, Verb
 from incident_commander.api.reasons import Reason
@@ -70,6 +73,17 @@ def undo_patch(record: StepRecord, current: Object) -> JSONPatch:
             )
     present = [p for p in (*(f.path for f in pins), *sorted(operations)) if read(current, p) is not ABSENT]
     return [*_build_tests(record, current, present), *map(_serialize_operation, record.undo_operations)]
+
+
+def preview_patch(step: Step, current: Object) -> Object:
+    """Return a copy of the object with the step's fields written. Withheld values remain references."""
+    result = copy.deepcopy(dict(current))
+    for operation in step.operations:
+        holder, key = read(result, parent(operation.path)), jsonpointer.unescape(operation.path.rpartition("/")[2])
+        if operation.path and isinstance(holder, dict):
+            holder.pop(key, None)
+            holder.update({} if operation.op is Op.REMOVE else {key: decode(operation.value)})
+    return result
 
 
 def already_applied(step: Step | StepRecord, current: Object) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass
 
+from incident_commander.actions._restore.span import is_retry
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.names import ANNOTATION_PAUSED_BY
@@ -76,9 +77,11 @@ def get_ownership(obj: Object) -> Ownership:
 def find_declared_owner(target: Object, related: Objects) -> tuple[Object, Ownership]:
     """Return the target, or else its first dependant that a GitOps tool or a controller manages, and that manager.
 
-    The owner of a pod or Job is exempt: replacing either changes nothing that is declared for the owner.
+    The owner of a pod or Job is exempt: replacing either changes nothing that is declared for the owner. So is a
+    workload under a quota or NetworkPolicy, which its manifests do not refer to.
     """
-    users = (entry.workload for entry in find_dependants(target, related) if entry.dependency is not Dependency.OWNER)
+    exempt = (Dependency.OWNER, Dependency.CONSTRAINED)
+    users = (entry.workload for entry in find_dependants(target, related) if entry.dependency not in exempt)
     managed = next((obj for obj in (target, *users) if get_ownership(obj).reverts), target)
     return managed, get_ownership(managed)
 
@@ -88,6 +91,8 @@ def causes_drift(step: Step) -> bool:
 
     The tools compare only declared fields, which excludes a status, generated pods and the restart annotation.
     """
+    if is_retry(step):
+        return False
     return step.subresource != "status" and step.parameters.get("action", step.action) not in _POD_REPLACEMENTS
 
 

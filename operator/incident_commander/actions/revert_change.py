@@ -6,6 +6,9 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from datetime import datetime
 
+from incident_commander.actions._restore.span import RETRY, VERSIONS
+from incident_commander.actions._restore.step import build_restore_step, build_retry_step
+from incident_commander.actions._restore.table import EXECUTOR_KINDS
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.edits import find_values_before_edit, last_edit, reverts_working_edit
 from incident_commander.actions.fields import ABSENT, pointer
@@ -39,15 +42,25 @@ class RevertChange(Action):
 
     ``evenIfReady: "true"`` is for harm that only metrics show. It also reverts a ConfigMap or Service whose pods are
     ready, replicas that a manifest set, and the rules and annotations of an Ingress or HTTPRoute.
+
+    In a step with ``actOn: Change``, the planner may add two parameters. ``versions`` names the versions before
+    and after any number of changes, including a creation or deletion. ``retry`` only annotates a workload, so that its
+    controller tries again to create pods that a quota had refused.
     """
 
     name = ActionName.REVERT_CHANGE
-    takes = Parameters(optional=("workload", "evenIfReady"))
-    kinds = frozenset({"ConfigMap", *KINDS, *SCALED})
+    takes = Parameters(optional=("workload", "evenIfReady", VERSIONS, RETRY))
+    kinds = EXECUTOR_KINDS
 
     def step(self, request: StepRequest) -> Step:
         """Build the revert step. Refuse if the object was edited again or another workload relies on the edit."""
         target = check(request)
+        if VERSIONS in request.parameters:
+            return build_restore_step(request)
+        if RETRY in request.parameters:
+            return build_retry_step(request)
+        if fields.text(target, "kind") not in ("ConfigMap", *KINDS, *SCALED):
+            raise Refusal("KindNotSupported", f"reverting {reference(target)} needs a step with actOn: Change")
         if fields.text(target, "kind") in KINDS:
             return revert_spec(request)
         if fields.text(target, "kind") in SCALED:

@@ -9,7 +9,7 @@ from incident_commander.api import kinds
 from incident_commander.api._jobs import JobStage, PlannedJob
 from incident_commander.api.plan import Verb
 from incident_commander.errors import NotFound
-from incident_commander.ports import Cluster, Object, PatchType, Propagation
+from incident_commander.ports import ChangeHistory, Cluster, Object, PatchType, Propagation
 
 
 async def fetch_object(cluster: Cluster, at: Address) -> Object | None:
@@ -27,15 +27,17 @@ async def read_stage_job(cluster: Cluster, fix: Address, job: PlannedJob, stage:
     return build_stage_job(cron_job, job, stage, fix.name)
 
 
-async def send(cluster: Cluster, write: Write, *, dry_run: bool, field_manager: str) -> Object:
+async def send(
+    cluster: Cluster, write: Write, *, dry_run: bool, field_manager: str, history: ChangeHistory | None = None
+) -> Object:
     """Send the write and return the stored object, or an empty one after a deletion.
 
     Dependants are deleted in the background; otherwise a pod on a lost node would block its Job's deletion forever.
     Raises ``Conflict`` if a precondition fails, any other ``ClusterError``, or ``Refusal`` (``ValueUnavailable``) if a
-    withheld value cannot be read.
+    withheld value is neither in the cluster nor in ``history``.
     """
     at = write.at
-    body = await restore_values(cluster, at, write.body)
+    body = await restore_values(cluster, at, write.body, history)
     if write.verb is Verb.PATCH:
         return await cluster.patch(
             at.kind,

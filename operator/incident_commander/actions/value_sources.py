@@ -13,10 +13,10 @@ from incident_commander.actions.write import Address, get_address
 from incident_commander.api import kinds
 from incident_commander.api.plan import FieldValue, Operation, Step
 from incident_commander.consensus.canonical import canonical_text
-from incident_commander.errors import NotFound
+from incident_commander.errors import NotFound, Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import list_revisions
-from incident_commander.ports import Cluster, Object
+from incident_commander.ports import ChangeHistory, Cluster, Object
 
 _REVISION_KINDS = {
     kinds.DEPLOYMENT: kinds.REPLICA_SET,
@@ -25,7 +25,7 @@ _REVISION_KINDS = {
 }
 
 
-async def restore_values(cluster: Cluster, at: Address, body: Any) -> Any:
+async def restore_values(cluster: Cluster, at: Address, body: Any, history: ChangeHistory | None = None) -> Any:
     """Resolve the references in a request body for the object at ``at``.
 
     Raises ``Refusal`` (``ValueUnavailable``) or ``ClusterError``.
@@ -33,6 +33,11 @@ async def restore_values(cluster: Cluster, at: Address, body: Any) -> Any:
     if not withheld.has_references(body):
         return body
     sources = await (_read_cron_jobs(cluster, at, body) if at.kind == kinds.JOB else _read_with_revisions(cluster, at))
+    if history is not None:
+        with suppress(Refusal):
+            return withheld.resolve(body, sources)
+        # A deleted or re-created object has lost its revisions.
+        sources += [version.content or {} for version in await history.versions(at.kind, at.namespace, at.name)]
     return withheld.resolve(body, sources)
 
 
@@ -62,7 +67,10 @@ async def _read_cron_jobs(cluster: Cluster, at: Address, job: Object) -> list[Ob
 
 
 async def _read_with_revisions(cluster: Cluster, at: Address) -> list[Object]:
-    target = at.kind.body(**await cluster.get(at.kind, at.namespace, at.name))
+    try:
+        target = at.kind.body(**await cluster.get(at.kind, at.namespace, at.name))
+    except NotFound:
+        return []
     kind = _REVISION_KINDS.get(at.kind)
     if kind is None:
         return [target]

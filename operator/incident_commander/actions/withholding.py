@@ -1,7 +1,7 @@
 """Keeps configuration values out of plans. Pure.
 
 A value is replaced with a reference (``withheld``) if the executor can read it again: from a revision of the workload,
-from a Job's CronJob, or from the part of the target that the step leaves unchanged.
+from a Job's CronJob, from the change journals, or from the part of the target that the step leaves unchanged.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 import jsonpointer
 
 from incident_commander.actions import withheld
+from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.fields import decode, encode, pointer
 from incident_commander.api.plan import ActionName, FieldValue, Operation, Step, Undo
 from incident_commander.errors import Refusal
@@ -26,7 +27,9 @@ _TEMPLATE = pointer("spec", "template")
 def protect_step(step: Step, target: Object) -> Step:
     """Return the step as a plan stores it. Raises ``Refusal`` (``LooksLikeSecret``) if it would expose a credential."""
     protected = withhold_values(step)
-    if step.target.kind in ("ConfigMap", "CronJob", "Ingress", "HTTPRoute"):
+    if step.target.kind in ("ConfigMap", "CronJob", "Ingress", "HTTPRoute") or (
+        get_span(step) and step.target.kind == "Service"
+    ):
         _refuse_opaque_literals(protected)
     if reason := _find_undo_obstacle(step, protected, target):
         return protected.model_copy(update={"undo": Undo(possible=False, reason=reason)})

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any
 
+from incident_commander.actions._restore.span import recreates_target
 from incident_commander.actions.authorship import get_authorship, list_editors
 from incident_commander.actions.fields import decode
 from incident_commander.actions.handover import prepare_handover
@@ -94,7 +95,8 @@ def build_apply_request(step: Step, current: Object) -> Write:
     """
     if step.verb is Verb.PATCH:
         return _patch_request(step, current, json_patch(step, current), restores=step.action in RESTORING_ACTIONS)
-    require_target(step, current)
+    if current or not recreates_target(step):
+        require_target(step, current)
     if step.verb is Verb.CREATE:
         return Write(Verb.CREATE, written_address(step), _decode_created_object(step.operations), job=step.job)
     if step.verb in (Verb.DELETE, Verb.EVICT):

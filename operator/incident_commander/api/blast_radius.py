@@ -32,6 +32,8 @@ class Dependency(enum.StrEnum):
     """Calls the workload through a Service that is not written."""
     OPERAND = "Operand"
     """Belongs to the custom resource."""
+    CONSTRAINED = "Constrained"
+    """Is subject to the NetworkPolicy, ResourceQuota or LimitRange."""
 
 
 class AffectedWorkload(Model):

@@ -48,6 +48,8 @@ ANNOTATION_RESTARTED_AT = f"{GROUP}/restartedAt"
 
 ANNOTATION_ALLOWED_SINCE = f"{GROUP}/allowed-since"
 """Set by users on an object: undos before this time (RFC 3339) no longer block remediation."""
+ANNOTATION_RETRIED_AT = f"{GROUP}/retried-at"
+"""Set on a workload to end its controller's backoff, once the reason for refusing its pods is removed."""
 ANNOTATION_MADE_BY = f"{GROUP}/made-by"
 """On an object that the executor created: the plan and step, so that creation is idempotent."""
 LABEL_ISOLATED = f"{GROUP}/isolated"

@@ -14,6 +14,7 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import get_sources, pod_spec
 from incident_commander.evidence.kube.owners import Objects, list_claims, list_owner_chain, scale_target
 from incident_commander.evidence.kube.revisions import Revision, list_revisions
+from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object
 
@@ -40,7 +41,7 @@ class Dependant:
 
 
 def find_dependants(target: Object, objects: Objects) -> list[Dependant]:
-    """Return the workloads that use a ConfigMap, claim, Service, route or HPA, or that own a pod or Job."""
+    """Return the workloads that use the target, that it scales or constrains, or that own it."""
     kind, name = fields.text(target, "kind"), fields.name(target)
     active = (obj for obj in _active_workloads(objects) if fields.namespace(obj) == fields.namespace(target))
     if kind == "ConfigMap":
@@ -57,6 +58,13 @@ def find_dependants(target: Object, objects: Objects) -> list[Dependant]:
         services = filter(None, (topology.find(kinds.SERVICE, fields.namespace(target), backend) for backend in names))
         routed = (pod for service in services for pod in topology.pods_of(kinds.SERVICE.body(**service)))
         return group_by_owner(routed, Dependency.BACKEND, objects)
+    if kind in ("ResourceQuota", "LimitRange"):
+        return group_by_owner(active, Dependency.CONSTRAINED, objects)
+    if kind == "NetworkPolicy":
+        selector = fields.mapping(target, "spec", "podSelector")
+        running = (obj for obj in active if obj["kind"] == "Pod")
+        selected = (pod for pod in running if matches_selector(fields.strings(pod, "metadata", "labels"), selector))
+        return group_by_owner(selected, Dependency.CONSTRAINED, objects)
     if kind == "HorizontalPodAutoscaler":
         return group_by_owner(filter(None, [scale_target(target, objects)]), Dependency.SCALE_TARGET, objects)
     owners = group_by_owner([target], Dependency.OWNER, objects)

@@ -41,7 +41,7 @@ _HISTORY: dict[str, Kind] = {
 _RELATED_KINDS: dict[str, tuple[Kind, ...]] = {
     **{kind: (history, kinds.SERVICE, kinds.NETWORK_POLICY) for kind, history in _HISTORY.items()},
     **dict.fromkeys(("ConfigMap", "Ingress", "HTTPRoute"), (*WORKLOAD_KINDS, kinds.SERVICE)),
-    "Service": WORKLOAD_KINDS,
+    **dict.fromkeys(("Service", "NetworkPolicy", "ResourceQuota", "LimitRange"), WORKLOAD_KINDS),
     "PersistentVolumeClaim": WORKLOAD_KINDS,
 }
 """Kinds listed in the target's namespace, by target kind."""
@@ -76,6 +76,7 @@ async def read_situation(
     trust_templates: bool = False,
     with_custom: bool = False,
     with_job_templates: bool = False,
+    for_restore: bool = False,
 ) -> Situation:
     """Read the target and its related objects. ``changes`` is the change journal, if there is one.
 
@@ -88,13 +89,13 @@ async def read_situation(
     whose templates mention none of its Services. That misses an address that an admission webhook injects.
 
     A custom resource is read only ``with_custom``, because the permission exists only for kinds that the chart lists.
+    ``for_restore`` reads the versions of any kind, and takes a deleted target from the change journals.
     """
     kind = kinds.find_kind(target.api_version, target.kind)
     if kind is None or (kind not in _READABLE_KINDS and kind.group != GROUP):
         custom = kinds.custom_kind(target.api_version, target.kind) if with_custom else None
         return await _read_custom_resource(cluster, custom, target) if custom else _build_metadata_only(target, kind)
-    obj = await cluster.get(kind, target.namespace if kind.namespaced else None, target.name)
-    obj = kind.body(**obj)
+    obj, is_deleted = await _read_target(cluster, kind, target, changes if for_restore else None)
     namespace = target.namespace
     history = _HISTORY.get(target.kind)
     selector = None if with_callers and history is not None else format_selector(obj)
@@ -130,10 +131,11 @@ async def read_situation(
     for owner_kind, owner in ancestors:
         related[owner_kind.resource] = [*related.get(owner_kind.resource, []), owner]
     resize = target.kind == "Pod" and await cluster.offers(kinds.POD, "resize")
-    revertible = kind in _REVERTIBLE_KINDS or (target.kind in _SCALABLE and may_be_manually_scaled(obj))
+    revertible = for_restore or kind in _REVERTIBLE_KINDS or (target.kind in _SCALABLE and may_be_manually_scaled(obj))
     versions = await _read_versions(changes, kind, obj) if changes is not None and revertible else None
     sources = [source for source in get_sources(obj) if source[1] != _CLUSTER_CA]
     specs = [pod_spec(obj), *(pod_spec(revision.template) for revision in list_revisions(obj, related))]
+    specs += [pod_spec(version.content) for version in versions or () if for_restore and version.content]
     read = [{source for source in read_by(spec) if source[1] != _CLUSTER_CA} for spec in specs]
     all_sources = sorted(read[0].union(*read), key=lambda source: source[1])
     # With Kustomize or immutable ConfigMaps, an edit arrives as a ConfigMap with a new name.
@@ -146,6 +148,7 @@ async def read_situation(
     records = await read_revision_records(changes, [uid]) if history is not None else {}
     return Situation(
         target=obj,
+        is_deleted=is_deleted,
         revision_records=records.get(uid, {}),
         related=related,
         resize_offered=resize,
@@ -169,6 +172,21 @@ async def read_situation(
             *await _read_missing_claims(cluster, namespace, [*specs, *map(pod_spec, members)]),
         ],
     )
+
+
+async def _read_target(
+    cluster: Cluster, kind: Kind, target: TargetRef, changes: ChangeHistory | None
+) -> tuple[Object, bool]:
+    """Return the live target or, if both journals recorded its deletion, its last manifest and True."""
+    try:
+        return kind.body(**await cluster.get(kind, target.namespace if kind.namespaced else None, target.name)), False
+    except NotFound:
+        versions = await changes.versions(kind, target.namespace, target.name) if changes is not None else ()
+        if len(versions) < 2 or versions[0].digest:
+            raise
+    content = versions[1].content or {}
+    identity = {"namespace": target.namespace, "name": target.name, "uid": versions[0].uid}
+    return kind.body(**content | {"metadata": fields.mapping(content, "metadata") | identity}), True
 
 
 async def _read_custom_resource(cluster: Cluster, kind: Kind, target: TargetRef) -> Situation:

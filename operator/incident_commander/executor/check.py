@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from incident_commander.actions._admission import explain_denied_client
+from incident_commander.actions._restore.span import get_span
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import GuardResult, Incident
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
@@ -71,7 +72,9 @@ class Cleared:
     at: datetime
 
 
-async def verify_plan(cluster: Cluster, incident: Incident, now: datetime) -> Plan:
+async def verify_plan(
+    cluster: Cluster, incident: Incident, now: datetime, history: ChangeHistory | None = None
+) -> Plan:
     """Return the certified plan after verifying it against the current Agents, policy and Runbook.
 
     Raises ``Refusal`` (``InvalidCertificate``, ``RunbookDiffers``, ``TargetDeleted``, ...) or ``ClusterError``.
@@ -79,8 +82,11 @@ async def verify_plan(cluster: Cluster, incident: Incident, now: datetime) -> Pl
     plan = incident.status.plan
     if plan is None:
         raise Refusal("NoCertificate", "the Incident's status has no plan")
+    first = plan.steps[0]
     try:
-        policy = (await read_target_context(cluster, incident, plan.steps[0].target)).policy
+        policy = (
+            await read_target_context(cluster, incident, first.target, history if get_span(first) else None)
+        ).policy
     except Refusal as refusal:
         if refusal.reason != Reason.TARGET_DELETED or record.find_attempt(incident) is None:
             raise
@@ -137,6 +143,7 @@ def evaluate_guards(
     taken_over: Sequence[ClaimedIncident] = (),
     chain: Sequence[tuple[str, Guard]] = CHAIN,
     custom_fields: CustomFields = NO_CUSTOM_FIELDS,
+    reverts_objects: bool = False,
 ) -> Cleared:
     """Evaluate every guard for a step. Raises ``GuardDeferred`` or ``Denied``.
 
@@ -165,6 +172,7 @@ def evaluate_guards(
             operator_namespace=operator_namespace,
             disabled_actions=disabled_actions,
             custom_fields=custom_fields,
+            reverts_objects=reverts_objects,
         ),
         chain,
     )
@@ -177,7 +185,9 @@ def evaluate_guards(
     return Cleared(reading.step, surroundings.situation.target, surroundings.policy, tuple(guards), now)
 
 
-async def dry_run_step(cluster: Cluster, cleared: Cleared, *, is_for_git: bool = False) -> None:
+async def dry_run_step(
+    cluster: Cluster, cleared: Cleared, *, is_for_git: bool = False, history: ChangeHistory | None = None
+) -> None:
     """Dry-run the write on the API server. Raises ``Refusal`` (DryRunRefused, ...) or ``ClusterError``.
 
     ``is_for_git`` accepts a denial that applies to any patch by the executor.
@@ -185,7 +195,7 @@ async def dry_run_step(cluster: Cluster, cleared: Cleared, *, is_for_git: bool =
     if cleared.step.verb is Verb.NONE:
         return
     try:
-        await write(cluster, cleared.step, cleared.target, dry_run=True)
+        await write(cluster, cleared.step, cleared.target, dry_run=True, history=history)
     except (Invalid, Forbidden) as error:
         if is_for_git and await explain_denied_client(cluster, cleared.step, cleared.target, FIELD_MANAGER_EXECUTOR):
             return

@@ -61,6 +61,7 @@ class Clearance:
         disabled_actions: frozenset[ActionName],
         history: ChangeHistory | None,
         custom_fields: CustomFields = NO_CUSTOM_FIELDS,
+        reverts_objects: bool = False,
     ) -> None:
         self._cluster = cluster
         self._clock = clock
@@ -71,6 +72,7 @@ class Clearance:
         self._operator_namespace = operator_namespace
         self._disabled = disabled_actions
         self._custom_fields = custom_fields
+        self._reverts_objects = reverts_objects
         self.history = history
 
     @property
@@ -100,7 +102,7 @@ class Clearance:
                     asyncio.gather(*step_reads, *other_reads, return_exceptions=True),
                     self._ledger.recall(filter(None, targets)),
                 )
-            plan = await verify_plan(snapshot, incident, self._clock.now())
+            plan = await verify_plan(snapshot, incident, self._clock.now(), self.history)
             readings = [await self._read_step(snapshot, incident, plan, step) for step in _list_required_steps(plan)]
             return plan, readings, await self._read_state(snapshot, find_workload(incident, plan), readings)
 
@@ -118,7 +120,9 @@ class Clearance:
         plan, attempt, cleared = await self._decide_under_lock(read, decide)
         try:
             for cleared_step in cleared:
-                await dry_run_step(self._cluster, cleared_step, is_for_git=plan.delivery is not None)
+                await dry_run_step(
+                    self._cluster, cleared_step, is_for_git=plan.delivery is not None, history=self.history
+                )
         except BaseException:
             self._ledger.release(incident, attempt)
             raise
@@ -131,7 +135,7 @@ class Clearance:
             return await self._read_step(cache_reads(self._cluster), incident, plan, step)
 
         cleared = await self._decide_under_lock(read, lambda reading: self._evaluate_guards(reading, incident, plan))
-        await dry_run_step(self._cluster, cleared, is_for_git=is_for_git)
+        await dry_run_step(self._cluster, cleared, is_for_git=is_for_git, history=self.history)
         return cleared
 
     async def clear_leftover(self, snapshot: Cluster, incident: Incident, pod: TargetRef) -> None:
@@ -204,6 +208,7 @@ class Clearance:
             taken_over,
             chain,
             self._custom_fields,
+            self._reverts_objects,
         )
 
 

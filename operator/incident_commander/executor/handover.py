@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import structlog
 
+from incident_commander.actions._restore.span import recreates_target
 from incident_commander.actions.handover import executor_paths, handover_patch
 from incident_commander.actions.json_patch import is_target
 from incident_commander.actions.send import fetch_object, send
@@ -55,7 +56,7 @@ def _build_request(step: Step | StepRecord, current: Object) -> Write | None:
     """
     patched = step.verb is Verb.PATCH and not step.subresource and is_target(step, current)
     recreated = (
-        step.verb is Verb.DELETE
+        (step.verb is Verb.DELETE or recreates_target(step))
         and not is_target(step, current)
         and ANNOTATION_MADE_BY in fields.mapping(current, "metadata", "annotations")
         and find_controller(current) is None

@@ -51,6 +51,7 @@ class ExecutorSettings:
     breaker: breaker.BreakerRule = field(default_factory=breaker.BreakerRule)
     gitops: GitOpsSettings = field(default_factory=GitOpsSettings)
     custom_fields: CustomFields = NO_CUSTOM_FIELDS
+    reverts_objects: bool = False
 
 
 class Executor:
@@ -94,6 +95,7 @@ class Executor:
             disabled,
             history,
             self._settings.custom_fields,
+            self._settings.reverts_objects,
         )
         self._step_writer = StepWriter(self._cluster, clock, self._clearance, self._telemetry)
         git = self.git = GitContext(self._cluster, clock, self._settings.gitops)
@@ -218,7 +220,7 @@ class Executor:
             if attempt.delivery and (delay := await self.delivery.await_deployment(incident, attempt)) is not None:
                 return delay
             try:
-                plan = await verify_plan(self._cluster, incident, self._clock.now())
+                plan = await verify_plan(self._cluster, incident, self._clock.now(), self._clearance.history)
             except Refusal as refusal:
                 await self._step_writer.settle(incident, attempt, refusal)
                 return None

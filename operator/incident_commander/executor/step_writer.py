@@ -116,7 +116,9 @@ class StepWriter:
                     require_unclaimed((await self.require_active_attempt(incident)).spec.claim)
                 if step.sets_field and (done := await self._announce_patch(incident, attempt, index, cleared)):
                     return done
-                result = await write(self._cluster, cleared.step, cleared.target, dry_run=False)
+                result = await write(
+                    self._cluster, cleared.step, cleared.target, dry_run=False, history=self._clearance.history
+                )
             except Conflict:
                 cleared = None
                 continue

@@ -26,7 +26,7 @@ from incident_commander.guards.breaker import get_scope_breaker
 from incident_commander.guards.claim import describe_claim
 from incident_commander.guards.gather import read_breaker
 from incident_commander.guards.past_attempts import WRITE_NOT_FOUND
-from incident_commander.ports import Clock, Cluster, Object
+from incident_commander.ports import ChangeHistory, Clock, Cluster, Object
 from incident_commander.ports.freshness import require_fresh_reads
 from incident_commander.verification.observation import was_reverted
 
@@ -83,7 +83,10 @@ async def undo_last_attempt(
             message = f"left unchanged because the rollback of {rollback.target} could not be undone"
         else:
             outcome, reason, message, reverter = await _undo_step(
-                cluster, step, was_reverted(incident.status.verification, attempt)
+                cluster,
+                step,
+                was_reverted(incident.status.verification, attempt),
+                clearance.history if clearance else None,
             )
         _log.info(message, incident=incident.key, step=step.name, outcome=outcome.value, reason=reason)
         attempt = record.with_step(
@@ -258,7 +261,7 @@ def _check_undone(
 
 
 async def _undo_step(
-    cluster: Cluster, step: StepRecord, reverted_earlier: bool
+    cluster: Cluster, step: StepRecord, reverted_earlier: bool, history: ChangeHistory | None
 ) -> tuple[StepOutcome, str, str, str | None]:
     """Undo one step, retrying on conflicts. Return the outcome, reason, message and any external reverter."""
     try:
@@ -270,7 +273,11 @@ async def _undo_step(
                 return StepOutcome.UNDONE, reason, message + await release_fields(cluster, step, current), reverter
             try:
                 await send(
-                    cluster, build_undo_request(step, current), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR
+                    cluster,
+                    build_undo_request(step, current),
+                    dry_run=False,
+                    field_manager=FIELD_MANAGER_EXECUTOR,
+                    history=history,
                 )
             except (Conflict, NotFound, AlreadyExists):
                 continue

@@ -13,7 +13,7 @@ from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import AlreadyExists, DisruptionRefused, Refusal
 from incident_commander.executor.handover import release_fields
-from incident_commander.ports import Cluster, Object
+from incident_commander.ports import ChangeHistory, Cluster, Object
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,7 +26,9 @@ class Written:
     """Set if field ownership could not be returned."""
 
 
-async def write(cluster: Cluster, step: Step, current: Object, *, dry_run: bool) -> Written:
+async def write(
+    cluster: Cluster, step: Step, current: Object, *, dry_run: bool, history: ChangeHistory | None = None
+) -> Written:
     """Apply a step to exactly the version of the object in ``current``.
 
     Raises ``Conflict`` when the object changed since ``current`` was read, ``Refusal`` (``DisruptionBudgetSpent``,
@@ -34,7 +36,11 @@ async def write(cluster: Cluster, step: Step, current: Object, *, dry_run: bool)
     """
     try:
         result = await send(
-            cluster, build_apply_request(step, current), dry_run=dry_run, field_manager=FIELD_MANAGER_EXECUTOR
+            cluster,
+            build_apply_request(step, current),
+            dry_run=dry_run,
+            field_manager=FIELD_MANAGER_EXECUTOR,
+            history=history,
         )
     except DisruptionRefused as error:
         raise Refusal("DisruptionBudgetSpent", f"{step.target} may not be evicted now: {error}") from error

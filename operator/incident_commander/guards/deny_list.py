@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander.actions._restore.table import SYSTEM_NAMESPACES as SYSTEM_NAMESPACES
 from incident_commander.api.kinds import find_kind_by_name
 from incident_commander.api.names import GROUP
 from incident_commander.api.plan import ActionName
@@ -35,11 +36,6 @@ GROUPS = frozenset(
         GROUP,
     }
 )
-SYSTEM_NAMESPACES = frozenset({"kube-system", "kube-public", "kube-node-lease"})
-"""Allowed only if the policy lists them by name, not by glob.
-
-The admission policy ``executor-not-here`` also blocks the executor there unless the installation enables them.
-"""
 _PART_OF = "app.kubernetes.io/part-of"
 _OPERATOR_NAME = "incident-commander"
 _NODE_ACTIONS = frozenset({ActionName.CORDON_NODE, ActionName.UNCORDON_NODE, ActionName.DRAIN_NODE})

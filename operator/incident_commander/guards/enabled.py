@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from incident_commander.actions._restore.span import needs_approver
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
@@ -15,15 +16,22 @@ def check_action_enabled(inputs: GuardInput) -> GuardVerdict:
     SetField also needs its field in ``customResourceFields``.
     Undoing a change made while the action was enabled is still allowed.
     """
-    problem = "" if inputs.undoing else explain_disabled_action(inputs.step, inputs.disabled_actions)
+    problem = (
+        "" if inputs.undoing else explain_disabled_action(inputs.step, inputs.disabled_actions, inputs.reverts_objects)
+    )
     is_custom = inputs.step.action is ActionName.SET_FIELD and not problem
     if is_custom and (unlisted := inputs.custom_fields.explain_unlisted(inputs.step.target, inputs.step.parameters)):
         return deny("FieldNotListed", unlisted)
     return deny(Reason.ACTION_DISABLED, problem) if problem else allow("ActionEnabled")
 
 
-def explain_disabled_action(step: Step, disabled: Collection[ActionName]) -> str:
+def explain_disabled_action(step: Step, disabled: Collection[ActionName], reverts_objects: bool = False) -> str:
     """Describe the fix and how to enable its action, or return an empty string if it is enabled."""
+    if step.action is ActionName.REVERT_CHANGE and needs_approver(step) and not reverts_objects:
+        return (
+            f"the executor may not revert this change to {step.target}: use kubectl incident revert, or ask an"
+            " administrator to set executor.revertObjects=true in the chart's values"
+        )
     if step.action is ActionName.ESCALATE or step.action not in disabled:
         return ""
     return f"recommended fix: {step.summary}. {how_to_enable(step.action)}"

@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
@@ -72,6 +73,7 @@ async def read_target_context(
             with_config=with_config,
             with_custom=is_custom,
             with_job_templates=any(step.job for step in steps),
+            for_restore=any(step.target == target and get_span(step) for step in steps),
         )
     except Forbidden as error:
         if not is_custom:

@@ -91,6 +91,8 @@ class GuardInput:
     revision_records: RevisionRecords = field(default_factory=dict)
     """The change journals' records of the target's revisions."""
     custom_fields: CustomFields = NO_CUSTOM_FIELDS
+    reverts_objects: bool = False
+    """The chart value ``executor.revertObjects``."""
 
     def policy_for(self, obj: Object) -> RemediationPolicy | None:
         """Return the effective policy of another object in the blast radius."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander.actions._restore.span import needs_approver
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.kinds import find_kind
 from incident_commander.api.names import LABEL_MANAGED
@@ -17,7 +18,8 @@ def check_opt_in(inputs: GuardInput) -> GuardVerdict:
     """Require ``incidentcommander.io/managed=true`` on the workload or its namespace, and no opt-out on an owner.
 
     An opt-out on any direct dependant refuses the write. Unless the namespace is opted in, each workload that shares a
-    written ConfigMap, Service or claim needs the label itself.
+    written ConfigMap, Service or claim needs the label itself. A write under ``executor.revertObjects`` needs the label
+    on the namespace, which admission checks too.
     """
     target = inputs.target
     owner_chain = _resolve_owner_chain(inputs)
@@ -30,6 +32,8 @@ def check_opt_in(inputs: GuardInput) -> GuardVerdict:
     for obj in (*owner_chain, *users, *affected_pods):
         if _get_managed_label(obj) == "false":
             return deny("OptedOut", f"{reference(obj)} is labelled {LABEL_MANAGED}=false, which disables remediation")
+    if needs_approver(inputs.step) and _get_managed_label(inputs.namespace or {}) != "true":
+        return deny("NotOptedIn", f"reverting {reference(target)} needs {LABEL_MANAGED}=true on its namespace")
     # A ConfigMap is opted in through its readers; any other object needs its own label.
     consenting = [*owner_chain, *(entry.workload for entry in sharing if entry.dependency is Dependency.READER)]
     labelled = next((obj for obj in consenting if _get_managed_label(obj) == "true"), None)

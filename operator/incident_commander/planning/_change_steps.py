@@ -82,6 +82,12 @@ def decode_reversals(hypothesis: Hypothesis, action: ActionName) -> Iterable[Rev
             yield Reversal(action, target, argument)
 
 
+def list_restored_targets(hypotheses: Iterable[Hypothesis]) -> list[TargetRef]:
+    """Return the objects that the hypotheses would restore to recorded versions. They may no longer exist."""
+    reversals = (r for hypothesis in hypotheses for r in decode_reversals(hypothesis, ActionName.REVERT_CHANGE))
+    return [reversal.target for reversal in reversals if VERSIONS in reversal.parameters]
+
+
 def expand_step(step: RunbookStep, hypothesis: Hypothesis) -> Iterable[tuple[RunbookStep, TargetRef]]:
     """Yield a copy of the step for each object of the change that its action takes back."""
     for index, reversal in enumerate(decode_reversals(hypothesis, step.action)):

@@ -5,13 +5,13 @@ The proposer records the result in the plan. Voters and the executor compute it 
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 
+from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.action import Situation
-from incident_commander.actions.fields import pointer
+from incident_commander.actions.json_patch import preview_patch
 from incident_commander.api.blast_radius import MAX_DEPENDANTS, MAX_NAMES, AffectedWorkload, BlastRadius, Dependency
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
@@ -35,7 +35,6 @@ from incident_commander.planning.replacement.pending_config import list_pending_
 from incident_commander.ports import Object
 
 RESTORES_RELEASE = (ActionName.ROLLBACK_ROLLOUT, ActionName.SET_ENV)
-_SELECTOR = "/spec/selector"
 _STABLE_AFTER = timedelta(minutes=2)
 """A crash-looping pod is ready between crashes, so a more recent exit marks it as failing."""
 
@@ -81,7 +80,10 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
         return StepImpact(dependants)
     replaced, owners = list_replaced_pods(step, situation), list_owner_chain(target, related)
     discards_release = (
-        any(other.action in RESTORES_RELEASE for other in plan.steps) or plan.cause is Cause.ROLLOUT_STUCK
+        any(
+            other.action in RESTORES_RELEASE or (get_span(other) and other.changes_pod_template) for other in plan.steps
+        )
+        or plan.cause is Cause.ROLLOUT_STUCK
     )
     stateful = [pod for pod in replaced if may_have_served(pod)] if discards_release else [target, *replaced]
     configs = [config for config in situation.config_maps if reference(config) not in written]
@@ -168,25 +170,15 @@ def _merge_names(groups: Iterable[Sequence[str]]) -> list[str] | None:
 
 
 def _find_new_backends(step: Step, situation: Situation) -> list[Dependant]:
-    """Return the workloads that a Service selects once the step has changed its selector."""
-    if step.target.kind != "Service":
-        return []
-    selector = {pointer(key): value for key, value in fields.strings(situation.target, "spec", "selector").items()}
-    for operation in step.operations:
-        if operation.path == _SELECTOR:
-            selector = {
-                pointer(key): value for key, value in fields.strings(json.loads(operation.value or "{}")).items()
-            }
-        elif operation.path.startswith(f"{_SELECTOR}/"):
-            key = operation.path.removeprefix(_SELECTOR)
-            selector.pop(key, None)
-            selector |= {key: json.loads(operation.value)} if operation.value else {}
-    selected = (
-        pod
-        for pod in list_active_pods(situation)
-        if selects(selector, {pointer(key): value for key, value in fields.strings(pod, "metadata", "labels").items()})
-    )
-    return group_by_owner(selected, Dependency.BACKEND, situation.related)
+    """Return the workloads that a Service, route or NetworkPolicy applies to once the step has patched it."""
+    if step.target.kind == "Service":
+        selector = fields.strings(preview_patch(step, situation.target), "spec", "selector")
+        active = list_active_pods(situation)
+        selected = (pod for pod in active if selects(selector, fields.strings(pod, "metadata", "labels")))
+        return group_by_owner(selected, Dependency.BACKEND, situation.related)
+    if get_span(step) and step.target.kind in ("Ingress", "HTTPRoute", "NetworkPolicy"):
+        return find_dependants(preview_patch(step, situation.target), situation.related)
+    return []
 
 
 def _find_data_folder(obj: Object, owner: Object) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.action import Bounds, Situation
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.fields import has_recorded_value
@@ -76,4 +77,5 @@ def _describe_change(current: Step, planned: Step) -> str | None:
             return f"{field.path}: {before[field.path]} → {field.value}"
     if current.target.generation != planned.target.generation:
         return f"generation {planned.target.generation} → {current.target.generation}"
-    return None
+    # Other fields and the change journals also shape a restore, and not every kind has a generation.
+    return "its recorded versions now yield a different write" if get_span(planned) else None

@@ -136,6 +136,7 @@ def add_executor(process: Process) -> None:
             operator_namespace=process.settings.namespace,
             disabled_actions=process.settings.disabled_actions,
             custom_fields=process.settings.custom_fields,
+            reverts_objects=process.settings.revert_objects,
             gitops=build_gitops_settings(process),
         ),
         telemetry=process.telemetry,
@@ -178,6 +179,7 @@ def add_agent(
         operator_namespace=process.settings.namespace,
         disabled_actions=process.settings.disabled_actions,
         custom_fields=process.settings.custom_fields,
+        reverts_objects=process.settings.revert_objects,
         history=_build_history(process, cluster),
     )
     lease = process.lease(component, cluster, {ANNOTATION_KEY_ID: key.key_id})

@@ -70,7 +70,7 @@ class Merge:
         if same(path, before, after) or same(path, before, live) or is_within(path, *self.keep):
             return live
         if not any(is_within(path, root) or is_within(root, path) for root in self.paths):
-            self.excluded.append(path)
+            self.excluded += [] if is_within(path, "/metadata") else [path]
             return live
         sides = (before, after, live)
         if _are_mergeable_maps(path, sides):

@@ -8,7 +8,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from incident_commander.actions._restore.table import ChangeType, Reverter, find_reverter
-from incident_commander.api.plan import ActionName, Step
+from incident_commander.api.incident import StepRecord
+from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.errors import Refusal
 from incident_commander.ports import Version
 
@@ -84,6 +85,11 @@ def get_span(step: Step) -> Span | None:
 def is_retry(step: Step) -> bool:
     """Return True if the step only makes a workload's controller try again to create its pods."""
     return _is_revert(step) and RETRY in step.parameters
+
+
+def recreates_target(step: Step | StepRecord) -> bool:
+    """Return True if the step creates its own target, which was deleted. The target's UID is the deleted object's."""
+    return step.action is ActionName.REVERT_CHANGE and step.verb is Verb.CREATE
 
 
 def needs_approver(step: Step) -> bool:

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 SYSTEM_NAMESPACES = frozenset({"kube-system", "kube-public", "kube-node-lease"})
+"""Recorded versions are never restored here. Other fixes need a policy and a chart value that name the namespace."""
 
 
 class ChangeType(enum.StrEnum):
@@ -140,6 +141,7 @@ RULES: Mapping[str, KindRules] = {
     "HTTPRoute": _ROUTE,
     "HorizontalPodAutoscaler": replace(
         _APPLICATION,
+        paths=("/spec/minReplicas", "/spec/maxReplicas", "/spec/metrics", "/spec/behavior"),
         hazards={
             Method.CREATE: "it overrides the workload's current replica count",
             Method.DELETE: "the workload keeps its current replica count",

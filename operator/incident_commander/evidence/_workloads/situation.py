@@ -43,6 +43,8 @@ class Situation:
     """The ConfigMaps, Secrets and claims of any revision that are known to be deleted, as ``Kind/name``."""
     revision_records: RevisionRecords = field(default_factory=dict)
     """The change journals' records of the target's revisions."""
+    is_deleted: bool = False
+    """Whether the target no longer exists. ``target`` is then its last recorded manifest, with its last UID."""
 
     @property
     def revision_history(self) -> RevisionHistory:

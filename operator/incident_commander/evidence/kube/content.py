@@ -6,7 +6,7 @@ import hashlib
 import json
 
 from incident_commander.api.kinds import NODE, Kind
-from incident_commander.api.names import ANNOTATION_PAUSED_BY
+from incident_commander.api.names import ANNOTATION_PAUSED_BY, ANNOTATION_RETRIED_AT
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 
@@ -15,6 +15,7 @@ STATUS_ANNOTATIONS = frozenset(
     {
         "kubectl.kubernetes.io/last-applied-configuration",  # duplicates the spec
         "deployment.kubernetes.io/revision",  # set by the Deployment controller
+        ANNOTATION_RETRIED_AT,
         "deprecated.daemonset.template.generation",
         "control-plane.alpha.kubernetes.io/leader",  # client-go, tools/leaderelection: renewed every few seconds
     }
