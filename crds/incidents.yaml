@@ -1372,7 +1372,7 @@ spec:
                               dependency:
                                 description: How a workload depends on a written object.
                                 type: string
-                                enum: [Reader, VolumeUser, ScaleTarget, Backend, Client, Owner, Caller, Operand]
+                                enum: [Reader, VolumeUser, ScaleTarget, Backend, Client, Owner, Caller, Operand, Constrained]
                               healthy:
                                 description: Whether none of its pods was failing when the plan was made.
                                 type: boolean
@@ -2185,7 +2185,7 @@ spec:
                                   dependency:
                                     description: How a workload depends on a written object.
                                     type: string
-                                    enum: [Reader, VolumeUser, ScaleTarget, Backend, Client, Owner, Caller, Operand]
+                                    enum: [Reader, VolumeUser, ScaleTarget, Backend, Client, Owner, Caller, Operand, Constrained]
                                   healthy:
                                     description: Whether none of its pods was failing when the plan was made.
                                     type: boolean

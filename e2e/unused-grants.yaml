@@ -180,3 +180,18 @@
   verbs: [create]
   resources: [incidents.incidentcommander.io]
   why: the gateway checks it with a SubjectAccessReview, which the audit log attributes to the gateway
+- identities: [executor, agent-verification]
+  verbs: [create, delete]
+  resources:
+    - configmaps
+    - horizontalpodautoscalers.autoscaling
+    - httproutes.gateway.networking.k8s.io
+    - ingresses.networking.k8s.io
+    - limitranges
+    - resourcequotas
+    - services
+  why: granted with E2E_REVERT_OBJECTS=1; tests/chart/test_revert_objects.py checks them on a real API server
+- identities: [executor, agent-verification]
+  verbs: [patch]
+  resources: [limitranges, networkpolicies.networking.k8s.io, resourcequotas]
+  why: granted with E2E_REVERT_OBJECTS=1; tests/chart/test_revert_objects.py checks them on a real API server

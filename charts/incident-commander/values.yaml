@@ -233,6 +233,8 @@ executor:
   replicas: 1
   # -- System namespaces (kube-system, kube-public, kube-node-lease) that the executor may modify, provided a RemediationPolicy also lists them by exact name. Admission denies writes to the other system namespaces regardless of policy. Evictions are allowed everywhere, because node drains need them.
   systemNamespaces: []
+  # -- Let the executor revert the creation or deletion of a Service, ConfigMap, route or HPA, any change to a NetworkPolicy, ResourceQuota or LimitRange, and the creation of a workload, which it stops. Applies in namespaces labelled `incidentcommander.io/managed=true`. Every such plan needs an approver who could make the same write.
+  revertObjects: false
   # -- Resource requests and limits.
   resources:
     requests: {cpu: 25m, memory: 128Mi}

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import os
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import yaml
 
+from charts.helm import template
 from e2e.harness.api import INCIDENTS, Api, Json, path_of
 from e2e.harness.cluster import MARK
 from e2e.harness.commands import run
@@ -33,6 +35,8 @@ async def install(api: Api, folder: Path, say: Teller) -> Installation:
     for crd in crds:
         await wait_until_established(api, crd["metadata"]["name"], say)
     await api.apply(await _deployment())
+    if reverts_objects():
+        await api.apply(render_revert_objects())
     await api.apply(read_folder(ROOT / "runbooks"))
     keys = {role: SigningKey.generate() for role in ROLES}
     await _delete_agents(api)
@@ -44,8 +48,20 @@ async def uninstall(api: Api, say: Teller) -> None:
     """Remove the installation. CRDs go last, which also deletes the Incidents."""
     say("removing the installation")
     documents = [*await _deployment(), *read_folder(ROOT / "runbooks"), *read_folder(ROOT / "crds")]
-    for document in documents:
+    for document in [*(render_revert_objects() if reverts_objects() else ()), *documents]:
         await api.delete(path_of(document))
+
+
+def reverts_objects() -> bool:
+    """Return True if ``E2E_REVERT_OBJECTS=1`` asks for the chart value ``executor.revertObjects``."""
+    return os.environ.get("E2E_REVERT_OBJECTS") == "1"
+
+
+def render_revert_objects() -> list[Json]:
+    """Render the admission policies and RBAC objects that ``executor.revertObjects`` adds or changes."""
+    files = ("admission/own-objects-only", "admission/executor-revert-objects", "rbac/revert-objects")
+    text = template("--set=executor.revertObjects=true", *(f"--show-only=templates/{name}.yaml" for name in files))
+    return list(filter(None, yaml.safe_load_all(text)))
 
 
 async def _deployment() -> list[Json]:

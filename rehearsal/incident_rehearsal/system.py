@@ -115,6 +115,7 @@ class RehearsedSystem:
         wrap_agent: Callable[[Voter], Voter] = lambda agent: agent,
         gitops: SimulatedGitOps | None = None,
         custom_fields: CustomFields = NO_CUSTOM_FIELDS,
+        reverts_objects: bool = False,
         retention: Retention = DEFAULT_RETENTION,
     ) -> None:
         self._retention = retention
@@ -126,6 +127,7 @@ class RehearsedSystem:
         self.destinations = destinations
         self.rules = Rules(tuple(notify), build_default_policy(destinations))
         self.disabled_actions = disabled_actions
+        self.reverts_objects = reverts_objects
         self.custom_fields = custom_fields
         world.api.listed_resources = {resource for resource, _, _ in custom_fields.entries}
         self.failed_runbooks: Sequence[str] = ()
@@ -198,6 +200,7 @@ class RehearsedSystem:
             source=source,
             disabled_actions=disabled,
             custom_fields=self.custom_fields,
+            reverts_objects=self.reverts_objects,
             history=history,
         )
         return agent, source
@@ -254,7 +257,10 @@ class RehearsedSystem:
     def _build_executor(self) -> Executor:
         """Build the executor with an Incident watch, from which it learns that a user has taken over a workload."""
         settings = ExecutorSettings(
-            disabled_actions=self.disabled_actions, custom_fields=self.custom_fields, gitops=GitOpsSettings(self.gitops)
+            disabled_actions=self.disabled_actions,
+            custom_fields=self.custom_fields,
+            gitops=GitOpsSettings(self.gitops),
+            reverts_objects=self.reverts_objects,
         )
         cluster = self.world.cluster(service_account(EXECUTOR))
         clock, component = self.clocks[EXECUTOR], self.engine.components[EXECUTOR]

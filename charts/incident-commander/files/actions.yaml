@@ -27,10 +27,10 @@ PatchHPA:
 RestartRollout:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
   - {apiGroups: [argoproj.io], resources: [rollouts], verbs: [patch]}
-RevertChange:
+RevertChange:  # See also templates/rbac/revert-objects.yaml.
   - {apiGroups: [""], resources: [configmaps], verbs: [patch]}
   - {apiGroups: [""], resources: [services], verbs: [patch]}
-  - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [patch]}
+  - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
   - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [patch]}
   - {apiGroups: [batch], resources: [cronjobs], verbs: [patch]}
   - {apiGroups: [gateway.networking.k8s.io], resources: [httproutes], verbs: [patch]}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+from collections.abc import Iterable
 from typing import Any
 
 from incident_commander.actions import rollouts
@@ -106,11 +107,16 @@ def _view_template(revision: Revision) -> dict[str, Any]:
     return template
 
 
+def find_revision(workload: Object, history: Iterable[Revision]) -> Revision | None:
+    """Return the revision that has the workload's pod template. May raise ``Refusal`` (``RevisionUnreadable``)."""
+    template = fields.mapping(workload, "spec", "template")
+    return next((revision for revision in history if same(_TEMPLATE, _view_template(revision), template)), None)
+
+
 def _find_current_revision(target: Object, history: list[Revision]) -> Revision:
     if not history:
         raise Refusal("NoPreviousRevision", f"{reference(target)} has no recorded revisions")
-    live = fields.mapping(target, "spec", "template")
-    matching = next((r for r in history if same(_TEMPLATE, _view_template(r), live)), None)
+    matching = find_revision(target, history)
     if matching is not None:
         return matching
     if fields.integer(target, "status", "observedGeneration") != fields.integer(target, "metadata", "generation"):

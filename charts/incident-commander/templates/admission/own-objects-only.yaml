@@ -46,7 +46,7 @@ spec:
         request.namespace == '{{ .Release.Namespace }}' && variables.name == 'incident-commander-model-costs') ||
         {{- end }}
         {{- if (.Values.actions).RevertChange }}
-        (request.operation == 'UPDATE' && request.namespace != '{{ .Release.Namespace }}' &&
+        ({{ if not .Values.executor.revertObjects }}request.operation == 'UPDATE' && {{ end }}request.namespace != '{{ .Release.Namespace }}' &&
         (variables.account == 'executor' ||
         (variables.account == 'agent-verification' && has(request.dryRun) && request.dryRun))) ||
         {{- end }} (request.operation != 'DELETE' &&

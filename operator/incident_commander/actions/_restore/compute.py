@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 import jsonpointer
 
 from incident_commander.actions._restore.diff import diff_fields, is_within
-from incident_commander.actions._restore.merge import Merge, fill_redacted, is_redacted
+from incident_commander.actions._restore.merge import Merge, fill_redacted
 from incident_commander.actions._restore.span import Span
 from incident_commander.actions._restore.table import ChangeType, Method, Reverter, find_reverter, get_rules
 from incident_commander.actions.fields import ABSENT, parent, pointer, read
@@ -22,9 +22,9 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.kube.owners import find_controller
-from incident_commander.evidence.redaction.objects import redact_object
-from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.evidence.redaction.markers import has_marker, list_redacted_fields, redact_content
 from incident_commander.ports import Object, Version
+from incident_commander.ports.change_history import Unavailable
 
 _LIFECYCLE = ("/metadata/ownerReferences", "/metadata/finalizers")
 """The garbage collector deletes an object whose owner is gone, and controllers add their finalizers again."""
@@ -157,8 +157,9 @@ def _require_restorable(kind: Kind, name: str, recorded: Sequence[Version], chan
         raise RestoreRefused(Obstacle.VOLUME, f"{name} holds data that is not recorded; revert the change manually")
     if not all(version.confirmed for version in recorded):
         raise RestoreRefused(Obstacle.NOT_RECORDED, f"the change journals disagree about {name}")
-    if any(version.content is None for version in recorded):
-        raise RestoreRefused(Obstacle.OVERSIZED, f"{name} is too large for the change journals; apply its manifest")
+    if missing := next(filter(None, (version.missing_content for version in recorded)), None):
+        obstacle = Obstacle.OVERSIZED if missing is Unavailable.OVERSIZED else Obstacle.NOT_RECORDED
+        raise RestoreRefused(obstacle, f"{name} cannot be restored: {missing.explanation}")
     if change is not ChangeType.EDITED and (owner := find_controller(recorded[0].content or {})):
         raise RestoreRefused(Obstacle.OWNED, f"{owner.kind}/{owner.name} controls {name}; revert its change instead")
 
@@ -177,7 +178,7 @@ def _list_kept_paths(kind: Kind, recorded: Sequence[Version]) -> list[str]:
 
 def _revert_edit(kind: Kind, name: str, live: Object, recorded: Sequence[Version], merge: Merge) -> Restore:
     content = get_content(kind, live)
-    masked = redact_object(kind, content, Redactor()) if any(version.redacted for version in recorded) else content
+    masked = redact_content(kind, live) if any(version.redacted for version in recorded) else content
     before, after = (fill_redacted(version.content, masked, content) for version in recorded)
     restore = _build_patch(kind, Method.PATCH, live, merge.revert("", before, after, live))
     if merge.conflicts:
@@ -188,11 +189,13 @@ def _revert_edit(kind: Kind, name: str, live: Object, recorded: Sequence[Version
         immutable.append("/spec/clusterIP")
     if immutable:
         raise RestoreRefused(Obstacle.IMMUTABLE, f"{name} must be deleted and created again to restore", immutable)
-    if not restore.values and merge.redacted:
-        raise RestoreRefused(Obstacle.REDACTED, f"the previous values of {name} are redacted", merge.redacted)
+    hidden = (path for path in recorded[1].changed_redactions or () if has_marker(read(recorded[0].content, path)))
+    redacted = merge.redacted or list(hidden)
+    if not restore.values and redacted:
+        raise RestoreRefused(Obstacle.REDACTED, f"the previous values of {name} are redacted", redacted)
     if not restore.values:
         raise RestoreRefused(Obstacle.NOTHING_TO_CHANGE, f"{name} has no recorded edit that can be reverted")
-    return replace(restore, skipped=[*merge.redacted, *merge.excluded])
+    return replace(restore, skipped=[*redacted, *merge.excluded])
 
 
 def _build_patch(kind: Kind, method: Method, live: Object, result: Object) -> Restore:
@@ -212,7 +215,7 @@ def _remove(kind: Kind, name: str, live: Object, created: Version, keep: Sequenc
         restore = _build_patch(kind, method, live, live | {"spec": live["spec"] | _STOPPED[method]})
         if not restore.values:
             raise RestoreRefused(Obstacle.NOTHING_TO_CHANGE, f"{name} is already stopped")
-    edits, _ = diff_fields("", redact_object(kind, get_content(kind, live), Redactor()), created.content)
+    edits, _ = diff_fields("", redact_content(kind, live), created.content)
     if edited := [path for path in edits if not is_within(path, "/metadata", *keep)]:
         raise RestoreRefused(Obstacle.CHANGED_SINCE, f"{name} was edited since", edited)
     return restore
@@ -220,7 +223,7 @@ def _remove(kind: Kind, name: str, live: Object, created: Version, keep: Sequenc
 
 def _recreate(kind: Kind, name: str, last: Version) -> Restore:
     manifest = _build_manifest(kind, last.namespace, last.name, last.content or {})
-    redacted = _list_redacted("", manifest)
+    redacted = sorted(list_redacted_fields(manifest))
     # Any other omission could be unsafe: an Ingress annotation may configure authentication, for example.
     required = [
         path
@@ -233,13 +236,6 @@ def _recreate(kind: Kind, name: str, last: Version) -> Restore:
     if required or (fields.mapping(last.content, "data") and not manifest["data"]):
         raise RestoreRefused(Obstacle.REDACTED, f"the last manifest of {name} is redacted", required or redacted)
     return Restore(kind, Method.CREATE, None, manifest, skipped=redacted)
-
-
-def _list_redacted(path: str, value: object) -> list[str]:
-    if not isinstance(value, dict | list):
-        return [path] if is_redacted(value) else []
-    children = sorted(value.items()) if isinstance(value, dict) else enumerate(value)
-    return [found for key, child in children for found in _list_redacted(path + pointer(key), child)]
 
 
 def _build_manifest(kind: Kind, namespace: str | None, name: str, content: Object) -> Object:

@@ -10,7 +10,7 @@ from typing import Any
 
 from incident_commander.actions._restore.diff import is_within
 from incident_commander.actions.fields import parent, pointer, same
-from incident_commander.actions.withheld import iter_strings
+from incident_commander.evidence.redaction.markers import has_marker
 
 _ITEM_KEYS = ("mountPath", "name", "containerPort", "port", "host", "path")
 _COLLECTIONS = ("/metadata", "/labels", "/annotations", "/data", "/resources", "/limits", "/requests", "/nodeSelector")
@@ -19,14 +19,9 @@ _RELEASE_STAMPS = ("/labels/helm.sh~1chart", "/labels/app.kubernetes.io~1version
 """Every release rewrites these, so a later value is not a conflict."""
 
 
-def is_redacted(value: object) -> bool:
-    """Return True if a JSON value contains a redaction marker."""
-    return any("[REDACTED:" in text for text in iter_strings(value))
-
-
 def fill_redacted(recorded: Any, masked: Any, live: Any) -> Any:
     """Give a recorded value's redacted parts their live values, where ``masked``, the redacted live value, is equal."""
-    if not is_redacted(recorded):
+    if not has_marker(recorded):
         return recorded
     if recorded == masked:
         return live
@@ -42,8 +37,8 @@ def fill_redacted(recorded: Any, masked: Any, live: Any) -> Any:
     # Markers look alike, so each must have exactly one counterpart, which follows the same line or flag.
     if _list_markers(recorded) != _list_markers(masked):
         return recorded
-    values = (value for item, value in zip(masked, live, strict=True) if is_redacted(item))
-    return [next(values) if is_redacted(item) else item for item in recorded]
+    values = (value for item, value in zip(masked, live, strict=True) if has_marker(item))
+    return [next(values) if has_marker(item) else item for item in recorded]
 
 
 def _list_markers(items: list[Any]) -> list[object]:
@@ -51,7 +46,7 @@ def _list_markers(items: list[Any]) -> list[object]:
     return [
         (items[index - 1 : index] if items.count(item) > 1 or str(item).strip().startswith("[") else [], item)
         for index, item in enumerate(items)
-        if is_redacted(item)
+        if has_marker(item)
     ]
 
 
@@ -82,7 +77,7 @@ class Merge:
             if not any(stamp in path for stamp in _RELEASE_STAMPS):
                 self.conflicts.append(path)
             return live
-        if is_redacted(result):
+        if has_marker(result):
             self.redacted.append(path)
             return live
         return result

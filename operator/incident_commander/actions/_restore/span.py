@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -64,13 +63,13 @@ class Span:
                 after = version
             if after is not None and self.before == _ABSENT and version.created and version.uid == after.uid:
                 return None, after
+            if version.gap:
+                raise Refusal("NothingRemembered", f"{version.name} cannot be restored: {version.gap.explanation}")
         raise Refusal("NothingRemembered", f"the change journals lack the versions {self}, or disagree about them")
 
 
 def _identify(version: Version | None) -> str:
-    if version is None or not version.digest:
-        return _ABSENT
-    return hashlib.sha256(f"{version.uid} {version.digest}".encode()).hexdigest()[:8]
+    return _ABSENT if version is None or version.is_deletion else version.fingerprint
 
 
 def _is_revert(step: Step) -> bool:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from incident_commander.actions import objects, rollouts
 from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused, compute_restore, format_paths
 from incident_commander.actions._restore.diff import MAX_CHANGED_FIELDS, is_within
-from incident_commander.actions._restore.merge import is_redacted
 from incident_commander.actions._restore.span import VERSIONS, Span, get_span
 from incident_commander.actions._restore.table import Method, Reverter, find_reverter, get_rules
 from incident_commander.actions.action import Situation, StepRequest
@@ -22,10 +21,10 @@ from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.content import get_content
-from incident_commander.evidence.kube.mounts import get_sources
+from incident_commander.evidence.kube.mounts import get_sources, pod_spec
 from incident_commander.evidence.kube.owners import selects
-from incident_commander.evidence.redaction.objects import redact_object
-from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.evidence.kube.storage import has_claims
+from incident_commander.evidence.redaction.markers import has_marker, redact_content
 
 _TEMPLATE, _REPLICAS = pointer("spec", "template"), pointer("spec", "replicas")
 _SUMMARIES = {
@@ -102,6 +101,24 @@ def explain_doubt(step: Step, situation: Situation) -> str:
         ready = filter(pods.is_ready, situation.related.get(kinds.POD.resource, ()))
         if not any(selects(selector, fields.strings(pod, "metadata", "labels")) for pod in ready):
             return f"the restored {name} selects no ready pod"
+    return _explain_crossed_versions(span, situation, name)
+
+
+def _explain_crossed_versions(span: Span, situation: Situation, name: str) -> str:
+    """Describe hidden edits and upgrades within the span. A re-created workload has no revisions that show them."""
+    versions = situation.versions or ()
+    before, after = span.select(versions)
+    if before is None:
+        return ""
+    crossed = [version for version in versions[versions.index(after) : versions.index(before)] if version.content]
+    if before.redacted and any(version.redacted and version.changed_redactions != () for version in crossed):
+        return f"a redacted value of {name} may have changed too, and is not restored"
+    images = {
+        tuple(fields.text(container, "image") for container in pods.all_containers(pod_spec(version.content or {})))
+        for version in (before, *crossed)
+    }
+    if len(images) > (1 if has_claims(situation.target) else 2):
+        return f"a newer image of {name} may have migrated data; check that the restored one can read it"
     return ""
 
 
@@ -138,10 +155,10 @@ def _require_recorded(restore: Restore, situation: Situation) -> None:
 
 def _require_no_changed_secret(restore: Restore, name: str) -> None:
     """Refuse to remove a secret that only the plan could keep for the undo. Revisions keep a pod template's."""
-    sides = [redact_object(restore.kind, obj or {}, Redactor()) for obj in (restore.live, restore.result)]
+    sides = [redact_content(restore.kind, obj or {}) for obj in (restore.live, restore.result)]
     for path in (path for path in restore.values if not is_within(path, _TEMPLATE)):
         old, new = (
-            sorted(line for text in iter_strings(read(side, path)) for line in text.split("\n") if is_redacted(line))
+            sorted(line for text in iter_strings(read(side, path)) for line in text.split("\n") if has_marker(line))
             for side in sides
         )
         if old != new:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from incident_commander.actions.action import Situation
+from incident_commander.actions.json_patch import preview_patch
 from incident_commander.api._approval_reason import DATA_ON_VOLUME, MUTABLE_IMAGE
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Step
@@ -73,7 +74,7 @@ def _find_mutable_images(step: Step, situation: Situation, working: Sequence[Obj
     """Describe the containers of a new pod that may run a build that was never released."""
     target, restored = situation.target, find_restored_revision(step, situation)
     current = pods.all_containers(pod_spec(target))
-    future = current if restored is None else pods.all_containers(pod_spec(restored.template))
+    future = pods.all_containers(pod_spec(preview_patch(step, target) if restored is None else restored.template))
     retained = () if restored is None else pods_of_revision(restored, list_active_pods(situation))
     if len(retained) >= desired_pods(target):
         return

@@ -12,8 +12,10 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from incident_commander.actions import rollouts
+from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.action import Situation
-from incident_commander.actions.rollback_rollout import select_revisions
+from incident_commander.actions.json_patch import preview_patch
+from incident_commander.actions.rollback_rollout import find_revision, select_revisions
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.errors import Refusal
@@ -113,12 +115,15 @@ def count_scaled_down(step: Step, target: Object) -> int:
 
 
 def find_restored_revision(step: Step, situation: Situation) -> Revision | None:
-    """Return the revision that a RollbackRollout step restores; None for other steps or an impossible rollback."""
+    """Return the revision whose exact pod template a rollback or restore writes, or None if there is none."""
     if step.action is ActionName.ROLLBACK_ROLLOUT:
         number = step.parameters.get("toRevision", "")
         # A rollback that is no longer possible is refused elsewhere.
         with suppress(Refusal):
             return select_revisions(situation, int(number) if number.isdigit() else None)[1]
+    if step.changes_pod_template and get_span(step):
+        with suppress(Refusal):
+            return find_revision(preview_patch(step, situation.target), situation.revision_history.revisions)
     return None
 
 

@@ -1,0 +1,128 @@
+"""The chart value executor.revertObjects: its RBAC and admission, and each kind of restore on a real API server."""
+
+import contextlib
+
+import pytest
+import yaml
+
+from charts.helm import HelmError, template
+from e2e.harness.install import render_revert_objects
+from incident_commander.actions.action import Bounds
+from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander.actions.send import fetch_object, send
+from incident_commander.actions.write import build_apply_request, build_undo_request, get_address, is_undone
+from incident_commander.adapters.clock import SystemClock
+from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander.api import kinds
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.names import ANNOTATION_MADE_BY, FIELD_MANAGER_EXECUTOR, LABEL_MANAGED, OPERATOR_NAMESPACE
+from incident_commander.api.plan import ActionName
+from incident_commander.evidence.situation import read_situation
+from incident_commander.executor.record import _build_intent
+from incident_commander.executor.write import already_written, write
+from incident_commander.settings import PREFIX, Settings
+from tests.chart.test_console import read_env, render
+from tests.controlplane import ApiError, ControlPlane
+from tests.functional.installed import MERGE_PATCH, Installed, install, wait
+from tests.unit.actions.recorded import STORIES, History, service
+
+VARIABLE = f"{PREFIX}REVERT_OBJECTS"
+MARKED = {"name": "new", "annotations": {ANNOTATION_MADE_BY: "1"}}
+
+
+def test_nothing_is_granted_by_default(rendered):
+    assert "revert-objects" not in str(rendered)
+    assert VARIABLE not in str(rendered)
+
+
+def test_the_executor_and_the_agents_get_the_setting():
+    deployments = [m for m in render("executor.revertObjects=true").values() if m["kind"] == "Deployment"]
+    values = [read_env(m)[VARIABLE] for m in deployments if any(n in m["metadata"]["name"] for n in ("agent", "exec"))]
+    assert [Settings.from_environment({VARIABLE: value}).revert_objects for value in values] == [True] * 7
+
+
+def test_it_needs_the_change_journals():
+    with pytest.raises(HelmError, match=r"changes\.enabled=true"):
+        template("--set=executor.revertObjects=true,changes.enabled=false")
+
+
+def explain_denial(cluster, method, path, body=None, account="executor", query="?dryRun=All"):
+    try:
+        cluster.service_account(account).request(method, path + query, body)
+    except ApiError as error:
+        return str(error)
+    return ""
+
+
+@pytest.fixture(scope="module")
+def cluster(control_plane_assets):
+    with ControlPlane(control_plane_assets) as plane, contextlib.closing(Installed(plane)) as installed:
+        install(plane)
+        labels = {LABEL_MANAGED: "true"}
+        for metadata in ({"name": "shop", "labels": labels}, {"name": "other"}):
+            plane.request("POST", kinds.NAMESPACE.path(), kinds.NAMESPACE.body(metadata=metadata))
+        for name in ("default", "kube-system"):
+            plane.request("PATCH", kinds.NAMESPACE.path(None, name), {"metadata": {"labels": labels}}, MERGE_PATCH)
+        manifests = yaml.dump_all(render_revert_objects())
+        applied = installed.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=manifests)
+        assert applied.returncode == 0, applied.stderr
+        request = ("POST", kinds.SERVICE.path("other"), service(80) | {"metadata": MARKED})
+        wait("the policy is not enforced", lambda: "revertObjects" in explain_denial(installed, *request))
+        yield installed
+
+
+@pytest.mark.apiserver
+def test_admission_limits_the_permissions(cluster):
+    def create(namespace, kind=kinds.CONFIG_MAP, account="executor", **body):
+        return explain_denial(cluster, "POST", kind.path(namespace), {"metadata": MARKED, **body}, account, "")
+
+    assert create("shop") == ""
+    assert "managed=true" in create("other")
+    assert "system namespace" in create("kube-system")
+    assert "its own ConfigMaps" in create(OPERATOR_NAMESPACE)
+    assert create(OPERATOR_NAMESPACE, metadata={"name": "incident-commander-attempts"}) == ""
+    assert ANNOTATION_MADE_BY in create("shop", metadata={"name": "unmarked"})
+    assert "opted out" in create("shop", metadata=MARKED | {"labels": {LABEL_MANAGED: "false"}})
+    assert "externalIPs" in create("shop", kinds.SERVICE, spec=service(80)["spec"] | {"externalIPs": ["192.0.2.1"]})
+    assert "dry-run" in create("shop", kinds.SERVICE, "agent-verification", **service(80))
+    assert "to Kubernetes" in explain_denial(cluster, "DELETE", kinds.SERVICE.path("default", "kubernetes"))
+    reserved = (kinds.DEPLOYMENT, kinds.SECRET, kinds.ROLE_BINDING, kinds.VALIDATING_WEBHOOK, kinds.NAMESPACE)
+    may = cluster.service_account("executor").may
+    assert not any(may(verb, kind.resource) for kind in reserved for verb in ("create", "delete"))
+
+
+def get_settings(obj):
+    return obj and {k: v for k, v in (obj.get("spec") or obj["data"]).items() if not k.startswith("clusterIP")}
+
+
+@pytest.mark.apiserver
+async def test_the_executor_writes_recognises_and_undoes_every_restore(cluster):
+    accounts = (cluster.plane.kubeconfig_for(f"{OPERATOR_NAMESPACE}/{n}") for n in ("executor", "agent-verification"))
+    async with contextlib.AsyncExitStack() as stack:
+        clients = [await KubernetesCluster.connect(str(path)) for path in (cluster.plane.kubeconfig, *accounts)]
+        for client in clients:
+            stack.push_async_callback(client.close)
+        for story, (kind, states) in STORIES.items():
+            await restore_and_undo(*clients, kind, states, story.split()[0])
+
+
+async def restore_and_undo(admin, executor, verifier, kind, states, name):
+    history, clock = History(), SystemClock()
+    span = await history.play(admin, clock, kind, states, name=name)
+    ref = TargetRef(api_version=kind.api_version, kind=kind.kind, namespace="shop", name=name)
+    broken = await fetch_object(admin, get_address(ref))
+    situation = await read_situation(executor, ref, history, for_restore=True)
+    step = CATALOGUE[ActionName.REVERT_CHANGE].plan(
+        situation, {"versions": str(span)}, bounds=Bounds(), issued_at=clock.now(), step_name="s"
+    )
+    await send(verifier, build_apply_request(step, broken or {}), dry_run=True, field_manager="v", history=history)
+    assert await already_written(executor, step) is None, ref
+    assert (await write(executor, step, situation.target, dry_run=False, history=history)).warning == ""
+    assert (await already_written(executor, step))["outcome"] == "Applied", ref
+    fixed, record = await fetch_object(admin, get_address(ref)), _build_intent(step, clock.now())
+    if states[0]:
+        assert get_settings(fixed) == get_settings(history.recorded[-1].content), ref
+    undo = build_undo_request(record, fixed)
+    await send(executor, undo, dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR, history=history)
+    undone = await fetch_object(admin, get_address(ref))
+    assert (get_settings(undone), is_undone(record, undone)[0]) == (get_settings(broken), "Undone"), ref
