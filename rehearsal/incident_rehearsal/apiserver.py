@@ -49,6 +49,8 @@ class ApiServer:
     def __init__(self, clock: VirtualClock, rng: random.Random) -> None:
         self.clock = clock
         self.store = Store()
+        self.reverts_objects = False
+        """The chart value ``executor.revertObjects``."""
         self.listed_resources: set[str] = set()
         """The keys of the chart value ``customResourceFields``, which RBAC lets the executor patch."""
         self._rng = rng

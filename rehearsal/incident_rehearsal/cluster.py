@@ -214,7 +214,9 @@ class RehearsedCluster:
         code = 0
         try:
             response_error = self._faults.trigger(call)
-            authorize(call, is_listed=call.resource in self._api.listed_resources)
+            authorize(
+                call, is_listed=call.resource in self._api.listed_resources, reverts_objects=self._api.reverts_objects
+            )
             self._audit.in_flight = call
             response = handle()
             code = 201 if call.verb == "create" else 200

@@ -54,6 +54,16 @@ _RECONCILERS = (
     "helmreleases.helm.toolkit.fluxcd.io",
     "kustomizations.kustomize.toolkit.fluxcd.io",
 )
+_REVERTIBLE = (
+    "configmaps",
+    "horizontalpodautoscalers",
+    "httproutes",
+    "ingresses",
+    "limitranges",
+    "networkpolicies",
+    "resourcequotas",
+    "services",
+)
 _CREATABLE = frozenset({"jobs.batch", "networkpolicies.networking.k8s.io"})
 """Resources that actions may create and delete."""
 
@@ -68,14 +78,14 @@ def agent_account(agent: str) -> str:
     return service_account(f"agent-{agent}")
 
 
-def authorize(call: Call, *, is_listed: bool = False) -> None:
+def authorize(call: Call, *, is_listed: bool = False, reverts_objects: bool = False) -> None:
     """Raise ``Forbidden`` if RBAC does not permit the request. ``is_listed``: SetField may write its resource."""
     if not call.user.startswith(_ACCOUNT_PREFIX):
         return
     component = call.user.removeprefix(_ACCOUNT_PREFIX)
     if call.verb == "logs":
         allowed = component in ("agent-diagnosis", "agent-resolution", "agent-verification", "executor")
-    elif is_listed and (call.verb, call.subresource) == ("patch", None):
+    elif (is_listed and (call.verb, call.subresource) == ("patch", None)) or (reverts_objects and _is_revert(call)):
         allowed = component == "executor" or (component == "agent-verification" and call.dry_run)
     else:
         allowed = call.resource != "secrets" if call.verb in ("get", "list") else _may_write(component, call)
@@ -85,6 +95,12 @@ def authorize(call: Call, *, is_listed: bool = False) -> None:
             f'{call.resource} "{call.name}" is forbidden: User "{call.user}" cannot {call.verb} resource '
             f'"{call.resource.split(".")[0]}{sub}" in the namespace "{call.namespace}"'
         )
+
+
+def _is_revert(call: Call) -> bool:
+    """Return True for the writes that ``executor.revertObjects`` permits."""
+    is_write = call.verb in ("create", "delete", "patch") and call.subresource is None
+    return is_write and call.namespace != OPERATOR_NAMESPACE and call.resource.partition(".")[0] in _REVERTIBLE
 
 
 def _may_write(component: str, call: Call) -> bool:

@@ -127,7 +127,7 @@ class RehearsedSystem:
         self.destinations = destinations
         self.rules = Rules(tuple(notify), build_default_policy(destinations))
         self.disabled_actions = disabled_actions
-        self.reverts_objects = reverts_objects
+        self.reverts_objects = world.api.reverts_objects = reverts_objects
         self.custom_fields = custom_fields
         world.api.listed_resources = {resource for resource, _, _ in custom_fields.entries}
         self.failed_runbooks: Sequence[str] = ()

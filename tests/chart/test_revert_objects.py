@@ -24,7 +24,7 @@ from incident_commander.settings import PREFIX, Settings
 from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane
 from tests.functional.installed import MERGE_PATCH, Installed, install, wait
-from tests.unit.actions.recorded import STORIES, History, service
+from tests.unit.actions.recorded import STORIES, History, get_settings, service
 
 VARIABLE = f"{PREFIX}REVERT_OBJECTS"
 MARKED = {"name": "new", "annotations": {ANNOTATION_MADE_BY: "1"}}
@@ -89,10 +89,6 @@ def test_admission_limits_the_permissions(cluster):
     reserved = (kinds.DEPLOYMENT, kinds.SECRET, kinds.ROLE_BINDING, kinds.VALIDATING_WEBHOOK, kinds.NAMESPACE)
     may = cluster.service_account("executor").may
     assert not any(may(verb, kind.resource) for kind in reserved for verb in ("create", "delete"))
-
-
-def get_settings(obj):
-    return obj and {k: v for k, v in (obj.get("spec") or obj["data"]).items() if not k.startswith("clusterIP")}
 
 
 @pytest.mark.apiserver

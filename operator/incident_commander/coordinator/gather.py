@@ -9,6 +9,7 @@ from datetime import datetime, timedelta
 
 from pydantic import ValidationError
 
+from incident_commander.actions._restore.span import VERSIONS, recreates_target
 from incident_commander.actions.rollouts import require_rolling
 from incident_commander.actions.send import fetch_object, read_stage_job
 from incident_commander.actions.write import is_undone, written_address
@@ -256,7 +257,11 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
             return state, str(refusal)
         except Forbidden:
             continue
+        if step_state is TargetState.MISSING and recreates_target(step):
+            continue
         if step_state in (TargetState.MISSING, TargetState.REPLACED):
+            if VERSIONS in step.parameters:  # The Incident's workload may still be failing.
+                return state, f"{step.target} was created or deleted since it was planned"
             return step_state, ""
         stale = stale or (describe_changed_field(step, obj) if obj is not None else "")
     return state, stale

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from incident_agents.preflight import RulebookReader
+from incident_commander.actions._restore.span import recreates_target
 from incident_commander.actions.fields import has_recorded_value
 from incident_commander.actions.send import fetch_object, read_stage_job
 from incident_commander.actions.write import build_undo_request, is_undone, written_address
@@ -38,6 +39,8 @@ async def check_targets(cluster: Cluster, plan: Plan) -> None:
         except Forbidden:
             continue
         except NotFound:
+            if recreates_target(step):
+                continue
             raise StaleRequest(f"{ref} was deleted", _NO_DECISION_NEEDED) from None
         if ref.uid and target.get("metadata", {}).get("uid") != ref.uid:
             raise StaleRequest(f"{ref} was replaced by another object with the same name", _NO_DECISION_NEEDED)
@@ -63,8 +66,9 @@ async def check_guards(cluster: Cluster, incident: Incident, plan: Plan, operato
     """Raise ``PlanRefused`` if a guard denies the plan. Return the message of a guard that only delays it, if any."""
     targets = [step.target for step in plan.steps]
     listed = assume_listed((step.target, step.parameters) for step in plan.steps)
+    reader = RulebookReader(cluster, operator_namespace, custom_fields=listed, reverts_objects=True)
     try:
-        rulebook = await RulebookReader(cluster, operator_namespace, custom_fields=listed).read(incident, targets, now)
+        rulebook = await reader.read(incident, targets, now)
     except Forbidden:
         return ""
     if any(str(target) not in rulebook.situations for target in targets):

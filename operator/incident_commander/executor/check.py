@@ -4,18 +4,22 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from incident_commander.actions._admission import explain_denied_client
 from incident_commander.actions._restore.span import get_span
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import GuardResult, Incident
-from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.api.names import ANNOTATION_RESTARTED_AT, FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
-from incident_commander.errors import Forbidden, Invalid, Refusal
+from incident_commander.errors import Forbidden, Invalid, NotFound, Refusal
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.situation import read_situation
 from incident_commander.executor import gather, record
 from incident_commander.executor.certified import certified_plan
 from incident_commander.executor.write import write
@@ -28,8 +32,12 @@ from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance
 from incident_commander.planning.recompute import confirm_step
+from incident_commander.planning.replacement.order import list_active_pods
 from incident_commander.planning.stuck_pods import require_still_stuck
 from incident_commander.ports import ChangeHistory, Cluster, Object
+
+_MIN_READY_TIME = timedelta(seconds=10)
+"""A pod without a readiness probe is Ready before it has used its configuration."""
 
 
 class GuardDeferred(Exception):
@@ -130,6 +138,29 @@ async def read_step(
     if step.replaces_stuck_pod:
         require_still_stuck(plan, step, surroundings.situation)
     return Reading(confirmed, surroundings, breaker)
+
+
+async def require_previous_restart_serving(cluster: Cluster, plan: Plan, index: int, now: datetime) -> None:
+    """Raise ``Refusal`` until a new pod of the previous step serves, if the plan only restarts a change's readers.
+
+    No pod has run with the new configuration yet, and it may break them all.
+    """
+    if (
+        not index
+        or plan.cause is not Cause.HARMFUL_CHANGE
+        or any(s.action is not ActionName.RESTART_ROLLOUT for s in plan.steps)
+    ):
+        return
+    previous = plan.steps[index - 1]
+    with suppress(NotFound):
+        for pod in list_active_pods(await read_situation(cluster, previous.target, with_callers=False)):
+            stamp = fields.moment(pod, "metadata", "annotations", ANNOTATION_RESTARTED_AT)
+            restarted_at = stamp if previous.changes_pod_template else fields.created(pod)
+            ready_at = fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime") or now
+            is_new = restarted_at is not None and restarted_at >= plan.issued_at.replace(microsecond=0)
+            if is_new and pods.is_ready(pod) and now - ready_at >= _MIN_READY_TIME:
+                return
+    raise Refusal(record.RESTART_NOT_SERVING, f"no new pod of {previous.target} is ready after its restart")
 
 
 def evaluate_guards(

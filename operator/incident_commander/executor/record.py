@@ -30,6 +30,9 @@ _FIRST_POLL_SECONDS = 0.25
 """A healthy controller observes a change within milliseconds."""
 CONTROLLER_TIMEOUT = timedelta(minutes=1)
 """How long to wait for a workload's controller to observe a new pod template."""
+RESTART_NOT_SERVING = "RestartNotServing"
+RESTART_TIMEOUT = timedelta(minutes=3)
+"""How long the next restart waits for a new pod of the previous one."""
 _RETRYABLE_REASONS = frozenset({"DisruptionBudgetSpent", "DisruptionBudgetsUnknown", "BelowHealthyFloor"})
 
 
@@ -99,6 +102,8 @@ def find_retry_delay(attempt: Attempt, step: Step, values: Mapping[str, object],
     )
     if values.get("reason") == TEMPLATE_NOT_OBSERVED and now < written_at + CONTROLLER_TIMEOUT:
         return min(CONTROLLER_POLL_SECONDS, max(_FIRST_POLL_SECONDS, (now - written_at).total_seconds() / 2))
+    if values.get("reason") == RESTART_NOT_SERVING and now < written_at + RESTART_TIMEOUT:
+        return CONTROLLER_POLL_SECONDS
     return EVICTION_PAUSE if should_retry_eviction(attempt, step, values, now) else None
 
 

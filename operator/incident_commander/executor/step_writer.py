@@ -10,7 +10,7 @@ from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict, Refusal
 from incident_commander.executor import gather, journal, record
-from incident_commander.executor.check import Cleared, Denied, GuardDeferred
+from incident_commander.executor.check import Cleared, Denied, GuardDeferred, require_previous_restart_serving
 from incident_commander.executor.clearance import Clearance
 from incident_commander.executor.write import already_written, write
 from incident_commander.guards.claim import require_unclaimed
@@ -112,6 +112,7 @@ class StepWriter:
                     done = await self._find_applied(intent if step.sets_field else step, resumed=resumed)
                     if done is not None:
                         return done
+                    await require_previous_restart_serving(self._cluster, plan, index, self._clock.now())
                     cleared = await self._clearance.clear_step(incident, plan, step)
                     require_unclaimed((await self.require_active_attempt(incident)).spec.claim)
                 if step.sets_field and (done := await self._announce_patch(incident, attempt, index, cleared)):

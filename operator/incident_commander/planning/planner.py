@@ -394,7 +394,8 @@ def _build_step(
     parameters = {name: expand(text, values) for name, text in runbook_step.parameters.items()}
     if escalate:
         # An escalation must work even without an existing target.
-        situation = situations.get(str(ref)) or Situation(target=_as_object(incident))
+        known = situations.get(str(ref))
+        situation = known if known and not known.is_deleted else Situation(target=_as_object(incident))
     else:
         situation = _require_situation(situations, ref)
     name = runbook_step.action

@@ -51,6 +51,10 @@ STORIES = {
 """The successive states of an object. None means that it does not exist."""
 
 
+def get_settings(obj):
+    return obj and {k: v for k, v in (obj.get("spec") or obj["data"]).items() if not k.startswith("clusterIP")}
+
+
 class History:
     """A change history in which both journals agree."""
 

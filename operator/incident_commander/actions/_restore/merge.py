@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+import re
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from difflib import SequenceMatcher
 from typing import Any
@@ -12,6 +13,8 @@ from incident_commander.actions._restore.diff import is_within
 from incident_commander.actions.fields import parent, pointer, same
 from incident_commander.evidence.redaction.markers import has_marker
 
+_HEADING = re.compile(r"^\[|^-[^=]*$|[:{]$")
+"""A section of a configuration file, a YAML list item, or a flag without a value."""
 _ITEM_KEYS = ("mountPath", "name", "containerPort", "port", "host", "path")
 _COLLECTIONS = ("/metadata", "/labels", "/annotations", "/data", "/resources", "/limits", "/requests", "/nodeSelector")
 """Maps with independent entries, for which absent and empty mean the same."""
@@ -34,20 +37,21 @@ def fill_redacted(recorded: Any, masked: Any, live: Any) -> Any:
         return recorded
     if indexed := _index_items(sides):
         return list(fill_redacted(*indexed).values())
-    # Markers look alike, so each must have exactly one counterpart, which follows the same line or flag.
-    if _list_markers(recorded) != _list_markers(masked):
+    # Markers look alike, so each needs a counterpart in the same order and under the same heading or flag.
+    if list(_iter_markers(recorded)) != list(_iter_markers(masked)):
         return recorded
     values = (value for item, value in zip(masked, live, strict=True) if has_marker(item))
     return [next(values) if has_marker(item) else item for item in recorded]
 
 
-def _list_markers(items: list[Any]) -> list[object]:
-    """Return the redacted items. One that does not identify itself comes with the item before it."""
-    return [
-        (items[index - 1 : index] if items.count(item) > 1 or str(item).strip().startswith("[") else [], item)
-        for index, item in enumerate(items)
-        if has_marker(item)
-    ]
+def _iter_markers(items: list[Any]) -> Iterator[tuple[str, object]]:
+    """Yield each redacted line or list item with the last heading before it."""
+    heading = ""
+    for item in items:
+        if has_marker(item):
+            yield heading, item
+        elif _HEADING.search(text := str(item).strip()):
+            heading = text
 
 
 @dataclass(slots=True)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from incident_commander.actions import objects, rollouts
 from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused, compute_restore, format_paths
 from incident_commander.actions._restore.diff import MAX_CHANGED_FIELDS, is_within
@@ -21,10 +23,10 @@ from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.content import get_content
-from incident_commander.evidence.kube.mounts import get_sources, pod_spec
+from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.owners import selects
-from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.evidence.redaction.markers import has_marker, redact_content
+from incident_commander.ports import Version
 
 _TEMPLATE, _REPLICAS = pointer("spec", "template"), pointer("spec", "replicas")
 _SUMMARIES = {
@@ -101,25 +103,13 @@ def explain_doubt(step: Step, situation: Situation) -> str:
         ready = filter(pods.is_ready, situation.related.get(kinds.POD.resource, ()))
         if not any(selects(selector, fields.strings(pod, "metadata", "labels")) for pod in ready):
             return f"the restored {name} selects no ready pod"
-    return _explain_crossed_versions(span, situation, name)
+    return f"a redacted value of {name} may have changed too" if _may_hide_edit(span, situation.versions or ()) else ""
 
 
-def _explain_crossed_versions(span: Span, situation: Situation, name: str) -> str:
-    """Describe hidden edits and upgrades within the span. A re-created workload has no revisions that show them."""
-    versions = situation.versions or ()
+def _may_hide_edit(span: Span, versions: Sequence[Version]) -> bool:
     before, after = span.select(versions)
-    if before is None:
-        return ""
-    crossed = [version for version in versions[versions.index(after) : versions.index(before)] if version.content]
-    if before.redacted and any(version.redacted and version.changed_redactions != () for version in crossed):
-        return f"a redacted value of {name} may have changed too, and is not restored"
-    images = {
-        tuple(fields.text(container, "image") for container in pods.all_containers(pod_spec(version.content or {})))
-        for version in (before, *crossed)
-    }
-    if len(images) > (1 if has_claims(situation.target) else 2):
-        return f"a newer image of {name} may have migrated data; check that the restored one can read it"
-    return ""
+    crossed = versions[versions.index(after) : versions.index(before)] if before and before.redacted else ()
+    return any(version.redacted and version.changed_redactions != () for version in crossed)
 
 
 def _compute(span: Span, situation: Situation) -> Restore:
