@@ -40,13 +40,9 @@ rules:
   - apiGroups: [""]
     resources: [services]
     verbs: [patch]
-  # RestartRollout, RollbackRollout, ScaleWorkload, SetEnv, SetResources.
+  # RestartRollout, RevertChange, RollbackRollout, ScaleWorkload, SetEnv, SetResources.
   - apiGroups: [apps]
     resources: [daemonsets, deployments, statefulsets]
-    verbs: [patch]
-  # RevertChange.
-  - apiGroups: [apps]
-    resources: [deployments, statefulsets]
     verbs: [patch]
   # DeletePod.
   - apiGroups: [apps]

@@ -7,6 +7,7 @@ import pytest
 from incident_commander.actions._restore.step import explain_doubt
 from incident_commander.actions.action import Bounds
 from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander.actions.handover import executor_paths
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import StepOutcome
@@ -17,6 +18,7 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.situation import read_situation
 from incident_commander.executor.reconciler import ExecutorSettings
+from incident_commander.planning._approval.permissions import list_required_permissions
 from incident_commander.planning.blast_radius import compute_blast_radius
 from incident_commander.ports import PatchType
 from tests.unit.actions.recorded import HIDDEN, STORIES, History, config, get_settings, service, workload
@@ -73,7 +75,10 @@ class Restoring(Site):
     async def approve(self, plan):
         expiry = format_time(plan.issued_at + timedelta(minutes=15))
         await self.status(approval={"required": True, "planDigest": plan.digest, "expiresAt": expiry})
-        await self.decide(approval={"planDigest": plan.digest, "decision": "Approve", "approver": "ann"})
+        permissions = [permission.to_json() for permission in list_required_permissions(plan)]
+        await self.decide(
+            approval={"planDigest": plan.digest, "decision": "Approve", "approver": "ann", "permissions": permissions}
+        )
 
     async def decide(self, **spec):
         await self.world.cluster("ann").patch(kinds.INCIDENT, "shop", "inc", {"spec": spec}, patch_type=PatchType.MERGE)
@@ -113,8 +118,8 @@ async def test_a_crash_at_any_write_of_a_plan_with_several_objects_repeats_nothi
     fault = site.world.faults.crash(EXECUTOR, at_write=number, after=after)
     await carry_out(site)
     assert (fault.raised, (await site.attempt()).outcome) == (1, StepOutcome.APPLIED)
-    # The patch of the ConfigMap gives up the ownership of its fields.
-    assert site.writes() == ["create configmaps", "patch configmaps", "delete resourcequotas", "patch deployments.apps"]
+    assert not executor_paths(site.world.api.get(kinds.CONFIG_MAP, "shop", "it"))
+    assert site.writes() == ["create configmaps", "delete resourcequotas", "patch deployments.apps"]
 
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
@@ -125,7 +130,7 @@ async def test_a_crash_at_any_write_of_the_undo_repeats_nothing(number, after):
     await carry_out(site)
     fault = site.world.faults.crash(EXECUTOR, at_write=number, after=after)
     assert (await site.undo(), fault.raised) == (StepOutcome.UNDONE, 1)
-    assert site.writes()[3:] == ["create configmaps", "patch configmaps", "delete services"]
+    assert site.writes()[2:] == ["create configmaps", "delete services"]
 
 
 def opt_out(site):

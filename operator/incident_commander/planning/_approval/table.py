@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from incident_commander.actions._restore.step import explain_doubt
 from incident_commander.actions.action import Situation
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
@@ -136,6 +137,11 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "InexactRevert",
         "The plan reverts only a part of the change, or also discards a later release.",
         lambda d: proof.explain_inexact_revert(d.plan, d.hypothesis),
+    ),
+    WriteRule(
+        "IncompleteRestore",
+        "A changed value is redacted, or the restored object refers to a backend or configuration that is missing.",
+        lambda w: explain_doubt(w.step, w.situation),
     ),
     WriteRule(
         "SharedConfig",
