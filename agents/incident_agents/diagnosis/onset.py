@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Sequence
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 
+from incident_agents.diagnosis._attribution.outages import find_outages
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
@@ -48,21 +49,25 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
     ``depends_on`` names the objects to which the analyser attributes the failure.
     """
     workload = case.by_ref.get(str(hypothesis.object or case.evidence.target))
+    is_change = hypothesis.cause is Cause.HARMFUL_CHANGE
+    workload = workload or (case.by_ref.get(str(case.evidence.target)) if is_change else None)
     if case.incident is None or workload is None or not workload.revisions or hypothesis.cause in _RESOURCE_CAUSES:
         return hypothesis
-    if hypothesis.cause in (Cause.HARMFUL_CHANGE, Cause.REPLICA_DEGRADED):
-        return hypothesis  # dated by the alert's series
+    if hypothesis.cause is Cause.REPLICA_DEGRADED:
+        return hypothesis  # its peers serve normally
     failing = case.list_unhealthy_pods(workload)
-    shareable = hypothesis.cause in SHAREABLE_CAUSES
+    shareable = hypothesis.cause in SHAREABLE_CAUSES or (is_change and "failureLink" not in hypothesis.facts)
     dated = _find_onset(workload, failing) if failing or shareable else None
-    if dated is None:
+    onset, began = dated or (None, None)
+    measured_at = _find_measured_onset(case, workload) if not failing else None
+    if (began := measured_at or began) is None:
         return hypothesis
-    onset, began = dated
-    facts, mode = {"failureOnset": onset.value}, _get_mode(failing, began)
+    onset = None if is_change else onset  # The attribution has compared the change with the onset.
+    facts, mode = {"failureOnset": onset.value} if onset else {}, _get_mode(failing, began)
     if onset is Onset.AFTER_SHORT_RUN and failing and all(map(_exits_at_startup, failing)):
         facts["noLongerStarts"] = "true"
     local = (
-        any(f"/{workload.namespace}/" in ref for ref in depends_on)
+        (not is_change and any(f"/{workload.namespace}/" in ref for ref in depends_on))
         or hypothesis.facts.get("damagedFiles", "none") != "none"
         or (onset is Onset.AFTER_SHORT_RUN and crashes_at_fixed_age(workload.pods))
         or (onset is Onset.AFTER_SHORT_RUN and not failing and _logs_changed_variable(workload, hypothesis))
@@ -72,6 +77,8 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
     )
     if shareable and not local:
         facts |= {"failingSince": format_time(began), "failureMode": mode.value}
+    if is_change and len(hypothesis.facts) + len(facts) > MAX_FACTS:
+        return hypothesis  # Its plan and approval depend on every fact.
     existing = dict(list(hypothesis.facts.items())[: MAX_FACTS - len(facts)])
     return hypothesis.model_copy(update={"facts": existing | facts})
 
@@ -146,6 +153,12 @@ def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datet
         if min(last.measure_after(previous_at), changed_at - last.end) >= MIN_HEALTHY_RUN:
             return Onset.BEFORE_CHANGE, last.end
     return None
+
+
+def _find_measured_onset(case: Case, workload: Workload) -> datetime | None:
+    """Return when the alert's errors or latency first showed, which alert rules report after different delays."""
+    outages = (o for o in find_outages(case) if workload.ref in o.path and o.symptom.quantity.is_service_level)
+    return next((datetime.fromtimestamp(outage.onset[1], UTC) for outage in outages), None)
 
 
 def _classify(healthy_for: timedelta, started_at: datetime) -> tuple[Onset, datetime] | None:

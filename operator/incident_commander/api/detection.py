@@ -5,10 +5,12 @@ from __future__ import annotations
 import enum
 from collections.abc import Sequence
 
-from incident_commander.api.incident import Alert
+from incident_commander.api.incident import Alert, AlertStatus
 
 SOURCE_LABELS = {"source": "incident-commander-detector"}
 REQUEST_SOURCE_LABEL, REQUEST_SIGNAL_LABEL = "request_source", "request_signal"
+AWAITED_TOOL_LABEL = "awaited_tool"
+"""On an alert that may page but starts no fix: the tool that may still roll the release back."""
 
 
 class DetectedFailure(enum.StrEnum):
@@ -35,3 +37,10 @@ def is_regression(alert: Alert) -> bool:
 def are_all_detected(alerts: Sequence[Alert]) -> bool:
     """Return True if there are alerts, and none of them comes from an alert rule."""
     return bool(alerts) and all(map(is_detected, alerts))
+
+
+def get_awaited_tool(alerts: Sequence[Alert]) -> str:
+    """Return the tool whose rollback every firing alert waits for, or an empty string."""
+    firing = (alert for alert in alerts if alert.status is AlertStatus.FIRING)
+    tools = [alert.labels.get(AWAITED_TOOL_LABEL, "") if is_detected(alert) else "" for alert in firing]
+    return tools[0] if tools and all(tools) else ""

@@ -266,6 +266,11 @@ class Phase(enum.StrEnum):
         return self in (Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE)
 
     @property
+    def awaits_fix(self) -> bool:
+        """Whether the operator is working without a fix in effect, and has not asked a user for anything."""
+        return not (self.terminal or self.awaits_user or self is Phase.VERIFYING)
+
+    @property
     def before_acting(self) -> bool:
         """Whether execution has not started yet."""
         return self in (Phase.PENDING, Phase.DIAGNOSING, Phase.PLANNING, Phase.VOTING, Phase.AWAITING_APPROVAL)

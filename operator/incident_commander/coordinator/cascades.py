@@ -100,15 +100,20 @@ async def read_effect(
         others = [
             other
             for scope in dict.fromkeys((namespace, operator_namespace))
-            async for page in iter_prefiltered_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, scope, fields=_UNRESOLVED)
-            for other in map(_parse_ongoing, page)
-            if other is not None and other.key != incident.key
+            for other in await read_unresolved(cluster, scope)
+            if other.key != incident.key
         ]
         if not others:
             return None
         return select_root(incident, others, await topologies.get(namespace), audience, topologies.now(), fix)
     except ClusterError:
         return None
+
+
+async def read_unresolved(cluster: Cluster, namespace: str) -> list[Incident]:
+    """List the namespace's Incidents whose failure is ongoing or under verification. Raises ``ClusterError``."""
+    pages = iter_prefiltered_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace, fields=_UNRESOLVED)
+    return [incident async for page in pages for incident in map(_parse_ongoing, page) if incident is not None]
 
 
 def find_automatic_fix(view: View) -> Plan | None:
@@ -158,6 +163,8 @@ def may_have_late_root(incident: Incident, transition: Transition) -> bool:
     if before.consensus.round or incident.spec.claim is not None or any(entry.outcome for entry in before.timeline):
         return False
     planned = find_condition(after.conditions, ConditionType.PLANNED)
+    if after.phase is Phase.PENDING:
+        return False
     if planned is not None and planned.reason == Reason.AWAITING_SHARED_FIX:
         # A workload may have to restart to load the fix. A caller of the fixed workload has nothing left to do.
         subject = str(after.hypotheses[0].object) if after.hypotheses else ""

@@ -11,7 +11,7 @@ from incident_commander.api.incident import AlertStatus, CheckResult, Incident, 
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind
-from incident_commander.coordinator._failure.rule import follow_failure
+from incident_commander.coordinator._failure.rule import diagnose_failing_release, follow_failure
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
 from incident_commander.coordinator.phases.outcome import has_pending_request
 from incident_commander.coordinator.phases.prediction import follow_forecast
@@ -35,7 +35,7 @@ _PHASE_HANDLERS = {
 
 def decide(view: View) -> Transition:
     """Return the Incident's next transition."""
-    transition = _decide(view)
+    transition = diagnose_failing_release(view, _decide(view))
     checks = {check.name: check for check in view.observation.checks} if view.observation is not None else {}
     health, alert = checks.get(WORKLOAD_HEALTHY), checks.get(ALERT_RESOLVED)
     if not view.is_final_check or not escalates_without_changes(view.incident, transition):

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
+from functools import partial
 
 from pydantic import ValidationError
 
@@ -16,16 +17,21 @@ from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis, Severity
+from incident_commander.coordinator._paging.peers import DegradedPeer, PeerSearch, read_degraded_peers
 from incident_commander.coordinator.peer_calls import PeerCalls
 from incident_commander.coordinator.unready_workloads import read_failed_workloads
+from incident_commander.evidence._service.pods import MEASURED_KINDS
+from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.kube import fields
-from incident_commander.ports import Clock, Cluster
+from incident_commander.history.attention import find_waiting_page
+from incident_commander.ports import Clock, Cluster, Metrics
 from incident_commander.ports.cache import LoadingCache
 from incident_commander.ports.cluster import iter_pages
 
 MAX_ONSET_DIFFERENCE = timedelta(seconds=90)
 _CACHE_SECONDS = 5.0
+_SEARCH_SECONDS, _MAX_SEARCHES = 30.0, 256
 _SPECIFIC_CAUSES = frozenset(
     {
         Cause.DATABASE_CONNECTIONS_EXHAUSTED,
@@ -66,6 +72,17 @@ class Failure:
     diagnosis: str = ""
     """Identifies a diagnosis that a page about an unreachable dependency would not convey; otherwise empty."""
     incident_uid: str = ""
+    fixed_at: datetime | None = None
+    """When the fix that is being verified was applied."""
+    is_overdue: bool = False
+    """Whether the Incident has paged while it still works on a fix."""
+    follows_change: bool = False
+    """Whether a change of its own coincides with it, and may explain it."""
+
+    @property
+    def namespace(self) -> str:
+        """The workload's namespace."""
+        return self.workload.partition("/")[2].partition("/")[0]
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,6 +135,8 @@ def summarise_failure(incident: Incident, audience: Audience) -> Failure:
         silenced=status.problem is not None and status.problem.silenced_since is not None,
         fixing=not (status.phase.terminal or escalated or blocked or held),
         incident_uid=incident.metadata.uid,
+        fixed_at=status.verification.started_at if status.verification and status.phase is Phase.VERIFYING else None,
+        is_overdue=find_waiting_page(incident) is not None,
         has_shared_cause=reason == Reason.SHARED_CAUSE,
     )
 
@@ -125,12 +144,16 @@ def summarise_failure(incident: Incident, audience: Audience) -> Failure:
 class FailureIndex:
     """Lists the Incidents of the cluster on demand. Concurrent Incidents share one list."""
 
-    def __init__(self, cluster: Cluster, clock: Clock, audience: Audience) -> None:
+    def __init__(self, cluster: Cluster, clock: Clock, audience: Audience, metrics: Metrics | None = None) -> None:
+        self._metrics = metrics
+        self._measured: LoadingCache[str, list[DegradedPeer]] = LoadingCache(
+            clock, _MAX_SEARCHES, lambda _: _SEARCH_SECONDS
+        )
         self._cluster = cluster
         self._clock = clock
         self._audience = audience
         self._calls = PeerCalls(cluster, clock)
-        self._cache: LoadingCache[None, tuple[list[Failure], set[str], set[str]]] = LoadingCache(
+        self._cache: LoadingCache[None, tuple[list[Failure], dict[str, str], set[str]]] = LoadingCache(
             clock, 1, lambda _: _CACHE_SECONDS
         )
 
@@ -145,7 +168,13 @@ class FailureIndex:
         failures, undiagnosed, diagnosed = await self._cache.get(None, self._list_failures)
         others = [other for other in failures if other.workload != own.workload and other.incident != own.incident]
         deadline = incident.status.deadline
-        if own.mode != FailureMode.ALERT_ONLY and is_waiting(incident) and deadline and self._clock.now() >= deadline:
+        is_due = is_waiting(incident) and deadline is not None and self._clock.now() >= deadline
+        if is_due or (own.follows_change and deadline is not None):
+            known = {
+                other.workload for other in others if abs(other.started_at - own.started_at) <= MAX_ONSET_DIFFERENCE
+            }
+            others += [p for p in await self._measure_peers(own, undiagnosed, diagnosed) if p.workload not in known]
+        if own.mode != FailureMode.ALERT_ONLY and is_due:
             # Alert rules differ in their delays, so peers may have no diagnosed Incident yet.
             others += [
                 Failure("", workload, began, mode, frozenset(), Severity.INFO, frozenset())
@@ -161,25 +190,42 @@ class FailureIndex:
             if other.workload in dependencies
             else replace(other, fixing=False, escalated=other.has_shared_cause)
             for other in others
-            if other.workload not in callers
+            if other.workload not in callers and _may_share_cause(own, other, other.workload in dependencies)
         ]
-        return Correlation(own, peers, len(undiagnosed - {incident.key}))
+        return Correlation(own, peers, len(undiagnosed.keys() - {incident.key}))
 
-    async def _list_failures(self) -> tuple[list[Failure], set[str], set[str]]:
-        """Return the failures that may share a cause, the undiagnosed Incidents and the diagnosed targets."""
+    async def _measure_peers(
+        self, own: Failure, undiagnosed: Mapping[str, str], diagnosed: Collection[str]
+    ) -> list[Failure]:
+        """Return the workloads of other namespaces whose requests got worse together with this one's."""
+        if self._metrics is None:
+            return []
+        hosts = own.endpoints | await self._calls.list_hosts(own.workload)
+        remote = frozenset(host for host in hosts if parse_service_host(host, own.namespace)[0] != own.namespace)
+        alerting = {workload for key, workload in undiagnosed.items() if not key.startswith(f"{own.namespace}/")}
+        search = PeerSearch(own.namespace, own.started_at, remote, alerting, diagnosed)
+        read = partial(read_degraded_peers, self._cluster, self._metrics, search, self._clock.now())
+        peer = Failure("", "", own.started_at, FailureMode.ALERT_ONLY, frozenset(), Severity.INFO, frozenset())
+        return [
+            replace(peer, workload=found.workload, endpoints=found.hosts, follows_change=found.was_released)
+            for found in await self._measured.get(own.incident, read)
+        ]
+
+    async def _list_failures(self) -> tuple[list[Failure], dict[str, str], set[str]]:
+        """Return the failures that may share a cause, each undiagnosed Incident's target, and the other targets."""
         failures: list[Failure] = []
-        undiagnosed: set[str] = set()
+        undiagnosed: dict[str, str] = {}
         diagnosed: set[str] = set()
         async for page in iter_pages(self._cluster, kinds.INCIDENT, NOT_ARCHIVED):
             for obj in page:
-                status = fields.mapping(obj, "status")
+                status, target = fields.mapping(obj, "status"), fields.strings(obj, "spec", "targetRef")
+                workload = f"{target.get('kind')}/{fields.namespace(obj)}/{target.get('name')}"
                 if fields.text(status, "phase") in ("", Phase.PENDING, Phase.DIAGNOSING):
-                    if "cascade" not in status:
-                        undiagnosed.add(f"{fields.namespace(obj)}/{fields.name(obj)}")
+                    if "cascade" not in status and not (status.get("phase") == Phase.PENDING and "deadline" in status):
+                        undiagnosed[f"{fields.namespace(obj)}/{fields.name(obj)}"] = workload
                     continue
                 if fields.text(status, "phase") not in (Phase.RESOLVED, Phase.CLOSED):
-                    target = fields.strings(obj, "spec", "targetRef")
-                    diagnosed.add(f"{target.get('kind')}/{fields.namespace(obj)}/{target.get('name')}")
+                    diagnosed.add(workload)
                 if fields.text(status, "hypotheses", 0, "facts", "failingSince"):
                     try:
                         incident = Incident.model_validate(obj)
@@ -199,15 +245,28 @@ class FailureIndex:
         addresses = (
             address for cited in top.evidence if cited.kind is CitationKind.LOG for address in parse_hosts(cited.value)
         )
+        follows_change = top.cause is Cause.HARMFUL_CHANGE
+        is_setting = follows_change and top.object is not None and top.object.kind not in MEASURED_KINDS
         return replace(
             summarise_failure(incident, self._audience),
-            workload=str(top.object or incident.spec.target_ref),
+            workload=str(incident.spec.target_ref if is_setting else top.object or incident.spec.target_ref),
+            follows_change=follows_change,
             started_at=began,
             mode=top.facts.get("failureMode", ""),
             diagnosis=_identify_diagnosis(top),
             endpoints=frozenset(address.host for address in addresses),
             waiting_since=planned.last_transition_time if planned is not None and is_waiting(incident) else None,
         )
+
+
+def _may_share_cause(own: Failure, other: Failure, is_dependency: bool) -> bool:
+    """Return False for a caller that names the workload's namespace, and for a workload with a suspect of its own."""
+    if other.namespace == own.namespace:
+        return not (own.follows_change or other.follows_change)  # The diagnosis has compared these.
+    if is_dependency or any("." in host for host in own.endpoints & other.endpoints):
+        return True
+    is_caller = any(parse_service_host(host, other.namespace)[0] == own.namespace for host in other.endpoints)
+    return not (is_caller or other.follows_change)
 
 
 def _identify_diagnosis(top: Hypothesis) -> str:

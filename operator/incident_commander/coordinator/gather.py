@@ -76,9 +76,16 @@ class CoordinatorContext:
         return await read_effect(self.cluster, self.topologies, incident, namespace, self.audience, fix)
 
 
-async def gather_view(context: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]) -> View:
+async def gather_view(
+    context: CoordinatorContext,
+    incident: Incident,
+    earlier: Mapping[str, tuple[str, ...]],
+    *,
+    measures_requests: bool = True,
+) -> View:
     """Read the inputs that ``decide`` needs in the current phase. Raises ``ClusterError``."""
-    view = await add_symptoms(context.cluster, await _gather_for_phase(context, incident, earlier))
+    view = await _gather_for_phase(context, incident, earlier)
+    view = await add_symptoms(context.cluster, view, context.metrics if measures_requests else None)
     if await _is_symptom_proposal_overdue(context.cluster, view):
         view = replace(view, has_symptom_runbook=True)
     if not is_forecast_followed(incident):

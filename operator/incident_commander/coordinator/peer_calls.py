@@ -7,6 +7,7 @@ from functools import partial
 
 from incident_commander.api import kinds
 from incident_commander.errors import Forbidden, NotFound
+from incident_commander.evidence._workloads.calls import list_configured_hosts
 from incident_commander.evidence.dependencies import iter_calls
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
@@ -45,6 +46,10 @@ class PeerCalls:
         callers = find_reachable(workload, lambda ref: (caller for caller, callee in calls if callee == ref))
         dependencies = find_reachable(workload, lambda ref: (callee for caller, callee in calls if caller == ref))
         return set(callers - dependencies), set(dependencies - callers)
+
+    async def list_hosts(self, workload: str) -> frozenset[str]:
+        """Return the hosts that the workload is configured to call."""
+        return list_configured_hosts(await self._templates.get(workload, partial(self._read_template, workload)) or {})
 
     async def _read_template(self, ref: str) -> Object | None:
         """Return a pod that represents the workload ``Kind/namespace/name``."""

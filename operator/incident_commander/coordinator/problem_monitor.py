@@ -15,7 +15,10 @@ from incident_commander.api.incident import AlertStatus, CheckResult, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, OPERATOR_NAMESPACE
 from incident_commander.api.paging import Problem
+from incident_commander.coordinator._paging.gather import try_read_service
+from incident_commander.coordinator._paging.outage import LOOKBACK, assess_outage
 from incident_commander.coordinator.alerts import check_alerts_resolved
+from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.problem import (
     Recovery,
@@ -32,6 +35,7 @@ from incident_commander.evidence.collect.scope import build_polling_scope
 from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.kube.owners import find
 from incident_commander.evidence.runway import read_runway
+from incident_commander.history.words.story import began_at
 from incident_commander.intake.known import summarise_incident
 from incident_commander.intake.revision import revision_digest
 from incident_commander.intake.silences import is_silenced
@@ -186,10 +190,23 @@ class ProblemMonitor:
             return Recovery(f"{target.short_ref} no longer exists and no alert is firing.", may_flap=False)
         if not health.healthy or alerts is CheckResult.INCONCLUSIVE or (incident.spec.predicted and alerts is None):
             return None
+        if await self._is_still_worse(incident, target):
+            return None
         kind = kinds.find_kind(target.api_version, target.kind)
         workload = find(evidence.objects, kind, target.namespace, target.name) if kind is not None else None
         may_flap = summarise_incident(incident.to_json()).covers_revision(revision_digest(workload or {}))
         return Recovery(f"{target.short_ref} is healthy and no alert is firing.", may_flap)
+
+    async def _is_still_worse(self, incident: Incident, target: TargetRef) -> bool:
+        """Return True if a fix has ended the alerts, but left the service worse than before them.
+
+        An hour after the Incident, the new level counts as normal, so that the page can resolve.
+        """
+        now, began = self._clock.now(), began_at(incident)
+        if began is None or nothing_written(incident) or now - (incident.status.finished_at or now) > SLOW_POLL_AFTER:
+            return False
+        history = await try_read_service(self._cluster, self._metrics, target, began - LOOKBACK, now, with_callers=True)
+        return bool(assess_outage(history, began).is_ongoing)
 
     async def _store(self, incident: Incident, problem: Problem) -> None:
         """Patch the Incident's ``status.problem`` if it has changed."""

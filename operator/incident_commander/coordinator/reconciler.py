@@ -6,6 +6,7 @@ import asyncio
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
+from datetime import timedelta
 from typing import Any
 from weakref import WeakValueDictionary
 
@@ -18,6 +19,7 @@ from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIV
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator._failure.tracking import record_failure
+from incident_commander.coordinator._paging.watchdog import PageWatchdog
 from incident_commander.coordinator.archiving import Change, apply_label_change
 from incident_commander.coordinator.cascades import (
     Topologies,
@@ -40,9 +42,11 @@ from incident_commander.history import feed
 from incident_commander.history.events import build_event
 from incident_commander.history.timeline import last_serial
 from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, PatchType, Telemetry
+from incident_commander.ports.cache import TTLCache
 
 _log = structlog.get_logger(__name__)
 
+_MEASUREMENT_INTERVAL, _MAX_MEASURED_INCIDENTS = timedelta(minutes=1), 4096
 MAX_CACHED_VOTES = 4096
 """Maximum number of votes cached to detect equivocation. Recorded votes also persist in the status."""
 
@@ -77,7 +81,7 @@ class Coordinator:
         failed_runbooks: Callable[[], Sequence[str]] = list,
         audience: Audience = lambda incident: frozenset(),
     ) -> None:
-        self._failures = FailureIndex(cluster, clock, audience)
+        self._failures = FailureIndex(cluster, clock, audience, metrics)
         self._doubts = failed_runbooks
         """Returns the Runbooks that failed before, with their causes."""
         self._destinations = destinations
@@ -86,6 +90,8 @@ class Coordinator:
         self._context = CoordinatorContext(
             cluster, metrics, clock, Topologies(cluster, clock), settings or CoordinatorSettings(), audience
         )
+        self._recently_measured: TTLCache[str, None] = TTLCache(clock.now, _MAX_MEASURED_INCIDENTS)
+        self._watchdog = PageWatchdog(self._context)
         self._namespace_locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
         self._telemetry: Telemetry = telemetry or NullTelemetry()
         self._queue = DiagnosisQueue(self._context.settings.diagnosed_at_once)
@@ -125,7 +131,7 @@ class Coordinator:
 
     async def _store(self, view: View, transition: Transition) -> float | None:
         """Write and report a transition. Return the requeue delay."""
-        incident = view.incident
+        incident, transition = view.incident, await self._watchdog.apply(view, transition)
         archived = LABEL_ARCHIVED in incident.metadata.labels
         if archived and not transition.status.phase.terminal and await self._unarchive(incident):
             return 0.0
@@ -220,7 +226,10 @@ class Coordinator:
             self.wake(*next_key)
         if incident.status.phase is Phase.PENDING and (delay := self._queue.take(incident, now)):
             return View(now=now, incident=incident, settings=self._context.settings, waits_seconds=delay)
-        view = await gather_view(self._context, incident, self._get_earlier_votes(incident))
+        is_due = incident.metadata.uid not in self._recently_measured
+        view = await gather_view(self._context, incident, self._get_earlier_votes(incident), measures_requests=is_due)
+        if is_due and view.symptoms is not None and not view.symptoms.new_harm:
+            self._recently_measured.put(incident.metadata.uid, None, now + _MEASUREMENT_INTERVAL)
         hypotheses = incident.status.hypotheses if is_waiting(incident) else []
         if incident.status.phase is Phase.DIAGNOSING and (diagnosis := view.get_statement(Role.DIAGNOSIS, Diagnosis)):
             hypotheses = diagnosis.hypotheses

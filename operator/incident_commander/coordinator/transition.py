@@ -38,6 +38,11 @@ class Transition:
     silent: tuple[str, ...] = ()
     """Members that did not vote before the round closed."""
 
+    def requeue_within(self, seconds: float) -> Transition:
+        """Return a copy that is requeued after at most ``seconds``."""
+        delay = self.requeue_seconds
+        return replace(self, requeue_seconds=seconds if delay is None else min(delay, seconds))
+
     def with_prefix(self, sentence: str) -> Transition:
         """Return a copy with a sentence prepended to the status message, last timeline entry and last Event."""
         *earlier, last = self.status.timeline
@@ -90,6 +95,10 @@ class Draft:
         if event:
             self.announcements.append(Announcement(reason, message, warning))
         return self
+
+    def page(self, reason: Reason, message: str) -> Draft:
+        """Page on-call without leaving the phase. The notifier must list the reason in ``ATTENTION_REASONS``."""
+        return self.set(phase=self.incident.status.phase).record(reason, message, warning=True)
 
     def announce(self, reason: Reason, message: str, *, warning: bool = False) -> Draft:
         """Add an Event without a timeline entry."""

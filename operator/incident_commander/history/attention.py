@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome
+from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome, TimelineEntry
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.plan import ACTION_TRAITS
 from incident_commander.api.reasons import Reason
@@ -21,6 +21,8 @@ from incident_commander.history.words.text import split_camel_case
 def needs_attention(incident: Incident) -> bool:
     """Return True if the Incident waits for a human. A resolved alert does not end an escalation or a follow-up."""
     status = incident.status
+    if find_waiting_page(incident) is not None:
+        return True
     if status.phase is Phase.ROLLING_BACK:
         return any(entry.reason == Reason.UNDO_FAILED for entry in status.timeline)
     if not status.phase.terminal:
@@ -29,6 +31,18 @@ def needs_attention(incident: Incident) -> bool:
     if get_closure(incident) is not None:
         return False
     return status.phase is Phase.ESCALATED or _is_left_unfixed(incident) or bool(list_follow_ups(incident))
+
+
+def find_waiting_page(incident: Incident) -> TimelineEntry | None:
+    """Return the entry that paged for a delayed fix, until one is applied, a user is asked or the failure changes."""
+    entries = [entry for entry in incident.status.timeline if entry.phase or entry.reason == Reason.FAILURE_CHANGED]
+    for entry in reversed(entries):
+        if entry.reason == Reason.FIX_OVERDUE or (entry.reason == Reason.CLAIM_BLOCKS_FIX and entry is entries[-1]):
+            return entry
+        phase = entry.phase
+        if entry.reason == Reason.FAILURE_CHANGED or (phase and not phase.awaits_fix):
+            break
+    return None
 
 
 def list_follow_ups(incident: Incident) -> list[str]:

@@ -27,7 +27,7 @@ from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.guards.undone_by_person import REASON as UNDONE_BY_PERSON
 from incident_commander.history._attempts import AttemptState, get_attempt_state, has_undoable_change
 from incident_commander.history._current import describe_correction
-from incident_commander.history.attention import needs_attention
+from incident_commander.history.attention import find_waiting_page, needs_attention
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import is_mitigated
 from incident_commander.history.words.blast_radius import describe_blast_radius
@@ -52,6 +52,7 @@ from incident_commander.notifier.pages import (
     REMINDER,
     SILENCED,
     USER_DECISIONS,
+    last_phase_entry,
     page_effect,
 )
 from incident_commander.ports import Notice
@@ -95,7 +96,7 @@ def build_notice(
         and plan.issued_at < (status.failure.changed_at or plan.issued_at) <= entry.at
     ):
         plan = plan if status.consensus.round > status.earlier_rounds else None  # It was made for an earlier failure.
-    is_current = next((e for e in reversed(status.timeline) if e.phase is not None), None) == entry
+    is_current = entry in (last_phase_entry(incident), next((e for e in reversed(status.timeline) if e.phase), None))
     expires_at = status.approval.expires_at if status.approval is not None and is_current else None
     act_by = expires_at if entry.phase is Phase.AWAITING_APPROVAL else None
     message = _build_message(
@@ -216,6 +217,8 @@ def digest_recovery(digest: str, now: datetime) -> Notice:
 
 def _build_message(incident: Incident, entry: TimelineEntry, message: str) -> str:
     """Return the notice's main text: the cause if it is known, preceded by the result for a closed Incident."""
+    if entry.reason == Reason.FIX_OVERDUE:
+        return entry.message
     if entry.phase is Phase.DIAGNOSING:
         alerts = [alert.annotations for alert in incident.spec.alerts]
         return next(
@@ -263,6 +266,8 @@ def _describe_next_step(
     reminder = f"No response for {format_age(now - entry.at)}. " if event == REMINDER and claim is None else ""
     if claim is not None and (event == Event.CLAIMED or act_by or entry.phase is Phase.ESCALATED):
         return f"Claimed by {claim.by}; automatic remediation is paused."
+    if entry.reason == Reason.FIX_OVERDUE:
+        return f"{reminder}Check the service. Automatic remediation continues unless you claim the Incident."
     if entry.phase is Phase.AWAITING_MERGE or entry.reason in (
         Reason.PULL_REQUEST_MERGED,
         *ATTENTION_REASONS,
@@ -402,7 +407,11 @@ def _list_decisions(incident: Incident, act_by: datetime | None) -> Iterator[str
         yield "Undo"
     if incident.spec.claim is not None and (needs_attention(incident) or not incident.status.phase.terminal):
         yield from ("Release",) if incident.current_claim else ("Release", "Claim")
-    elif act_by is not None or incident.status.phase in (Phase.ESCALATED, Phase.AWAITING_MERGE):
+    elif (
+        act_by is not None
+        or find_waiting_page(incident)
+        or incident.status.phase in (Phase.ESCALATED, Phase.AWAITING_MERGE)
+    ):
         yield from ("Claim", "Snooze")
     elif needs_attention(incident):
         yield "Claim"

@@ -10,12 +10,13 @@ from incident_commander.api.notification_policy import ACTIONABLE_EVENTS
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
+from incident_commander.history.attention import find_waiting_page
 from incident_commander.intake.severity import get_highest_severity, get_severity
 
 REMINDER, RECOVERED, SILENCED = "Reminder", "Recovered", "Silenced"
 USER_DECISIONS = (Outcome.REJECTED, Outcome.ROLLED_BACK)
 """Outcomes with which a user closes an Incident. They imply nothing about the workload's health."""
-ATTENTION_REASONS = (Reason.PAUSE_NEEDS_ATTENTION, Reason.CLAIM_BLOCKS_FIX)
+ATTENTION_REASONS = (Reason.PAUSE_NEEDS_ATTENTION, Reason.CLAIM_BLOCKS_FIX, Reason.FIX_OVERDUE)
 """Reasons that page although the Incident is not escalated."""
 
 
@@ -129,8 +130,9 @@ def predates_page_tracking(incident: Incident) -> bool:
 
 
 def last_phase_entry(incident: Incident) -> TimelineEntry | None:
-    """Return the timeline entry that set the current phase."""
-    return next((entry for entry in reversed(incident.status.timeline) if entry.phase and entry.serial), None)
+    """Return the timeline entry that set the current phase, or the one that paged for a fix that is still delayed."""
+    entries = (entry for entry in reversed(incident.status.timeline) if entry.phase and entry.serial)
+    return find_waiting_page(incident) or next(entries, None)
 
 
 def _last_entry(incident: Incident, reason: Reason) -> TimelineEntry | None:

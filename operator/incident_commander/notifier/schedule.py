@@ -27,6 +27,7 @@ from incident_commander.api.notification_policy import (
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
+from incident_commander.history.attention import find_waiting_page
 from incident_commander.history.timeline import last_serial, list_entries_after
 from incident_commander.intake.severity import get_highest_severity
 from incident_commander.notifier import pages
@@ -198,7 +199,7 @@ def build_watch_filter(destination: str, rules: Callable[[], Rules | None]) -> C
             Outcome.RECOMMENDED,
             *pages.USER_DECISIONS,
         )
-        may_repeat |= last.get("reason") == Reason.CLAIM_BLOCKS_FIX
+        may_repeat |= not last.get("outcome") and any(e.get("reason") in pages.ATTENTION_REASONS for e in timeline)
         if not new and not any(missed) and not may_repeat and not paged:
             return None
         if current_rules is None:
@@ -448,7 +449,7 @@ def _get_unresolved_entry(incident: Incident) -> TimelineEntry | None:
     if last is None or _is_recovering(incident):
         return None
     declined = last.outcome in pages.USER_DECISIONS and not pages.predates_page_tracking(incident)
-    return last if last.phase in _AWAITING_USER_PHASES or declined or last.reason == Reason.CLAIM_BLOCKS_FIX else None
+    return last if last.phase in _AWAITING_USER_PHASES or declined or find_waiting_page(incident) else None
 
 
 def _is_recovering(incident: Incident) -> bool:

@@ -46,6 +46,8 @@ class Symptoms:
     """The latest time at which a failing pod of the newest revision stopped being ready."""
     stalled_at: datetime | None = None
     """The latest time at which any failing pod stopped being ready without exiting."""
+    new_harm: str = ""
+    """How requests fare worse than they ever did in the known failure. Empty if they do not or were not measured."""
 
 
 def list_firing(incident: Incident) -> list[Alert]:

@@ -6,6 +6,7 @@ from incident_commander.api._failure import CurrentFailure, FailureIdentity
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import MAX_ROUNDS, CheckResult, Incident, Outcome, Phase
 from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import Hypothesis
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.execution import current_attempt
@@ -25,10 +26,10 @@ def restart_diagnosis(view: View, identity: FailureIdentity, change: str) -> Tra
         earlier_claim=spec.claim.at if spec.claim else None,
         earlier_snooze=spec.snooze.until if spec.snooze else None,
     )
-    newest = max(list_firing(incident), key=lambda alert: alert.starts_at)
+    newest = max(list_firing(incident), key=lambda alert: alert.starts_at, default=None)
     draft = Draft(incident, view.now).set(
         failure=failure,
-        alert=newest.name[:256],
+        alert=newest.name[:256] if newest else status.alert,
         hypotheses=[],
         cause="",
         confidence=None,
@@ -45,6 +46,21 @@ def restart_diagnosis(view: View, identity: FailureIdentity, change: str) -> Tra
         result = {"result": CheckResult.INCONCLUSIVE, "message": change}
         draft.set(verification=status.verification.model_copy(update=result))
     return reopen_incident(view, draft.record(Reason.FAILURE_CHANGED, message, warning=True), message)
+
+
+def page_during_job(view: View, failure: CurrentFailure, change: str, top: Hypothesis | None, job: str) -> Transition:
+    """Page for a different failure. Its fix has to wait, because a running Job is never abandoned."""
+    claim, snooze = view.incident.spec.claim, view.incident.spec.snooze
+    update = {"suspected": None, "earlier_claim": claim and claim.at, "earlier_snooze": snooze and snooze.until}
+    draft = Draft(view.incident, view.now).set(failure=failure.model_copy(update=update))
+    message = f"{change}, and no fix can start while Job {job} is running{f'. Diagnosis: {top.summary}' if top else ''}"
+    return draft.record(Reason.FAILURE_CHANGED, change, event=False).page(Reason.FIX_OVERDUE, message).build(0.0)
+
+
+def has_deferred_failure(incident: Incident) -> bool:
+    """Return True if a different failure was paged during a Job, and the diagnosis has not restarted since."""
+    changes = [entry for entry in incident.status.timeline if entry.reason == Reason.FAILURE_CHANGED]
+    return any(entry.phase is None for entry in changes[-1:])
 
 
 def is_withdrawing_request(incident: Incident) -> bool:

@@ -7,6 +7,7 @@ the phase, so that a second alert about the same cause voids no approval and sen
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import datetime, timedelta
 
 from incident_commander.api._failure import CurrentFailure, FailureIdentity, OutageMode
@@ -22,8 +23,9 @@ from incident_commander.coordinator._failure.identity import (
     list_firing,
     merge_identities,
 )
-from incident_commander.coordinator._failure.restart import restart_diagnosis
+from incident_commander.coordinator._failure.restart import has_deferred_failure, page_during_job, restart_diagnosis
 from incident_commander.coordinator.phases.again import has_recurred
+from incident_commander.coordinator.phases.execution import find_running_job
 from incident_commander.coordinator.phases.shared_fix import UNSPECIFIC_CAUSES
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -36,6 +38,9 @@ _ALERT_WAIT = timedelta(minutes=3)
 """How long a finished Incident leaves a failing release to an alert, which opens an Incident of its own."""
 _MIN_ALERT_DELAY = timedelta(seconds=30)
 """An alert that starts sooner after a release was evaluated on the previous revision's samples."""
+_FAILING_RELEASE = "a new revision is failing"
+_MAX_HARM_DELAY = timedelta(minutes=15)
+"""Harm that shows later than this after a release needs a diagnosis to be a different failure."""
 _MEMORY_CAUSES = frozenset({Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
 _MIN_CHECK_INTERVAL = timedelta(seconds=30)
 
@@ -43,13 +48,16 @@ _MIN_CHECK_INTERVAL = timedelta(seconds=30)
 def follow_failure(view: View) -> Transition | None:
     """Return the transition that a changed failure calls for, or None to continue with the current phase."""
     failure, symptoms = view.incident.status.failure, view.symptoms
-    if failure is None or symptoms is None:
+    if failure is None or symptoms is None or not list_firing(view.incident):
         return None
-    if change := _describe_clear_change(view, failure, symptoms):
+    change, job = _describe_clear_change(view, failure, symptoms), find_running_job(view.incident)
+    if change and job is None:
         return restart_diagnosis(view, symptoms.identity, change)
+    if job is not None and failure.suspected is None and (not change or has_deferred_failure(view.incident)):
+        return None
     draft = Draft(view.incident, view.now)
     if (suspected := failure.suspected) is None:
-        if not _needs_check(view, failure, symptoms):
+        if not change and not _needs_check(view, failure, symptoms):
             return _adopt_alerts(draft, failure, symptoms.identity)
         return draft.set(failure=failure.model_copy(update={"suspected": symptoms.identity})).build(0.0)
     diagnosis = view.get_statement(Role.DIAGNOSIS, Diagnosis)
@@ -57,12 +65,36 @@ def follow_failure(view: View) -> Transition | None:
     remaining = view.settings.diagnosis_seconds - (view.now - suspected.observed_at).total_seconds()
     if hypotheses is None and remaining > 0:
         return draft.build(remaining)
-    if change := _describe_diagnosed_change(view, failure.identity, suspected, hypotheses[0] if hypotheses else None):
+    top = hypotheses[0] if hypotheses else None
+    if job is not None:
+        return page_during_job(view, failure, change or "the workload has a new failure", top, job.name)
+    if change := _describe_diagnosed_change(view, failure.identity, suspected, top):
         return restart_diagnosis(view, symptoms.identity, change)
     if hypotheses and _has_stalled_since(symptoms, failure.identity) and _is_cause_gone(view, hypotheses):
         return restart_diagnosis(view, symptoms.identity, "the pods recovered, and now fail without the earlier cause")
     update = {"identity": merge_identities(failure.identity, suspected), "suspected": None}
     return draft.set(failure=failure.model_copy(update=update)).build(0.0)
+
+
+def diagnose_failing_release(view: View, transition: Transition) -> Transition:
+    """Diagnose a user's release instead of escalating the verification that it broke.
+
+    The release's own alert would otherwise open a second Incident, which pages again.
+    """
+    status, symptoms, after = view.incident.status, view.symptoms, transition.status
+    is_unverified = (status.phase, after.phase, after.outcome) == (
+        Phase.VERIFYING,
+        Phase.ESCALATED,
+        Outcome.INCONCLUSIVE,
+    )
+    if not is_unverified or status.failure is None or symptoms is None or not symptoms.is_release_failing:
+        return transition
+    if symptoms.identity.revision in (status.failure.identity.revision, status.failure.fix_revision):
+        return transition
+    checked = view.incident.model_copy(
+        update={"status": status.model_copy(update={"verification": after.verification})}
+    )
+    return restart_diagnosis(replace(view, incident=checked), symptoms.identity, _FAILING_RELEASE)
 
 
 def _adopt_alerts(draft: Draft, failure: CurrentFailure, observed: FailureIdentity) -> Transition | None:
@@ -81,7 +113,7 @@ def _describe_clear_change(view: View, failure: CurrentFailure, symptoms: Sympto
     """Describe a change that needs no diagnosis to be a different failure, or return an empty string."""
     status, known, observed = view.incident.status, failure.identity, symptoms.identity
     if observed.revision not in (known.revision, failure.fix_revision) and _has_release_failed(view, symptoms):
-        return "a new revision is failing"
+        return f"{_FAILING_RELEASE}: {symptoms.new_harm}" if symptoms.new_harm else _FAILING_RELEASE
     if status.phase is Phase.VERIFYING:
         return ""  # The fix may have done the harm, in which case verification undoes it.
     if (known.mode, observed.mode) == (OutageMode.ALERT_ONLY, OutageMode.DOWN):
@@ -98,6 +130,8 @@ def _has_release_failed(view: View, symptoms: Symptoms) -> bool:
     """Return True if the newest revision fails by itself. A hotfix that is still starting does not."""
     if (released_at := symptoms.released_at) is None:
         return False
+    if symptoms.new_harm and view.now - released_at <= _MAX_HARM_DELAY:
+        return True
     since = max(released_at, view.incident.status.started_at or released_at)
     alerts = [alert for alert in list_firing(view.incident) if alert.starts_at > since]
     if symptoms.is_release_failing:
@@ -115,7 +149,7 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
             return True
         recovered_at = _find_recovery(incident) if known.mode is not OutageMode.ALERT_ONLY else None
         return is_due and recovered_at is not None and (observed.last_alert_at or recovered_at) > recovered_at
-    if is_worse(observed, known):
+    if is_worse(observed, known) or symptoms.new_harm:
         return True
     if has_recurred(incident) and not _is_acknowledged(view):
         return False  # The recurrence is diagnosed anyway.
@@ -178,6 +212,9 @@ def _describe_diagnosed_change(
     has_spread = status.outcome is Outcome.REJECTED and suspected.mode.rank > known.mode.rank
     if is_worse(suspected, known) and (is_acknowledged or has_spread or not is_same_cause):
         return "the failure has become more severe"
+    harm = view.symptoms.new_harm if view.symptoms and suspected.mode is OutageMode.ALERT_ONLY else ""
+    if harm and (is_acknowledged or status.phase.terminal):
+        return f"the failure has become more severe: {harm}"
     # While the pods are ready, only their alerts distinguish two failures.
     has_other_alert = suspected.mode is OutageMode.ALERT_ONLY and any(
         short_hash(alert.name) not in known.alerts and get_severity(alert.labels) is suspected.severity

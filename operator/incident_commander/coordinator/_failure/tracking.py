@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from datetime import timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api._failure import CurrentFailure, OutageMode
@@ -19,7 +20,11 @@ from incident_commander.coordinator._failure.identity import (
     merge_identities,
     observe_symptoms,
 )
+from incident_commander.coordinator._failure.restart import has_deferred_failure
 from incident_commander.coordinator._failure.rule import find_unchecked_fix, follow_failure
+from incident_commander.coordinator._paging.gather import try_read_service
+from incident_commander.coordinator._paging.outage import describe_new_harm
+from incident_commander.coordinator.phases.execution import find_running_job
 from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import TargetState, View
 from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
@@ -27,13 +32,15 @@ from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.guards.past_attempts import may_have_written
+from incident_commander.history.words.story import opened_at
 from incident_commander.intake.known import summarise_incident
 from incident_commander.intake.revision import revision_digest
-from incident_commander.ports import Cluster, Object
+from incident_commander.ports import Cluster, Metrics, Object
 
 _POLL_SECONDS, _SLOW_POLL_SECONDS, _SLOW_POLL_AFTER_SECONDS = 30.0, 120.0, 3600
 _WAITING_PHASES = (Phase.PLANNING, Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE, Phase.VERIFYING, Phase.ESCALATED)
 """A diagnosis, vote or write is not interrupted: each is brief, and is followed by one of these phases."""
+_MIN_HARM_TIME, _MAX_HARM_AGE, _MAX_HARM_HISTORY = timedelta(minutes=2), timedelta(minutes=8), timedelta(hours=1)
 _UNFIXED_OUTCOMES = (Outcome.RECOMMENDED, Outcome.REJECTED, Outcome.ROLLED_BACK)
 _WRITING_PHASES = (Phase.EXECUTING, Phase.ROLLING_BACK)
 _REVISION_KINDS = {
@@ -51,16 +58,23 @@ def is_failure_followed(incident: Incident) -> bool:
         return False
     if status.cause == Cause.EXHAUSTION_PREDICTED:
         return False  # The gateway opens another Incident for an outage.
-    is_waiting = status.phase in _WAITING_PHASES or status.outcome in _UNFIXED_OUTCOMES
+    is_waiting = (
+        status.phase in _WAITING_PHASES or status.outcome in _UNFIXED_OUTCOMES or bool(find_running_job(incident))
+    )
     return is_waiting and bool(list_firing(incident)) and (status.problem or Problem()).recovered_at is None
 
 
-async def add_symptoms(cluster: Cluster, view: View) -> View:
-    """Return the view with the target's present symptoms, if its failure is followed. Raises ``ClusterError``."""
+async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = None) -> View:
+    """Return the view with the target's present symptoms, if its failure is followed.
+
+    With ``metrics``, its requests are measured too. Raises ``ClusterError``.
+    """
     incident, target, failure = view.incident, view.target_object, view.incident.status.failure
-    if failure is None or target is None or view.target is not TargetState.PRESENT or not is_failure_followed(incident):
+    if failure is None or target is None or view.target is not TargetState.PRESENT:
         return view
     is_released = revision_digest(target) not in (failure.identity.revision, failure.fix_revision)
+    if not is_failure_followed(incident) and not (is_released and incident.status.phase is Phase.VERIFYING):
+        return view
     follows_pods = incident.status.phase is not Phase.VERIFYING or find_unchecked_fix(view) is not None
     is_degraded = ready_pods(target) < desired_pods(target) and follows_pods
     related = await _read_related(cluster, target) if is_released or is_degraded else {}
@@ -68,10 +82,23 @@ async def add_symptoms(cluster: Cluster, view: View) -> View:
     is_silenced = (incident.status.problem or Problem()).silenced_since is not None
     if is_silenced and not has_new_alert(symptoms.identity, failure.identity):
         return view  # The silence may cover maintenance. An alert that it does not match still arrives.
+    if metrics is not None and (is_released or incident.status.phase is not Phase.VERIFYING) and ready_pods(target):
+        symptoms = replace(symptoms, new_harm=await _measure_new_harm(cluster, metrics, view, failure))
     observed = replace(view, symptoms=symptoms)
     if incident.status.phase.terminal and follow_failure(observed) and await _has_successor(cluster, incident):
         return view
     return observed
+
+
+async def _measure_new_harm(cluster: Cluster, metrics: Metrics, view: View, failure: CurrentFailure) -> str:
+    """Compare the last minutes with the known failure at its worst."""
+    known_at = failure.identity.observed_at
+    if view.now - known_at < _MIN_HARM_TIME:
+        return ""
+    start = min(failure.changed_at or opened_at(view.incident) or known_at, known_at) - _MIN_HARM_TIME
+    start = max(start, view.now - _MAX_HARM_HISTORY)
+    history = await try_read_service(cluster, metrics, view.incident.spec.target_ref, start, view.now)
+    return describe_new_harm(history, start, max(known_at, view.now - _MAX_HARM_AGE)) if history else ""
 
 
 async def record_failure(cluster: Cluster, view: View, transition: Transition) -> Transition:
@@ -103,6 +130,8 @@ async def _update_baseline(cluster: Cluster, view: View, transition: Transition)
         return None
     if before is after:
         return await _expire_outage(cluster, view, failure, target)
+    if has_deferred_failure(incident) and any(attempt.job for attempt in incident.status.current_attempts[-1:]):
+        return failure  # The revision is a user's, and has yet to be diagnosed.
     is_merged = (before, after) == (Phase.ESCALATED, Phase.VERIFYING)
     if is_merged or (before in _WRITING_PHASES and any(map(may_have_written, incident.status.current_attempts[-1:]))):
         failure = failure.model_copy(update={"fix_revision": revision_digest(target)})

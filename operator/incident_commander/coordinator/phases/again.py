@@ -10,7 +10,8 @@ from incident_commander.api.detection import are_all_detected, is_detected
 from incident_commander.api.incident import Alert, AlertStatus, Incident, Outcome, Phase
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
+from incident_commander.api.role import Role
+from incident_commander.api.statement import MIN_CONFIDENCE, AlertState, Assessment, Hypothesis
 from incident_commander.coordinator.failures import get_planning_reason
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -143,7 +144,16 @@ def may_still_recur(view: View) -> bool:
     if not paged or incident.status.phase not in (Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE, Phase.DIAGNOSING):
         return False
     is_handled_by_user = bool(view.stale) or incident.spec.claim is not None
-    return not is_handled_by_user and quiet_seconds_left(incident, view.now) > 0
+    return not is_handled_by_user and (quiet_seconds_left(incident, view.now) > 0 or _is_webhook_due(view))
+
+
+def _is_webhook_due(view: View) -> bool:
+    """Return True if the detection agent saw the symptom end, but Alertmanager has yet to report when it did."""
+    starts = [alert.starts_at for alert in view.incident.spec.alerts if alert.status is AlertStatus.FIRING]
+    assessment = view.get_statement(Role.DETECTION, Assessment)
+    if not starts or assessment is None or assessment.state is not AlertState.GONE:
+        return False
+    return view.now - max(view.get_statement_time(Role.DETECTION, Assessment) or view.now, *starts) < RECURRENCE_WINDOW
 
 
 def wait_for_next_crash(view: View, draft: Draft) -> Transition | None:

@@ -68,7 +68,7 @@ def continue_correlation(view: View) -> Transition | None:
             return reopen_incident(view, draft)
         if not view.overdue and _is_worth_waiting(view, correlation):
             return draft.build(view.until_deadline(_CORRELATION_POLL_SECONDS))
-        if not is_shared(failure, peers, reverts=_top_plan_is_revert(view)):
+        if not is_shared(failure, _exclude_explained(view, peers), reverts=_top_plan_is_revert(view)):
             return None
         plan = next(iter(view.proposal.plans), None) if view.proposal is not None else None
         if not covering and plan is not None and plan.only_asks and is_acceptable(plan, view.incident):
@@ -100,6 +100,17 @@ def is_shared(failure: Failure, peers: Sequence[Failure], *, reverts: bool) -> b
     return len(alike) >= MIN_PEERS
 
 
+def _exclude_explained(view: View, peers: Sequence[Failure]) -> Sequence[Failure]:
+    """Drop the peers whose failure the change that is to be reverted may explain too."""
+    plan = next(iter(view.proposal.plans), None) if view.proposal is not None else None
+    if plan is None or plan.cause is not Cause.HARMFUL_CHANGE:
+        return peers
+    if any("failureLink" in hypothesis.facts for hypothesis in view.incident.status.hypotheses):
+        return []
+    written = {str(step.target) for step in plan.steps}
+    return [peer for peer in peers if peer.workload not in written]
+
+
 def _covers_diagnosis(peer: Failure, failure: Failure) -> bool:
     """Return True unless the failure has a specific diagnosis that the peer's page would omit."""
     return failure.diagnosis in ("", peer.diagnosis) or peer.is_dependency or bool(peer.endpoints & failure.endpoints)
@@ -116,6 +127,8 @@ def _find_peers(correlation: Correlation) -> list[Failure]:
 
 def _is_worth_waiting(view: View, correlation: Correlation) -> bool:
     """Return True if planning should wait for other Incidents that may reveal a shared cause."""
+    if correlation.own.follows_change and correlation.own.mode == FailureMode.ALERT_ONLY:
+        return bool(_find_peers(correlation))  # They were measured, so their alerts need not be awaited.
     plans = view.proposal.plans[:1] if view.proposal is not None else []
     # Failing probes without a known reason look the same whether the process hangs or a dependency is down.
     is_unexplained = any(plan.cause is Cause.APP_NOT_ANSWERING and not plan.only_asks for plan in plans)

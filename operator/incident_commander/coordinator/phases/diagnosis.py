@@ -14,6 +14,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Assessment, Diagnosis, Forecast, Proposal
 from incident_commander.coordinator._failure.restart import explain_no_further_fix, is_withdrawing_request
+from incident_commander.coordinator._paging.rollback_wait import continue_rollback_wait, start_rollback_wait
 from incident_commander.coordinator.cascades import stop_waiting, wait_for_root
 from incident_commander.coordinator.diagnosis_queue import wait_for_turn
 from incident_commander.coordinator.failures import is_waiting
@@ -39,7 +40,7 @@ def begin(view: View) -> Transition:
     """Move from Pending to Diagnosing, unless the Incident is queued or waits for the Incident that caused it."""
     if view.waits_seconds:
         return wait_for_turn(view)
-    if (waits := wait_for_root(view)) is not None:
+    if (waits := continue_rollback_wait(view) or wait_for_root(view)) is not None:
         return waits
     incident = view.incident
     spec = incident.spec
@@ -117,8 +118,10 @@ def diagnose(view: View) -> Transition:
     if best is None or not has_cause:
         message = best.summary if best else "no hypothesis"
         draft.condition(ConditionType.DIAGNOSED, None, Reason.CAUSE_UNKNOWN, message)
-        return start_correlation(view, draft) or (
-            _handle_proposal(view, draft, proposal) if has_symptom_fix else _escalate_unknown(view, draft, message)
+        return (
+            start_rollback_wait(view, draft)
+            or start_correlation(view, draft)
+            or (_handle_proposal(view, draft, proposal) if has_symptom_fix else _escalate_unknown(view, draft, message))
         )
     if no_data:
         message = (
@@ -130,7 +133,7 @@ def diagnose(view: View) -> Transition:
     message = f"{best.cause} ({best.confidence}%): {best.summary}"
     draft.condition(ConditionType.DIAGNOSED, True, Reason.DIAGNOSED, message)
     draft.record(Reason.DIAGNOSED, message)
-    return start_correlation(view, draft) or _handle_proposal(view, draft, proposal)
+    return start_rollback_wait(view, draft) or start_correlation(view, draft) or _handle_proposal(view, draft, proposal)
 
 
 def _has_symptom_fix(view: View) -> bool:
@@ -194,7 +197,7 @@ def plan_again(view: View) -> Transition:
     draft = Draft(view.incident, view.now)
     if proposal is None and not view.overdue:
         return draft.build(view.until_deadline())
-    return _handle_proposal(view, draft, proposal)
+    return start_rollback_wait(view, draft) or _handle_proposal(view, draft, proposal)
 
 
 def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Transition:

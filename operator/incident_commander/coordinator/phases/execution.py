@@ -6,7 +6,7 @@ from datetime import timedelta
 
 from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api._effect import FixEffect
-from incident_commander.api._jobs import JobResult, JobStage
+from incident_commander.api._jobs import JobResult, JobRun, JobStage
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import (
     AlertStatus,
@@ -49,6 +49,12 @@ def current_attempt(incident: Incident) -> Attempt | None:
         ),
         None,
     )
+
+
+def find_running_job(incident: Incident) -> JobRun | None:
+    """Return the Job of a custom fix or its undo that the Incident waits for."""
+    attempts = incident.status.execution.attempts[-1:] if not incident.status.phase.terminal else []
+    return next((run for attempt in attempts for run in attempt.runs if run.result is JobResult.RUNNING), None)
 
 
 def nothing_written(incident: Incident) -> bool:

@@ -199,7 +199,7 @@ def report_pause(view: View) -> Transition | None:
     if status.phase is Phase.VERIFYING:
         if [entry.reason for entry in status.timeline if entry.phase][-1:] == [Reason.PAUSE_NEEDS_ATTENTION]:
             return None
-        return draft.set(phase=status.phase).record(Reason.PAUSE_NEEDS_ATTENTION, message, warning=True).build(0.0)
+        return draft.page(Reason.PAUSE_NEEDS_ATTENTION, message).build(0.0)
     draft.set(message=message[:1024])
     if status.phase.terminal:
         draft.set(phase=Phase.AWAITING_MERGE, outcome=None, finished_at=None)

@@ -68,7 +68,7 @@ def report_blocking_claim(draft: Draft, message: str) -> Draft:
     status = draft.incident.status
     if [entry.reason for entry in status.timeline if entry.phase][-1:] == [Reason.CLAIM_BLOCKS_FIX]:
         return draft
-    return draft.set(phase=status.phase, message=message[:1024]).record(Reason.CLAIM_BLOCKS_FIX, message, warning=True)
+    return draft.set(message=message[:1024]).page(Reason.CLAIM_BLOCKS_FIX, message)
 
 
 def _get_hold_reason(guard: str) -> Reason:

@@ -27,7 +27,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.verification.observation import WORKLOAD_HEALTHY
 
-_MAX_UNHEALTHY_WAIT = timedelta(minutes=8)
+MAX_UNHEALTHY_WAIT = timedelta(minutes=8)
 """Counted from the fix: the kubelet's sync (1 min), its longest restart backoff (5 min), and 2 min without a crash."""
 _MAX_WAIT = timedelta(minutes=15)
 """Counted from the fix, for a healthy workload whose alert has not resolved yet."""
@@ -163,7 +163,7 @@ def _can_wait(view: View, fix: SharedFix, status: IncidentStatus) -> bool:
         return False  # Nothing links this failure to the fix.
     # Waiting returns to Planning, which may open another round.
     max_rounds = min(view.policy.spec.consensus.max_rounds, MAX_ROUNDS) if view.policy else MAX_ROUNDS
-    in_time = view.now - fix.started_at < (_MAX_WAIT if healthy else _MAX_UNHEALTHY_WAIT)
+    in_time = view.now - fix.started_at < (_MAX_WAIT if healthy else MAX_UNHEALTHY_WAIT)
     return in_time and view.incident.status.consensus.round < max_rounds
 
 

@@ -97,6 +97,11 @@ def _list_config_hosts(config_map: Object) -> tuple[str, ...]:
     return tuple(hosts)
 
 
+def list_configured_hosts(pod: Object) -> frozenset[str]:
+    """Return the hosts in the environment and arguments of a pod or pod template."""
+    return frozenset(host for _, host in _list_container_hosts(pod))
+
+
 def _index(services: Iterable[Object]) -> _Services:
     return {(fields.namespace(service), fields.name(service)): service for service in services}
 

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
 import structlog
 
 from incident_commander.api import kinds
-from incident_commander.api.detection import SOURCE_LABELS
+from incident_commander.api.detection import AWAITED_TOOL_LABEL, SOURCE_LABELS
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import TEAM_KEYS, Objects
@@ -21,12 +21,14 @@ from incident_commander.ports.alert_states import Silences
 from incident_commander.ports.cluster import iter_pages
 from incident_commander.scanner.detection._alerts import REVISION_LABEL, build_alert, build_webhook, iter_firing_alerts
 from incident_commander.scanner.detection.endpoints import Serving, expects_endpoints, find_endpoint_loss, list_serving
-from incident_commander.scanner.detection.rollbacks import is_canary_running, is_helm_upgrading
+from incident_commander.scanner.detection.rollbacks import has_lost_capacity, is_canary_running, is_helm_upgrading
 from incident_commander.scanner.detection.store import NAMESPACED_KINDS, ObjectStore, trim_object
 from incident_commander.scanner.detection.symptoms import Symptom, list_symptoms
 from incident_commander.scanner.detection.workloads import Workload, list_workloads
 
 _RECHECK = timedelta(seconds=10)
+_ROLLBACK_HOLD = timedelta(seconds=90)
+"""How long an outage is left to a tool that may roll back, before an alert starts the page deadline."""
 _log = structlog.get_logger("incident_commander.detector")
 _Target = tuple[str, str]
 """The alert label that names a target, and its value."""
@@ -36,6 +38,7 @@ class _Key(NamedTuple):
     target: _Target
     alert_name: str
     revision: str
+    awaited_tool: str = ""
 
 
 @dataclass(slots=True)
@@ -43,6 +46,8 @@ class _Namespace:
     serving: dict[str, Serving] = field(default_factory=dict)
     due: dict[_Key, datetime] = field(default_factory=dict)
     """When to report each pending symptom."""
+    held: dict[_Key, datetime] = field(default_factory=dict)
+    """When to report each ongoing outage that another tool may roll back."""
     firing: dict[_Key, Alert] = field(default_factory=dict)
     unacknowledged: set[_Key] = field(default_factory=set)
     """Firing alerts that the gateway may or may not have stored. They are resent, and resolved like the others."""
@@ -77,6 +82,7 @@ class Detector:
             "severity",
             "namespace",
             REVISION_LABEL,
+            AWAITED_TOOL_LABEL,
             *SOURCE_LABELS,
             *TEAM_KEYS,
             *self.cluster_labels,
@@ -84,7 +90,9 @@ class Detector:
         keys = [(label, value) for label, value in alert.labels.items() if label not in common]
         has_target = len(keys) == 1 and any(keys[0][0] == kind.kind.lower() for kind in NAMESPACED_KINDS)
         if has_target:
-            key = _Key(keys[0], alert.name, alert.labels.get(REVISION_LABEL, ""))
+            key = _Key(
+                keys[0], alert.name, alert.labels.get(REVISION_LABEL, ""), alert.labels.get(AWAITED_TOOL_LABEL, "")
+            )
             self._namespaces.setdefault(namespace, _Namespace()).firing[key] = alert
 
     async def reconcile(self, namespace: str) -> float | None:
@@ -97,7 +105,7 @@ class Detector:
         workloads = list_workloads(objects, now)
         symptoms, unhealthy = self._assess(state, objects, workloads)
         state.due = {
-            key: min(now + symptom.hold, state.due.get(key, now + symptom.hold))
+            key: min(now + symptom.hold, (state.due | state.held).get(key, now + symptom.hold))
             for key, symptom in symptoms.items()
             if key not in state.firing or key in state.unacknowledged
         }
@@ -127,11 +135,19 @@ class Detector:
         candidates += [symptom for workload in failing for symptom in list_symptoms(workload, workloads)]
         canaries = {_identify(workload.object) for workload in failing if is_canary_running(workload, workloads)}
         policies = [parse_stored_policy(obj) for obj in self.store.read("").get(kinds.REMEDIATION_POLICY.resource, ())]
-        symptoms = {
-            _Key(_identify(symptom.target), symptom.name, symptom.revision): symptom
-            for symptom in filter(None, reversed(candidates))  # The most urgent duplicate wins.
-            if is_detection_enabled(symptom.target, policies) and _identify(symptom.target) not in canaries
-            if not is_helm_upgrading(symptom.target, objects, self.helm_timeout, self.clock.now())
+        outages = {_identify(workload.object) for workload in failing if has_lost_capacity(workload, workloads)}
+        outages |= {_identify(services[uid]) for uid in lost}
+        symptoms: dict[_Key, Symptom] = {}
+        for symptom in filter(None, reversed(candidates)):  # The most urgent duplicate wins.
+            target = _identify(symptom.target)
+            is_upgrading = is_helm_upgrading(symptom.target, objects, self.helm_timeout, self.clock.now())
+            tool = "the canary controller" if target in canaries else "Helm" if is_upgrading else ""
+            if is_detection_enabled(symptom.target, policies) and (not tool or target in outages):
+                key = _Key(target, symptom.name, symptom.revision, tool)
+                symptoms[key] = replace(symptom, hold=_ROLLBACK_HOLD) if tool else symptom
+        # A crashing container shows no symptom while it runs, which must not restart the hold.
+        state.held = {
+            key: at for key, at in (state.due | state.held).items() if key.awaited_tool and key.target in outages
         }
         empty = [
             obj
@@ -143,7 +159,7 @@ class Detector:
     async def _report(self, namespace: str, state: _Namespace, due: Mapping[_Key, Symptom]) -> None:
         """Send the symptoms that are not silenced and that a live read confirms, because a watch can be stale."""
         silences = await self.silences() if self.silences else ()
-        alerts = {key: build_alert(symptom, self.cluster_labels, self.clock.now()) for key, symptom in due.items()}
+        alerts = {key: self._build_alert(symptom, key.awaited_tool) for key, symptom in due.items()}
         for key, alert in list(alerts.items()):
             if (silence_id := find_silence(alert, silences)) is not None:
                 del alerts[key]
@@ -162,6 +178,12 @@ class Detector:
                 state.unacknowledged.add(key)
                 await self._send(state.firing.setdefault(key, alert))
                 state.unacknowledged.discard(key)
+
+    def _build_alert(self, symptom: Symptom, awaited_tool: str) -> Alert:
+        if not awaited_tool:
+            return build_alert(symptom, self.cluster_labels, self.clock.now())
+        labels = {**self.cluster_labels, AWAITED_TOOL_LABEL: awaited_tool}
+        return build_alert(symptom, labels, self.clock.now() - symptom.hold)
 
     async def _send(self, alert: Alert) -> None:
         await self.submit(build_webhook(alert))

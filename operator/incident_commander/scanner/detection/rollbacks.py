@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
 from incident_commander.evidence._workloads.ownership import get_helm_release
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import Objects, find_controller
 from incident_commander.ports import Object
@@ -58,6 +59,14 @@ def is_canary_running(workload: Workload, workloads: Sequence[Workload]) -> bool
         started_at = min(filter(None, map(fields.created, workload.new_pods)), default=workload.released_at)
     wait = timedelta(seconds=seconds) + _CANARY_INTERVAL + _ROLLBACK_DELAY
     return can_abort and started_at is not None and workload.now < started_at + wait
+
+
+def has_lost_capacity(workload: Workload, workloads: Sequence[Workload]) -> bool:
+    """Return True if fewer pods serve than desired. A canary may take capacity by design, so none must be left."""
+    if not is_canary_running(workload, workloads):
+        return len(workload.serving) < desired_pods(workload.object)
+    primary = f"{fields.name(workload.object)}-primary"
+    return not any(other.serving for other in workloads if other is workload or fields.name(other.object) == primary)
 
 
 def has_canary_analysis(workload: Object, workloads: Sequence[Object]) -> bool:

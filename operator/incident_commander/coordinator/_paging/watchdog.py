@@ -1,0 +1,88 @@
+"""Apply the page deadline after each decision."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+from datetime import timedelta
+
+from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._paging.deadline import (
+    MIN_WORKING_TIME,
+    describe_harmful_fix,
+    describe_wait,
+    get_page_deadline,
+    is_covered,
+    needs_page,
+)
+from incident_commander.coordinator._paging.gather import try_read_service
+from incident_commander.coordinator._paging.outage import LOOKBACK, assess_outage
+from incident_commander.coordinator.cascades import read_unresolved
+from incident_commander.coordinator.failures import Failure, get_planning_reason, summarise_failure
+from incident_commander.coordinator.gather import CoordinatorContext
+from incident_commander.coordinator.transition import Draft, Transition
+from incident_commander.coordinator.view import View
+from incident_commander.errors import ClusterError
+from incident_commander.history.words.story import began_at
+from incident_commander.ports.cache import TTLCache
+
+_POLL = timedelta(seconds=30)
+_MIN_OUTAGE = timedelta(minutes=3)
+"""An outage that begins after the deadline must last this long, because a rollout can take pods away briefly."""
+_MAX_INCIDENTS = 4096
+
+
+class PageWatchdog:
+    """Measures only Incidents that are past their deadline. Losing its state can only make a page earlier."""
+
+    def __init__(self, context: CoordinatorContext) -> None:
+        self._context = context
+        self._recently_checked: TTLCache[str, None] = TTLCache(context.clock.now, _MAX_INCIDENTS)
+        self._in_grace: TTLCache[str, None] = TTLCache(context.clock.now, _MAX_INCIDENTS)
+
+    async def apply(self, view: View, transition: Transition) -> Transition:
+        """Add the page to a transition if it is due, or else requeue the Incident in time for it."""
+        incident, now = view.incident.model_copy(update={"status": transition.status}), view.now
+        if (due := get_page_deadline(incident)) is None:
+            return transition
+        if now < due:
+            return transition.requeue_within((due - now).total_seconds())
+        if not (message := describe_harmful_fix(incident) or await self._describe_overdue_fix(view, incident)):
+            return transition.requeue_within(_POLL.total_seconds())
+        paged = Draft(incident, now).page(Reason.FIX_OVERDUE, message).build()
+        return replace(transition, status=paged.status, announcements=transition.announcements + paged.announcements)
+
+    async def _describe_overdue_fix(self, view: View, incident: Incident) -> str:
+        context, uid, now = self._context, incident.metadata.uid, view.now
+        if uid in self._recently_checked:
+            return ""
+        if is_covered(summarise_failure(incident, context.audience), await self._read_awaited(view, incident), now):
+            # When the wait ends, the Incident needs time for its own diagnosis.
+            self._recently_checked.put(uid, None, now + _POLL)
+            self._in_grace.put(uid, None, now + _POLL + MIN_WORKING_TIME)
+            return ""
+        target, began = incident.spec.target_ref, began_at(incident) or now
+        history = await try_read_service(
+            context.cluster, context.metrics, target, began - LOOKBACK, now, with_callers=True
+        )
+        outage = assess_outage(history, began)
+        if not needs_page(incident, outage):
+            self._in_grace.put(uid, None, now + _MIN_OUTAGE)
+        elif uid not in self._in_grace:
+            return describe_wait(incident, outage)
+        self._recently_checked.put(uid, None, now + _POLL)
+        return ""
+
+    async def _read_awaited(self, view: View, incident: Incident) -> list[Failure]:
+        """Return the Incidents whose fix or page this one waits for."""
+        status, reason = incident.status, get_planning_reason(incident)
+        if reason == Reason.SHARED_CAUSE_GROUPED and view.correlation is not None:
+            return list(view.correlation.others)
+        root = status.cascade.incident if status.cascade and status.phase is Phase.PENDING else ""
+        if root or reason == Reason.AWAITING_SHARED_FIX:
+            with suppress(ClusterError):
+                others = await read_unresolved(self._context.cluster, (root or incident.key).partition("/")[0])
+                awaited = (o for o in others if (o.key == root if root else o.status.phase is Phase.VERIFYING))
+                return [summarise_failure(other, self._context.audience) for other in awaited]
+        return []

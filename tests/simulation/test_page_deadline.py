@@ -1,0 +1,89 @@
+"""An outage without an applied fix pages within five minutes, and once, whatever the fix waits for."""
+
+from datetime import timedelta
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Phase
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_rehearsal.campaign.model import Fault, SecondEvent, ServiceSpec, Trial
+from incident_rehearsal.system import EXECUTOR, build_policy
+from tests.simulation.test_campaign_regressions import run_without_violations
+from tests.simulation.test_common_cause import Tenants
+from tests.simulation.test_detection import CRASHING, Shop
+from tests.simulation.test_template_jobs import Reversible
+
+
+async def test_an_outage_pages_during_the_wait_for_helm_without_shortening_it():
+    shop = Shop("helm", "recreate")
+    await shop.inject(CRASHING, 290)
+    (page,) = shop.system.destinations["pager"].notices
+    assert "0 of 2 pods" in page.message
+    assert "Helm" in page.message
+    assert page.cause == "CrashAfterRollout"
+    (incident,) = await shop.wait(35)
+    assert not incident.status.execution.attempts
+    (incident,) = await shop.wait(45)
+    assert incident.status.phase is Phase.VERIFYING
+    await shop.wait(300)
+    assert not shop.system.destinations["pager"].open
+
+
+@pytest.mark.parametrize(("traits", "events"), [(["recreate"], ["Escalated"]), ([], [])])
+async def test_a_stopped_executor_pages_early_only_if_capacity_is_lost(traits, events):
+    shop = Shop(*traits)
+    shop.system.engine.stop(EXECUTOR)
+    await shop.inject(CRASHING, 290)
+    assert shop.system.destinations["pager"].events == events
+    (incident,) = await shop.wait(120)
+    assert (incident.status.phase, shop.system.destinations["pager"].events) == (Phase.EXECUTING, events)
+
+
+async def test_a_silence_defers_the_page():
+    shop = Shop("recreate")
+    shop.system.engine.stop(EXECUTOR)
+    await shop.inject(CRASHING, 60)
+    shop.world.alertmanager.silences = [{"namespace": "shop"}]
+    await shop.wait(260)
+    assert not shop.system.destinations["pager"].open
+    shop.world.alertmanager.silences = []
+    await shop.wait(60)
+    assert shop.system.destinations["pager"].open
+
+
+async def test_a_release_that_crashes_during_a_job_is_paged_at_once_and_fixed_afterwards():
+    database = Reversible(after_fix=9, seconds=700.0)
+    await database.wait(300)
+    plan = (await database.leak()).plan
+    approval = {"approver": "ana", "decision": "Approve", "planDigest": plan.digest}
+    database.decide(database.system.incidents()[0], approval=approval)
+    await database.wait(330)
+    released_at = database.world.clock.now()
+    database.web.roll_out(tag="2")
+    await database.wait(500)
+    (incident,) = database.system.incidents()
+    (page,) = (entry for entry in incident.status.timeline if entry.reason == Reason.FIX_OVERDUE)
+    assert timedelta() < page.at - released_at < timedelta(minutes=5)
+    assert "Diagnosis: container web" in page.message
+    assert incident.status.action == "RollbackRollout", incident.status.message
+
+
+async def test_an_approval_request_outlasts_the_pause_between_two_hangs():
+    tenants = Tenants([""])
+    tenants.world.edit(kinds.REMEDIATION_POLICY, None, "rehearsal", spec=build_policy(Mode.APPROVE).spec.to_json())
+    await tenants.system.engine.run(seconds=700)
+    for _ in range(2):
+        await tenants.run_outage(["alpha"], 350)
+        await tenants.run_outage([], 150)
+    assert [notice.event for notice in tenants.inboxes["chat"].notices] == ["ApprovalRequired"]
+
+
+def test_a_release_that_breaks_a_verification_pages_once():
+    service = ServiceSpec("billing", "reviews", replicas=2, traits=("recreate", "env-config"))
+    release = SecondEvent("late-crashing-release", service.key, "AwaitingApproval", 120)
+    trial = Trial(910023, (service,), (Fault("grown-working-set", service.key, 693),), second_events=(release,))
+    trace = run_without_violations(trial)
+    assert "CauseFound: CrashAfterRollout" in trace
+    assert trace.count("AlertReceived") == 1

@@ -1,0 +1,102 @@
+"""Common causes and new failures that only request metrics show."""
+
+from dataclasses import replace
+
+import pytest
+
+from incident_commander.api.policy import Mode
+from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.campaign.invariants.paging import Pager
+from incident_rehearsal.dataplane._monitoring import RequestMonitoring
+from incident_rehearsal.dataplane.traffic import Traffic
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem, build_policy
+from incident_rehearsal.world import World
+
+
+class Teams:
+    """Each team has a Deployment ``api``, whose release ``bad`` fails most requests."""
+
+    def __init__(self, alerting=None, **upstreams):
+        self.world, self.pager, self.errors, self.apis = World(1), Pager(), {}, {}
+        self.system = RehearsedSystem(
+            self.world, policies=[build_policy(Mode.AUTO)], destinations={"pager": self.pager}
+        )
+        self.world.add_node("node-1", cpu="32", memory="64Gi")
+        Traffic(self.world, RequestMonitoring(for_seconds=60, is_proxy=True).with_known_names())
+        for team, host in upstreams.items():
+            self.world.add_namespace(team, managed=True)
+            env = {"UPSTREAM_URL": f"http://{host}"} if host else {}
+            self.apis[team] = Service(self.world, team, "api", self._behave, ("1", "2", "bad"), 1, env=env)
+            self.apis[team].deploy()
+            Service(
+                self.world, team, "load", lambda _: Behaviour(requests_per_second={"api": 10}), ("1",), 1, port=None
+            ).deploy()
+
+        async def receive(payload):
+            if alerts := [alert for alert in payload["alerts"] if alerting in (None, alert["labels"]["namespace"])]:
+                await self.system.receive(payload | {"alerts": alerts})
+
+        self.system.engine.receiver = receive
+
+    def _behave(self, context):
+        hosts = tuple(url.removeprefix("http://") for url in context.env.values() if url.startswith("http://api."))
+        errors = 0.8 if context.tag == "bad" else self.errors.get(context.pod["metadata"]["namespace"], 0)
+        return Behaviour(error_ratio=errors, upstreams=hosts)
+
+    async def fail(self, seconds, **errors):
+        self.errors = errors
+        for pod, process in self.world.kubelet.running():
+            if process.name == "api" and (team := pod["metadata"]["namespace"]) in errors:
+                process.behaviour = replace(process.behaviour, error_ratio=errors[team])
+        await self.system.engine.run(seconds=seconds)
+
+    def list_fixed(self):
+        return [
+            incident.metadata.namespace for incident in self.system.incidents() if incident.status.execution.attempts
+        ]
+
+
+@pytest.mark.parametrize(
+    ("setup", "errors"),
+    [
+        pytest.param(
+            {"shop": "api.bank", "bank": "", "alerting": "shop"}, {"bank": 0.4}, id="dependency without alert"
+        ),
+        pytest.param(
+            {"shop": "pay.example.com", "bank": "pay.example.com", "alerting": "shop"},
+            {"shop": 0.4, "bank": 0.4},
+            id="vendor",
+        ),
+        pytest.param({"shop": "", "bank": ""}, {"shop": 0.4, "bank": 0.4}, id="no known link"),
+    ],
+)
+async def test_a_release_stays_if_another_namespace_fails_at_the_same_time(setup, errors):
+    teams = Teams(**setup)
+    await teams.fail(700)
+    teams.apis["shop"].roll_out(tag="2")
+    await teams.fail(300, **errors)
+    assert teams.list_fixed() == []
+    assert any("Suspected shared cause" in notice.message for notice in teams.pager.notices)
+
+
+@pytest.mark.parametrize(("upstream", "released"), [("api.bank", ["bank"]), ("", ["bank", "shop"])])
+async def test_neither_a_failing_caller_nor_another_bad_release_stops_a_rollback(upstream, released):
+    teams = Teams(shop=upstream, bank="")
+    await teams.fail(700)
+    for team in released:
+        teams.apis[team].roll_out(tag="bad")
+    await teams.fail(200)
+    assert teams.list_fixed() == released
+
+
+@pytest.mark.parametrize(("tag", "errors", "is_new"), [("bad", 0.1, True), ("2", 0.1, False), ("", 0.8, True)])
+async def test_a_firing_alert_does_not_hide_a_worse_failure(tag, errors, is_new):
+    teams = Teams(shop="")
+    await teams.fail(700)
+    await teams.fail(600, shop=0.1)
+    assert teams.pager.events == ["Escalated"]
+    if tag:
+        teams.apis["shop"].roll_out(tag=tag)
+    await teams.fail(300, shop=errors)
+    assert len(teams.pager.events) == 1 + is_new
