@@ -546,6 +546,25 @@ spec:
                       description: The dependency chain between the two targets.
                       type: string
                       maxLength: 1024
+                related:
+                  description: >-
+                    Another Incident of the namespace whose cause and plan probably apply to this one. It is only displayed.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  required: [message, name]
+                  properties:
+                    name:
+                      description: Name of the Incident.
+                      type: string
+                      maxLength: 256
+                    message:
+                      description: Its target, cause and plan.
+                      type: string
+                      maxLength: 1024
+                    revertCommand:
+                      description: The command that reverts the change which it suspects.
+                      type: string
+                      maxLength: 256
                 rootUid:
                   description: >-
                     UID of the Incident of a dependency that failed at the same time. It reveals no name from another namespace.

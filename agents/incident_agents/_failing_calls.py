@@ -7,7 +7,7 @@ from contextlib import closing
 
 from incident_agents.diagnosis.engine import build_case
 from incident_commander.api import kinds
-from incident_commander.api._forwarding import REMOTE_SERVICE_FACT, Consent, list_own_alerts
+from incident_commander.api._forwarding import LABEL_REPORTED_BY_CALLER, REMOTE_SERVICE_FACT, Consent, list_own_alerts
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import MAX_FACTS, MIN_CONFIDENCE, Diagnosis
@@ -31,19 +31,36 @@ def mark_failing_call(evidence: Evidence, incident: Incident, diagnosis: Diagnos
     """
     consent, namespace = Consent(evidence.list_objects(kinds.NAMESPACE)), evidence.namespace or ""
     is_forwardable = incident.spec.target_ref is not None and list_own_alerts(incident.spec.alerts)
-    if namespace not in consent.callers or not is_forwardable or not diagnosis.hypotheses:
+    may_report = namespace in consent.managed and len(consent.managed) > 1
+    if not (namespace in consent.callers or may_report) or not is_forwardable or not diagnosis.hypotheses:
         return diagnosis
     top, *others = diagnosis.hypotheses
     if top.cause not in _SYMPTOMS and top.confidence >= MIN_CONFIDENCE:
         return diagnosis
     services = _list_failing_services(evidence, str(top.object))
-    if len(services) != 1 or not consent.allows(namespace, services[0][0]):
+    if len(services) != 1:
         return diagnosis
     callee, name = services[0]
-    note = f"; calls to Service {name} fail, so the alert is forwarded to namespace {callee}"
+    if consent.allows(namespace, callee):
+        note = f"; calls to Service {name} fail, so the alert is forwarded to namespace {callee}"
+    elif consent.allows_report(namespace, callee):
+        note = f"; if Service {name} has no ready pod, its owners get an Incident"
+    else:
+        return diagnosis
     facts = dict([*top.facts.items()][: MAX_FACTS - 1]) | {REMOTE_SERVICE_FACT: f"{callee}/{name}"}
     top = top.model_copy(update={"facts": facts, "summary": redact_and_truncate(top.summary, 1024 - len(note)) + note})
     return diagnosis.model_copy(update={"hypotheses": [top, *others]})
+
+
+def require_owners_approval(incident: Incident, diagnosis: Diagnosis) -> Diagnosis:
+    """Put every fix behind approval while only another namespace reports the failure."""
+    if LABEL_REPORTED_BY_CALLER not in incident.metadata.labels or incident.spec.alerts:
+        return diagnosis
+    doubt = {"unproven": "only a caller in another namespace reports this failure"}
+    marked = [
+        h.model_copy(update={"facts": dict([*(doubt | h.facts).items()][:MAX_FACTS])}) for h in diagnosis.hypotheses
+    ]
+    return diagnosis.model_copy(update={"hypotheses": marked})
 
 
 def _list_failing_services(evidence: Evidence, suspect: str) -> list[tuple[str, str]]:

@@ -9,8 +9,9 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
 
-from incident_agents._failing_calls import mark_failing_call
+from incident_agents._failing_calls import mark_failing_call, require_owners_approval
 from incident_agents.alert_series import AlertSeries
+from incident_agents.diagnosis._survey.namespace import survey_namespace
 from incident_agents.diagnosis.certainty import MIN_CERTAIN_CONFIDENCE, confirm_cause, get_required_kinds
 from incident_agents.diagnosis.engine import build_case, diagnose
 from incident_agents.diagnosis.predicted import apply_forecast
@@ -210,6 +211,9 @@ class EvidenceSource:
                 if snapshot.diagnosed is not None and snapshot.diagnosed[0] == incident.spec:
                     return snapshot.evidence, snapshot.diagnosed[1]  # computed while this task waited
                 diagnosis = diagnose(evidence, incident, self._clock.now())
+                if self._full_scope.custom:
+                    diagnosis = survey_namespace(evidence, incident, diagnosis, self._clock.now())
+            diagnosis = require_owners_approval(incident, diagnosis)
             if self._full_scope.custom:  # Voters do not publish their diagnosis.
                 diagnosis = mark_failing_call(evidence, incident, await series.annotate(diagnosis))
             runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)

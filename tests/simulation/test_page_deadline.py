@@ -31,7 +31,7 @@ async def test_an_outage_pages_during_the_wait_for_helm_without_shortening_it():
     assert not shop.system.destinations["pager"].open
 
 
-@pytest.mark.parametrize(("traits", "events"), [(["recreate"], ["Escalated"]), ([], [])])
+@pytest.mark.parametrize(("traits", "events"), [(["recreate"], ["Acting", "Escalated"]), ([], ["Acting"])])
 async def test_a_stopped_executor_pages_early_only_if_capacity_is_lost(traits, events):
     shop = Shop(*traits)
     shop.system.engine.stop(EXECUTOR)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from incident_commander.api.incident import Alert
-from incident_commander.api.names import GROUP
+from incident_commander.api.names import GROUP, LABEL_MANAGED
 
 FORWARD_ALERTS_TO = f"{GROUP}/forward-alerts-to"
 """On a Namespace: the namespaces that may receive its alerts and read its series, comma-separated, or ``*``."""
@@ -16,6 +16,8 @@ FORWARDED_FROM = f"{GROUP}/forwarded-from"
 """On a copied alert: the caller's Incident as ``namespace/name``."""
 FORWARDED_TO = f"{GROUP}/forwarded-to"
 """On the caller's Incident: the dependency's Incident as ``namespace/name``."""
+LABEL_REPORTED_BY_CALLER = f"{GROUP}/reported-by-caller"
+"""On an Incident without alerts: it was opened because calls from another namespace to its Service fail."""
 REMOTE_SERVICE_FACT = "remoteService"
 """In the top hypothesis: the Service to forward the alerts to, as ``namespace/name``."""
 
@@ -25,6 +27,7 @@ class Consent:
 
     def __init__(self, objects: Iterable[Mapping[str, Any]]) -> None:
         namespaces = [obj["metadata"] for obj in objects if obj.get("kind") == "Namespace"]
+        self.managed = {m["name"] for m in namespaces if (m.get("labels") or {}).get(LABEL_MANAGED) == "true"}
         self.callers, self.callees = (
             {
                 metadata["name"]: {name.strip() for name in str(value).split(",")}
@@ -33,6 +36,10 @@ class Consent:
             }
             for annotation in (FORWARD_ALERTS_TO, ACCEPT_ALERTS_FROM)
         )
+
+    def allows_report(self, caller: str, callee: str) -> bool:
+        """Return True if no alert is forwarded, but both namespaces are opted in, so that the callee is checked."""
+        return caller != callee and {caller, callee} <= self.managed and not self.allows(caller, callee)
 
     def allows(self, caller: str, callee: str) -> bool:
         """Return True if both namespaces agree that the caller's alerts are forwarded to the callee."""

@@ -36,7 +36,7 @@ from incident_commander.api.meta import (
 )
 from incident_commander.api.names import API_VERSION, LABEL_RESTORED
 from incident_commander.api.notes import MAX_NOTES, Closure, Note
-from incident_commander.api.paging import PageState, Problem
+from incident_commander.api.paging import PageState, Problem, RelatedIncident
 from incident_commander.api.pattern import MemorySearch
 from incident_commander.api.plan import (
     ACTION_TRAITS,
@@ -793,6 +793,7 @@ class IncidentStatus(Model):
     handled_alerts: Annotated[int, Field(ge=0)] | None = None
     """Length of spec.alerts when the Incident ended unresolved or began to wait. Further alerts can reopen it."""
     cascade: Cascade | None = None
+    related: RelatedIncident | None = None
     root_uid: ShortText | None = None
     """UID of the Incident of a dependency that failed at the same time. It reveals no name from another namespace."""
     assessment: Assessment | None = None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 
-from incident_commander.api.meta import Model, Text, Timestamp
+from incident_commander.api.meta import Model, ShortText, Text, Timestamp
 from incident_commander.api.statement import Severity
 
 
@@ -41,3 +41,14 @@ class Problem(Model):
     """When a silence last ended, or the problem recurred after a recovery."""
     message: Text = ""
     """The evidence for the recovery."""
+
+
+class RelatedIncident(Model):
+    """Another Incident of the namespace whose cause and plan probably apply to this one. It is only displayed."""
+
+    name: ShortText
+    """Name of the Incident."""
+    message: Text
+    """Its target, cause and plan."""
+    revert_command: ShortText = ""
+    """The command that reverts the change which it suspects."""

@@ -96,7 +96,8 @@ def _decide(view: View) -> Transition:
         followed := gitops.report_pause(view) or gitops.retry_after_outage(view) or gitops.follow_escalation(view)
     ):
         return followed
-    if again.has_recurred(view.incident) and not (phase is Phase.ESCALATED and has_pending_request(view.incident)):
+    has_recurred = again.has_recurred(view.incident) and not again.is_harm_fading(view.incident, view.now)
+    if has_recurred and not (phase is Phase.ESCALATED and has_pending_request(view.incident)):
         return again.reopen_incident(view, draft)
     if phase is Phase.ESCALATED and execution.nothing_written(view.incident) and has_symptom_cleared(view):
         if (remaining := again.quiet_seconds_left(view.incident, view.now)) > 0:

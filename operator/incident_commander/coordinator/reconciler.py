@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any
@@ -19,12 +20,14 @@ from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIV
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator._failure.tracking import record_failure
+from incident_commander.coordinator._paging.related import may_have_related, relate
 from incident_commander.coordinator._paging.watchdog import PageWatchdog
 from incident_commander.coordinator.archiving import Change, apply_label_change
 from incident_commander.coordinator.cascades import (
     Topologies,
     find_automatic_fix,
     may_have_late_root,
+    read_unresolved,
     start_waiting,
 )
 from incident_commander.coordinator.decide import decide, escalates_without_changes
@@ -121,13 +124,21 @@ class Coordinator:
         if unreported is not None and unreported.stored_in(incident):
             await self._report(unreported)
         view, transition = await self._decide(await self._gather_view(incident))
-        if not may_have_late_root(incident, transition):
+        may_wait, may_relate = (
+            may_have_late_root(incident, transition),
+            may_have_related(incident, transition, view.now),
+        )
+        if not (may_wait or may_relate):
             return await self._store(view, transition)
         # Incidents of one outage are diagnosed together. Each must see whether the previous one paged or waits.
         async with self._namespace_locks.setdefault(namespace, asyncio.Lock()):
             diagnosed = incident.model_copy(update={"status": transition.status})
-            effect = await self._context.find_root(diagnosed, find_automatic_fix(view))
-            return await self._store(view, start_waiting(view, transition, effect) if effect else transition)
+            if may_wait and (effect := await self._context.find_root(diagnosed, find_automatic_fix(view))):
+                transition = start_waiting(view, transition, effect)
+            elif may_relate:
+                with suppress(ClusterError):  # The page must not wait for this.
+                    transition = relate(incident, transition, await read_unresolved(cluster, namespace), view.now)
+            return await self._store(view, transition)
 
     async def _store(self, view: View, transition: Transition) -> float | None:
         """Write and report a transition. Return the requeue delay."""

@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+import re
+
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome, TimelineEntry
+from incident_commander.api.names import DNS_LABEL
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.plan import ACTION_TRAITS
 from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.gitops._wording import describe_git_task
+from incident_commander.history._attempts import select_written_steps
 from incident_commander.history.reports.verdicts import (
     get_alerts_end,
     get_applied_attempt,
@@ -16,6 +22,9 @@ from incident_commander.history.reports.verdicts import (
 )
 from incident_commander.history.words.plans import get_written_object
 from incident_commander.history.words.text import split_camel_case
+
+_REVERT_COMMAND = re.compile(rf"kubectl incident revert(?: [0-9a-f]+)+(?: -n {DNS_LABEL})?")
+"""A single agent supplies the command, and users paste it into a shell."""
 
 
 def needs_attention(incident: Incident) -> bool:
@@ -43,6 +52,20 @@ def find_waiting_page(incident: Incident) -> TimelineEntry | None:
         if entry.reason == Reason.FAILURE_CHANGED or (phase and not phase.awaits_fix):
             break
     return None
+
+
+def get_revert_command(incident: Incident) -> str:
+    """Return the command that reverts the likely harmful change, unless the operator has already tried that."""
+    status = incident.status
+    if (
+        status.plan
+        and status.plan.cause is Cause.HARMFUL_CHANGE
+        and any(map(select_written_steps, status.current_attempts))
+    ):
+        return ""
+    commands = (h.facts.get("revertCommand") for h in status.hypotheses if h.confidence >= MIN_CONFIDENCE)
+    command = next(filter(None, commands), status.related.revert_command if status.related else "")
+    return command if _REVERT_COMMAND.fullmatch(command) else ""
 
 
 def list_follow_ups(incident: Incident) -> list[str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from datetime import timedelta
 from typing import TypeVar
 
 from incident_commander.api.incident import Incident
@@ -17,6 +18,7 @@ from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE, SHARE
 
 T = TypeVar("T")
 
+_MAX_ALERT_SPREAD = timedelta(minutes=20)
 _OBJECT_REF = re.compile(r"(?<![\w/.-])[A-Z][a-z][A-Za-z]*/([a-z0-9-]+)/([a-z0-9.-]*[a-z0-9])")
 
 
@@ -48,7 +50,12 @@ def _list_involved_objects(incident: Incident) -> set[tuple[str, str]]:
 
 
 def may_recall(past: Pattern, present: Pattern) -> bool:
-    """Return True for an earlier Incident of the same namespace, or a post-mortem imported for all namespaces."""
+    """Return True for an earlier Incident of the same namespace, or a post-mortem imported for all namespaces.
+
+    Another target's Incident that began just before is the same outage, not an earlier one.
+    """
+    if not past.source and past.target != present.target and present.began - past.began <= _MAX_ALERT_SPREAD:
+        return False
     return past.began < present.began and past.uid != present.uid and past.namespace in ("", present.namespace)
 
 

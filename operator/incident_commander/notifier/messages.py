@@ -11,6 +11,7 @@ from datetime import datetime, timedelta
 from types import MappingProxyType
 
 from incident_commander.actions.helm_drift import describe_outdated_releases
+from incident_commander.api.causes import Cause
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.meta import format_deadline
@@ -27,7 +28,7 @@ from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.guards.undone_by_person import REASON as UNDONE_BY_PERSON
 from incident_commander.history._attempts import AttemptState, get_attempt_state, has_undoable_change
 from incident_commander.history._current import describe_correction
-from incident_commander.history.attention import find_waiting_page, needs_attention
+from incident_commander.history.attention import find_waiting_page, get_revert_command, needs_attention
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import is_mitigated
 from incident_commander.history.words.blast_radius import describe_blast_radius
@@ -90,6 +91,8 @@ def build_notice(
     """
     meta, status, plan = incident.metadata, incident.status, incident.status.plan
     entry = next(entry for entry in status.timeline if entry.serial == serial)
+    if entry.reason == Reason.RELATED:  # It updates the escalation before it.
+        entry = next((e for e in reversed(status.timeline) if e.phase and (e.serial or 0) < serial), entry)
     if (
         plan is not None
         and status.failure
@@ -147,6 +150,7 @@ def build_notice(
         impact=_describe_impact(status.impact) or (_describe_readiness(incident) if needs_evidence else "")
         if is_current
         else "",
+        revert_command=get_revert_command(incident) if page_effect(event, entry) is PageState.TRIGGERED else "",
         blast_radius=describe_blast_radius(plan) if open_plan else "",
         links=(*git_links, *expand_links(incident, links)),
         decisions=tuple(_list_decisions(incident, act_by)) if is_current and event != RECOVERED else (),
@@ -227,7 +231,7 @@ def _build_message(incident: Incident, entry: TimelineEntry, message: str) -> st
         )
     cause = incident.status.hypotheses[0].summary if incident.status.hypotheses else ""
     if entry.phase is Phase.ESCALATED:
-        return _describe_escalation(entry, cause, message)
+        return message if incident.status.related else _describe_escalation(entry, cause, message)
     if entry.outcome is Outcome.INCONCLUSIVE or entry.reason == Reason.SHARED_FIX:
         return message
     if entry.outcome is not None and entry.outcome not in (Outcome.RECOMMENDED, Outcome.ESCALATED):
@@ -270,6 +274,7 @@ def _describe_next_step(
         return f"{reminder}Check the service. Automatic remediation continues unless you claim the Incident."
     if entry.phase is Phase.AWAITING_MERGE or entry.reason in (
         Reason.PULL_REQUEST_MERGED,
+        Reason.SHARED_APPROVAL,
         *ATTENTION_REASONS,
     ):
         return f"{reminder}{entry.message[:1].upper()}{entry.message[1:]}"
@@ -368,6 +373,9 @@ def _select_evidence(incident: Incident, message: str) -> Iterator[str]:
     """Yield evidence for the top hypothesis that the message does not already contain."""
     best = incident.status.hypotheses[0] if incident.status.hypotheses else None
     citations: Sequence[Citation] = best.evidence if best is not None else ()
+    changes = [entry for entry in incident.status.timeline if entry.reason == Reason.FAILURE_CHANGED]
+    if changes and best is not None and best.cause is Cause.UNKNOWN and changes[-1].message not in message:
+        yield f"At {changes[-1].at:%H:%M} UTC: {changes[-1].message}"
     if best is not None and (users := best.facts.get("usedBy")):
         yield f"Used by {users}"
     new = {

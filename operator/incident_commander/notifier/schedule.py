@@ -483,7 +483,7 @@ def _classify_entry(phase: str | None, outcome: str | None, reason: str | None) 
         return (Event.CLAIMED,)
     if phase == Phase.AWAITING_APPROVAL:
         return (Event.APPROVAL_REQUIRED,)
-    if reason in pages.ATTENTION_REASONS:
+    if reason in (*pages.ATTENTION_REASONS, Reason.RELATED):
         return (Event.ESCALATED,)
     if phase == Phase.AWAITING_MERGE:
         return Event.APPROVAL_REQUIRED, Event.RECOMMENDED  # Whichever a route uses for a fix that needs a user.

@@ -1,6 +1,9 @@
 """A limited number of attempts that are carried out at a time."""
 
+from dataclasses import replace
+
 from incident_commander.api.incident import StepOutcome
+from incident_commander.api.plan import ActionName
 from incident_commander.guards.concurrency import check_concurrency
 from tests.unit.guards.scene import past, policy, scene
 
@@ -22,3 +25,18 @@ def test_what_is_over_or_only_measured_and_ourselves_do_not_count() -> None:
     measured = [busy(f"measured-{n}", StepOutcome.APPLIED) for n in range(3)]
     done = [busy("a", terminal=True), busy("b", StepOutcome.UNDONE), busy("uid-inc"), *measured]
     assert check_concurrency(scene(policy=LIMITS, history=[*done, busy("c")])).allowed
+
+
+def test_jobs_in_other_namespaces_delay_only_jobs_and_are_not_named() -> None:
+    jobs = []
+    for uid in "ab":
+        running = busy(uid)
+        steps = [running.attempt.steps[0].model_copy(update={"action": ActionName.RUN_JOB})]
+        jobs.append(
+            replace(running, incident=f"bank/{uid}", attempt=running.attempt.model_copy(update={"steps": steps}))
+        )
+    restart = scene(policy=LIMITS, history=jobs)
+    assert check_concurrency(restart).allowed
+    verdict = check_concurrency(replace(restart, step=restart.step.model_copy(update={"action": ActionName.RUN_JOB})))
+    assert not verdict.allowed
+    assert "bank" not in verdict.message

@@ -34,6 +34,7 @@ def restart_diagnosis(view: View, identity: FailureIdentity, change: str) -> Tra
         cause="",
         confidence=None,
         story="",
+        related=None,
         rejected_plans=None,
         conditions=[c for c in status.conditions if c.type in (ConditionType.CLAIMED, ConditionType.RESOLVED)],
     )

@@ -24,7 +24,7 @@ from incident_commander.coordinator._failure.identity import (
     merge_identities,
 )
 from incident_commander.coordinator._failure.restart import has_deferred_failure, page_during_job, restart_diagnosis
-from incident_commander.coordinator.phases.again import has_recurred
+from incident_commander.coordinator.phases.again import has_recurred, is_harm_fading
 from incident_commander.coordinator.phases.execution import find_running_job
 from incident_commander.coordinator.phases.shared_fix import UNSPECIFIC_CAUSES
 from incident_commander.coordinator.transition import Draft, Transition
@@ -149,6 +149,8 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
             return True
         recovered_at = _find_recovery(incident) if known.mode is not OutageMode.ALERT_ONLY else None
         return is_due and recovered_at is not None and (observed.last_alert_at or recovered_at) > recovered_at
+    if is_harm_fading(incident, view.now) and observed.mode.rank <= known.mode.rank and not symptoms.new_harm:
+        return False
     if is_worse(observed, known) or symptoms.new_harm:
         return True
     if has_recurred(incident) and not _is_acknowledged(view):

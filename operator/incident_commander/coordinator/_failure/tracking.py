@@ -41,6 +41,7 @@ _POLL_SECONDS, _SLOW_POLL_SECONDS, _SLOW_POLL_AFTER_SECONDS = 30.0, 120.0, 3600
 _WAITING_PHASES = (Phase.PLANNING, Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE, Phase.VERIFYING, Phase.ESCALATED)
 """A diagnosis, vote or write is not interrupted: each is brief, and is followed by one of these phases."""
 _MIN_HARM_TIME, _MAX_HARM_AGE, _MAX_HARM_HISTORY = timedelta(minutes=2), timedelta(minutes=8), timedelta(hours=1)
+_SETTLE_TIME = timedelta(minutes=4)
 _UNFIXED_OUTCOMES = (Outcome.RECOMMENDED, Outcome.REJECTED, Outcome.ROLLED_BACK)
 _WRITING_PHASES = (Phase.EXECUTING, Phase.ROLLING_BACK)
 _REVISION_KINDS = {
@@ -83,16 +84,17 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
     if is_silenced and not has_new_alert(symptoms.identity, failure.identity):
         return view  # The silence may cover maintenance. An alert that it does not match still arrives.
     if metrics is not None and (is_released or incident.status.phase is not Phase.VERIFYING) and ready_pods(target):
-        symptoms = replace(symptoms, new_harm=await _measure_new_harm(cluster, metrics, view, failure))
+        symptoms = replace(symptoms, new_harm=await _measure_new_harm(cluster, metrics, view, failure, is_released))
     observed = replace(view, symptoms=symptoms)
     if incident.status.phase.terminal and follow_failure(observed) and await _has_successor(cluster, incident):
         return view
     return observed
 
 
-async def _measure_new_harm(cluster: Cluster, metrics: Metrics, view: View, failure: CurrentFailure) -> str:
+async def _measure_new_harm(cluster: Cluster, metrics: Metrics, view: View, failure: CurrentFailure, is_released: bool) -> str:
     """Compare the last minutes with the known failure at its worst."""
-    known_at = failure.identity.observed_at
+    # A failure may still be spreading when it is diagnosed, as during a rollout.
+    known_at = failure.identity.observed_at + (timedelta() if is_released else _SETTLE_TIME)
     if view.now - known_at < _MIN_HARM_TIME:
         return ""
     start = min(failure.changed_at or opened_at(view.incident) or known_at, known_at) - _MIN_HARM_TIME

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from incident_commander.api._effect import FixEffect
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.detection import are_all_detected, is_detected
-from incident_commander.api.incident import Alert, AlertStatus, Incident, Outcome, Phase
+from incident_commander.api.incident import Alert, AlertStatus, Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
@@ -47,6 +48,15 @@ def has_recurred(incident: Incident) -> bool:
         return True
     # An undo replaces pods, so new alerts right after it are expected.
     return bool(firing) and not attempts and min(firing) > status.finished_at
+
+
+def is_harm_fading(incident: Incident, now: datetime) -> bool:
+    """Return True just after a harmful fix was undone, while alert rules still evaluate the samples that it caused."""
+    status, check = incident.status, incident.status.verification
+    if status.phase is not Phase.ESCALATED or check is None or check.effect is not FixEffect.WORSE:
+        return False
+    undone = (attempt for attempt in status.current_attempts[-1:] if attempt.outcome is StepOutcome.UNDONE)
+    return any(now - (attempt.finished_at or attempt.started_at) < RECURRENCE_WINDOW for attempt in undone)
 
 
 def list_new_alerts(incident: Incident) -> list[Alert]:

@@ -26,6 +26,8 @@ from incident_commander.api.incident import Alert, AlertStatus, Incident, Outcom
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import DNS_LABEL, FIELD_MANAGER_GATEWAY, LABEL_RESTORED, NOT_ARCHIVED
 from incident_commander.errors import ClusterError
+from incident_commander.evidence.kube import fields
+from incident_commander.gateway.alerts._dependencies.broken_services import report_broken_service
 from incident_commander.gateway.alerts.backends import BackendFinder
 from incident_commander.gateway.alerts.incident_writer import AlertOutcome
 from incident_commander.gateway.alerts.targets import TargetFinder
@@ -35,7 +37,7 @@ from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.target import Candidates
 from incident_commander.ports import Clock, Cluster, PatchType
 from incident_commander.ports.cache import LoadingCache
-from incident_commander.ports.cluster import iter_pages
+from incident_commander.ports.cluster import iter_pages, iter_prefiltered_pages
 
 _POLL_SECONDS, _CONSENT_TTL_SECONDS = 15.0, 60.0
 _MAX_DIAGNOSIS_AGE = timedelta(minutes=15)
@@ -46,7 +48,7 @@ _Submit = Callable[[Lane, list[Arrival], dict[str, int]], Awaitable[list[AlertOu
 
 
 class Forwarder:
-    """Reads Incidents only in namespaces that have opted in."""
+    """Acts only on Incidents in namespaces that have opted in."""
 
     def __init__(
         self, cluster: Cluster, clock: Clock, targets: TargetFinder, backends: BackendFinder, submit: _Submit
@@ -79,6 +81,27 @@ class Forwarder:
                     await self._sync(origin, callees)
                 except ClusterError as error:
                     _log.warning("Alerts were not forwarded; retrying", incident=origin.key, error=str(error))
+        if len(consent.managed) > 1:
+            await self._report_broken_services(consent)
+
+    async def _report_broken_services(self, consent: Consent) -> None:
+        """Check the failing Services of opted-in namespaces to which no alert may be forwarded."""
+        labels, now = f"{NOT_ARCHIVED},!{LABEL_RESTORED}", self._clock.now()
+        async for page in iter_prefiltered_pages(
+            self._cluster, kinds.INCIDENT, labels, None, fields=f"status.phase={Phase.ESCALATED}"
+        ):
+            for obj in (
+                obj for obj in page if fields.text(obj, "status", "hypotheses", 0, "facts", REMOTE_SERVICE_FACT)
+            ):
+                try:
+                    service = _find_failing_service(origin := Incident.model_validate(obj), now)
+                    is_firing = any(alert.status is AlertStatus.FIRING for alert in origin.spec.alerts)
+                    if service and is_firing and consent.allows_report(fields.namespace(obj), service.namespace or ""):
+                        await report_broken_service(self._cluster, self._backends, service, fields.created(obj) or now)
+                except (ClusterError, ValidationError) as error:
+                    _log.warning(
+                        "A called Service was not checked; retrying", incident=fields.name(obj), error=str(error)
+                    )
 
     async def _sync(self, origin: Incident, callees: Mapping[str, Sequence[Incident]]) -> None:
         own = {(alert.fingerprint, alert.starts_at): alert for alert in list_own_alerts(origin.spec.alerts)}

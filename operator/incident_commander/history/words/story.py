@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from datetime import datetime
 
 from incident_commander.api.detection import is_detected
-from incident_commander.api.incident import Alert, AlertStatus, CheckResult, Incident, TimelineEntry
+from incident_commander.api.incident import Alert, AlertStatus, CheckResult, Incident, Phase, TimelineEntry
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_RESTORED
 from incident_commander.api.reasons import Reason
@@ -38,8 +38,15 @@ def build_readable_timeline(incident: Incident) -> list[TimelineEntry]:
 
 
 def describe_status(incident: Incident) -> str:
-    """Return the status message without rejected plans and the names of verification checks."""
-    return _strip_checks(strip_rejected_plans(incident.status.message), incident)
+    """Return the status message without rejected plans and the names of verification checks.
+
+    An escalation opens with what a related Incident has found.
+    """
+    status = incident.status
+    message = _strip_checks(strip_rejected_plans(status.message), incident)
+    if status.related is None or status.phase is not Phase.ESCALATED:
+        return message
+    return f"{status.related.message} This Incident: {message}"[:1024]
 
 
 def _strip_checks(message: str, incident: Incident) -> str:

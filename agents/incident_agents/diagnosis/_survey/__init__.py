@@ -1,0 +1,1 @@
+"""Additions to the diagnosis of an Incident that no alert opened."""

@@ -1,0 +1,1 @@
+"""Incidents for the dependencies of another namespace's failing workload."""

@@ -1,0 +1,97 @@
+"""The page deadline, shared approvals and the revert command."""
+
+from dataclasses import replace
+
+import pytest
+
+from incident_commander.adapters.destinations.content import build_content
+from incident_commander.api.incident import Claim, Phase, Snooze
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._paging.deadline import get_page_deadline, is_covered
+from incident_commander.coordinator._paging.related import relate
+from incident_commander.coordinator.failures import summarise_failure
+from incident_commander.coordinator.transition import Draft
+from incident_commander.notifier.messages import build_notice
+from tests.unit.coordinator.board import NOW, TARGET, Board, a_plan, a_step, later
+from tests.unit.notifier import story
+
+
+def enter(board, phase, seconds=0, reason=Reason.HELD_UP):
+    board.status = Draft(board.incident, later(seconds)).set(phase=phase).record(reason, "waiting").build().status
+    return get_page_deadline(board.incident)
+
+
+@pytest.mark.parametrize("phase", ["Pending", "Diagnosing", "Planning", "Voting", "Executing", "RollingBack"])
+def test_a_change_of_phase_neither_moves_the_deadline_nor_pages_again(phase):
+    board = Board()
+    assert enter(board, Phase(phase), 200) == later(240)
+    enter(board, Phase(phase), 240, Reason.FIX_OVERDUE)
+    assert enter(board, Phase.PLANNING, 300) is None
+
+
+@pytest.mark.parametrize(("phase", "due"), [("AwaitingApproval", 840), ("AwaitingMerge", 840), ("Verifying", 720)])
+def test_an_approval_a_merge_or_a_failed_fix_starts_a_new_deadline(phase, due):
+    board = Board()
+    assert enter(board, Phase(phase), 10) is None
+    assert enter(board, Phase.EXECUTING, 600) == later(due)
+
+
+def test_a_claim_stops_the_deadline_and_a_snooze_moves_it():
+    board = Board()
+    board.spec = board.spec.model_copy(update={"snooze": Snooze(by="ana", until=later(900))})
+    assert enter(board, Phase.PLANNING) == later(900)
+    board.spec = board.spec.model_copy(update={"claim": Claim(by="ana", at=NOW)})
+    assert enter(board, Phase.PLANNING) is None
+
+
+def test_a_root_covers_its_effect_only_with_a_recent_fix_or_a_page_to_the_same_audience():
+    effect = summarise_failure(Board().incident, lambda _: frozenset({"shop"}))
+    roots = [
+        {},
+        {"is_overdue": True},
+        {"is_overdue": True, "audience": frozenset()},
+        {"fixed_at": later(500)},
+        {"fixed_at": NOW},
+    ]
+    assert [is_covered(effect, [replace(effect, **root)], later(600)) for root in roots] == [
+        False,
+        True,
+        False,
+        True,
+        False,
+    ]
+
+
+def test_escalation_steps_continue_while_the_fix_is_delayed():
+    entries = [(story.NOON, (Phase.PLANNING, None, reason)) for reason in (Reason.FIX_OVERDUE, Reason.HELD_UP)]
+    policy = story.policy(notify=[{"destination": "chat"}], escalation=[{"after": "5m", "destinations": ["lead"]}])
+    sent = story.play([policy], story.incident(*entries), "lead", story.NOON, story.NOON.replace(hour=13))
+    assert sent == [(story.NOON.replace(minute=5), "Escalated", 1)]
+
+
+@pytest.mark.parametrize(("written", "phase"), [("web", Phase.ESCALATED), ("db", Phase.AWAITING_APPROVAL)])
+def test_one_fix_asks_for_one_approval(written, phase):
+    first, second = Board(Mode.APPROVE), Board(Mode.APPROVE)
+    first.voting(a_plan("restart", a_step().model_copy(update={"target": TARGET.model_copy(update={"name": written})})))
+    first.step(vote_envelopes=first.ballots(6))
+    other = first.incident.model_copy(update={"metadata": first.incident.metadata.model_copy(update={"name": "first"})})
+    second.voting()
+    status = relate(second.incident, second.step(vote_envelopes=second.ballots(6)), [other], NOW).status
+    assert status.phase is phase
+    assert ("kubectl incident approve first -n shop" in status.message) == (status.approval is None)
+
+
+@pytest.mark.parametrize("buttons", [False, True])
+@pytest.mark.parametrize("suffix", ["", " --yes", "; echo"])
+def test_a_page_carries_the_whole_revert_command_and_nothing_added_to_it(buttons, suffix):
+    board, command = Board(), f"kubectl incident revert{' 0123456789ab' * 12} -n shop"
+    offer = (
+        board.diagnosed()
+        .body.hypotheses[0]
+        .model_copy(update={"summary": "long " * 200, "facts": {"revertCommand": command + suffix}})
+    )
+    board.status = board.status.model_copy(update={"hypotheses": [offer]})
+    enter(board, Phase.ESCALATED)
+    text = build_content(build_notice(board.incident, 1, "Escalated", NOW), buttons=buttons).text(500)
+    assert (command in text) == (not suffix)
