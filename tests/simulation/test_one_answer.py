@@ -36,6 +36,11 @@ class Shop:
         Service(self.world, "shop", "web", lambda _: Behaviour(), ("1",), 1).deploy()
         self.prices = Service(self.world, namespace, "prices", crash_in_release_2, ("1", "2"), 1)
         self.prices.deploy()
+        self.system.engine.receiver = self._receive_as_warning
+
+    async def _receive_as_warning(self, payload):
+        alerts = [alert | {"labels": alert["labels"] | {"severity": "warning"}} for alert in payload["alerts"]]
+        await self.system.receive(payload | {"alerts": alerts})
 
     def report(self, *alert_names):
         firing = {"status": "firing", "startsAt": format_time(self.world.clock.now())}

@@ -21,6 +21,7 @@ from incident_commander.coordinator.phases.outcome import escalate, escalate_as_
 from incident_commander.coordinator.suppression import can_wait_for
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
+from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.planning._approval.onset import is_revert
 
 MIN_PEERS = 2
@@ -148,6 +149,8 @@ def _reverts_invalid_edit(view: View) -> bool:
 
 def _describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:
     common = Counter(host for peer in peers for host in sorted(peer.endpoints & failure.endpoints))
+    called = {peer.namespace for peer in peers if peer.is_dependency} - {failure.namespace}
+    common.update(host for host in sorted(failure.endpoints) if parse_service_host(host, "")[0] in called)
     suspect = common.most_common(1)[0][0][:253] if common else "a common dependency, DNS or the network"
     count = max(1, len({peer.workload for peer in peers}))
     return (
