@@ -146,7 +146,7 @@ class FailureIndex:
 
     def __init__(self, cluster: Cluster, clock: Clock, audience: Audience, metrics: Metrics | None = None) -> None:
         self._metrics = metrics
-        self._measured: LoadingCache[str, list[DegradedPeer]] = LoadingCache(
+        self._measured: LoadingCache[tuple[str, ...], list[DegradedPeer]] = LoadingCache(
             clock, _MAX_SEARCHES, lambda _: _SEARCH_SECONDS
         )
         self._cluster = cluster
@@ -208,7 +208,7 @@ class FailureIndex:
         peer = Failure("", "", own.started_at, FailureMode.ALERT_ONLY, frozenset(), Severity.INFO, frozenset())
         return [
             replace(peer, workload=found.workload, endpoints=found.hosts, follows_change=found.was_released)
-            for found in await self._measured.get(own.incident, read)
+            for found in await self._measured.get((own.incident, *sorted(alerting)), read)
         ]
 
     async def _list_failures(self) -> tuple[list[Failure], dict[str, str], set[str]]:
@@ -266,7 +266,7 @@ def _may_share_cause(own: Failure, other: Failure, is_dependency: bool) -> bool:
     if is_dependency or any("." in host for host in own.endpoints & other.endpoints):
         return True
     is_caller = any(parse_service_host(host, other.namespace)[0] == own.namespace for host in other.endpoints)
-    return not (is_caller or other.follows_change)
+    return not (is_caller or (other.follows_change and not other.has_shared_cause))
 
 
 def _identify_diagnosis(top: Hypothesis) -> str:

@@ -91,7 +91,9 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
     return observed
 
 
-async def _measure_new_harm(cluster: Cluster, metrics: Metrics, view: View, failure: CurrentFailure, is_released: bool) -> str:
+async def _measure_new_harm(
+    cluster: Cluster, metrics: Metrics, view: View, failure: CurrentFailure, is_released: bool
+) -> str:
     """Compare the last minutes with the known failure at its worst."""
     # A failure may still be spreading when it is diagnosed, as during a rollout.
     known_at = failure.identity.observed_at + (timedelta() if is_released else _SETTLE_TIME)
