@@ -1,6 +1,7 @@
 """State that an earlier release stored in the middle of an Incident.
 
-The JSON files were written by commit 0f2a8725. To record others, run this file with that release installed.
+The JSON files were written by commit 0f2a8725, and certified.json by 1f252bb5.
+To record others, run this file with that release installed.
 """
 
 import asyncio
@@ -28,7 +29,7 @@ class BadRelease:
         self.path = Path(__file__).with_name(f"{name}.json")
         self.world, self.pager = World(1, rules=()), Pager()
         self.git = SimulatedGitOps(self.world) if name == "paused" else None
-        mode = Mode.APPROVE if name == "approval" else Mode.AUTO
+        mode = Mode.APPROVE if name in ("approval", "certified") else Mode.AUTO
         policy = build_policy(mode, gitOps="Mitigate", verification={"windowSeconds": 180})
         self.system = RehearsedSystem(
             self.world, policies=[policy], destinations={"pager": self.pager}, gitops=self.git

@@ -35,3 +35,17 @@ async def test_an_open_incident_finishes_with_its_plan_and_without_a_page(case):
     assert incident.status.outcome is Outcome.REMEDIATED, incident.status.message
     assert (attempt.plan_digest, attempt.active_pause) == (stored.status.plan.digest, None)
     assert release.pager.pages_opened == 0
+
+
+async def test_a_plan_is_applied_with_the_votes_that_the_previous_release_signed():
+    release = BadRelease("certified")
+    await release.restore()
+    (stored,) = release.system.incidents()
+    approval = {"planDigest": stored.status.plan.digest, "decision": "Approve", "approver": "ann"}
+    release.world.edit(
+        kinds.INCIDENT, "shop", stored.metadata.name, spec=stored.spec.to_json() | {"approval": approval}
+    )
+    await release.run(seconds=20)
+    status = release.system.incidents()[0].status
+    assert [attempt.outcome for attempt in status.execution.attempts] == ["Applied"]
+    assert status.consensus.certificate == stored.status.consensus.certificate
