@@ -192,6 +192,7 @@ def evaluate_guards(
             target=surroundings.situation.target,
             policy=surroundings.policy,
             namespace=surroundings.namespace,
+            situation=surroundings.situation,
             related=surroundings.situation.related,
             versions=surroundings.situation.versions,
             revision_records=surroundings.situation.revision_records,

@@ -20,7 +20,7 @@ def check_approval(inputs: GuardInput) -> GuardVerdict:
     """
     if inputs.policy is None:
         return deny("NoPolicy", "no RemediationPolicy matches the target, so the plan cannot be approved")
-    situation = Situation(
+    situation = inputs.situation or Situation(
         inputs.target, inputs.related, versions=inputs.versions, revision_records=inputs.revision_records
     )
     write = Write(inputs.plan, inputs.step, situation, inputs.now, inputs.impact)

@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
+from incident_commander.actions.action import Situation
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import Attempt, Claim, GuardResult, Incident
 from incident_commander.api.plan import ActionName, Plan, Step
@@ -93,6 +94,8 @@ class GuardInput:
     custom_fields: CustomFields = NO_CUSTOM_FIELDS
     reverts_objects: bool = False
     """The chart value ``executor.revertObjects``."""
+    situation: Situation | None = None
+    """Everything that was read about the target, so that the approval rules see what the planner saw."""
 
     def policy_for(self, obj: Object) -> RemediationPolicy | None:
         """Return the effective policy of another object in the blast radius."""
