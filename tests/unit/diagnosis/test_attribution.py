@@ -144,6 +144,19 @@ async def test_a_slow_warm_up_is_not_measured_harm(field):
     assert (summarise(top), "already recovering" in top.summary) == ((Cause.HARMFUL_CHANGE, "web", False), True)
 
 
+@pytest.mark.parametrize("callee", ["web", "mail"])
+async def test_a_later_release_of_an_indirect_caller_prevents_an_automatic_rollback(callee):
+    shop = Shop()
+    front = Service(shop.world, "shop", "front", lambda _: Behaviour(), ("1", "2"), 1, env={"URL": f"http://{callee}"})
+    front.deploy()
+    shop.wait(720)
+    shop.api.roll_out(tag="failing")
+    shop.wait(100)
+    front.roll_out(tag="2")
+    top, *_ = await shop.diagnose()
+    assert summarise(top) == (Cause.HARMFUL_CHANGE, "api", callee != "web")
+
+
 async def test_two_close_suspects_need_approval():
     shop = Shop()
     shop.api.roll_out(tag="harmless")

@@ -50,11 +50,18 @@ def judge(plan, situation, rules, **facts):
 
 
 def restore(*objects, path="template", start=0):
-    """Plan the return to one of an object's versions, oldest first. It was re-created, so it has no revisions."""
+    """Plan the return to one of an object's versions, oldest first. Its revisions are gone, as after a re-creation."""
     live, ref = objects[-1], build_target_ref(objects[-1])
     versions = [
         Version(
-            kinds.find_kind_by_name(ref.kind), "shop", ref.name, str(n), NOW + timedelta(minutes=n - 9), "", obj, "d"
+            kinds.find_kind_by_name(ref.kind),
+            "shop",
+            ref.name,
+            ref.uid,
+            NOW + timedelta(minutes=n - 9),
+            "",
+            obj,
+            str(n),
         )
         for n, obj in enumerate(objects)
     ]

@@ -23,12 +23,15 @@ from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
 from incident_commander.api.causes import Cause
 from incident_commander.evidence._symptoms.symptom import Quantity
+from incident_commander.evidence._workloads.calls import find_configured_calls
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, list_changes
+from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import pods_of_revision
 from incident_commander.evidence.trim import event_time
+from incident_commander.planning._approval.callers import describe_newer_caller
 from incident_commander.ports import Object
 
 _MAX_DELAY_SECONDS = 600
@@ -116,8 +119,29 @@ def _apply_caveats(case: Case, outage: Outage, suspect: Suspect) -> Suspect:
         restarted = {str(edit.object) for edit in suspect.change.edits if edit.revision} & outage.path
         for ref in sorted(restarted.intersection(case.by_ref)):
             caveats += iter_restart_effects(outage, case.by_ref[ref])
+    caveats += (
+        f"{reading.subject} refuses the requests, which may be intended"
+        for reading in outage.stepped
+        if reading.subject in suspect.change.workloads and reading.symptom.is_refusal
+    )
+    caveats += _iter_newer_indirect_callers(case, outage, suspect.change)
     caveats += _iter_hidden_dependencies(case, outage)
     return replace(suspect, standing=Standing.PLAUSIBLE, reason=caveats[0]) if caveats else suspect
+
+
+def _iter_newer_indirect_callers(case: Case, outage: Outage, change: Change) -> Iterator[str]:
+    """Describe later releases of the callers that the approval rules cannot see, such as those behind a proxy."""
+    if change.kind in (ChangeKind.SCALING, ChangeKind.AUTOSCALER, ChangeKind.RESTART):
+        return
+    edits = (edit for other in _list_changes_since(case, outage.onset[0] - _MAX_DELAY_SECONDS) for edit in other.edits)
+    released = {str(e.object) for e in edits if e.kind is ChangeKind.RELEASE and e.is_current and e.at >= change.at}
+    for changed in (case.by_ref[ref] for ref in sorted(change.workloads.intersection(case.by_ref))):
+        if callers := released & transitive_callers(build_request_graph(case), changed.ref) - change.workloads:
+            services = (s for s in case.services(changed.namespace) if selects_template(s, changed.object))
+            configured = {call.caller for call in find_configured_calls(case.topology, services)}
+            for ref in sorted(callers.intersection(case.by_ref)):
+                if ref not in configured or case.by_ref[ref].namespace != changed.namespace:
+                    yield describe_newer_caller(ref)
 
 
 def _iter_hidden_dependencies(case: Case, outage: Outage) -> Iterator[str]:
