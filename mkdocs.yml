@@ -76,6 +76,7 @@ nav:
           - common-cause.md
       - From plan to fix:
           - rollbacks.md
+          - restores.md
           - blast-radius.md
           - consensus.md
           - verification.md

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from itertools import pairwise
 
+from incident_commander.actions._restore.last_scaling import SCALED
 from incident_commander.actions._restore.span import needs_approver
 from incident_commander.actions.action import Situation
-from incident_commander.actions.revert_replicas import SCALED
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName
 from incident_commander.evidence.config_state import relies_on_edit
