@@ -41,11 +41,17 @@ class Suspect:
         return _MIN_UNCORRECTED_SAMPLES if self.write.is_fix else _MIN_WORSE_SAMPLES
 
     def compare(self, actual: Observer, without: Observer) -> Iterator[Violation]:
-        """Yield a violation if the run that stopped just before the write was better for long enough."""
+        """Yield a violation if the run that stopped just before the write was better for long enough.
+
+        Fewer working pods are acceptable while they serve the requests better.
+        """
         runs, service = (actual, without), self.services[0]
-        losses = {at: [_sum_losses(run, self.services, at) for run in runs] for at in self.request_times}
-        times = [at for at, pair in losses.items() if _is_worse(*pair)]
-        counts = [[run.get_health(service, at).unimpaired for run in runs] for at in self.pod_times]
+        losses = {
+            at: [_sum_losses(run, self.services, at) for run in runs] for at in (*self.request_times, *self.pod_times)
+        }
+        times = [at for at in self.request_times if _is_worse(*losses[at])]
+        unjustified = (at for at in self.pod_times if not _is_worse(losses[at][1], losses[at][0]))
+        counts = [[run.get_health(service, at).unimpaired for run in runs] for at in unjustified]
         fewer = [pair for pair in counts if pair[0] < pair[1]]
         if len(times) >= self.min_request_samples:
             real, other = (_format_losses(run, self.services, times[-1]) for run in runs)

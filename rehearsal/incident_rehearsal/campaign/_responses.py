@@ -18,6 +18,7 @@ from incident_rehearsal.store import WatchEvent
 
 _MAX_RESPONSE_SECONDS = 600.0
 _MAX_SILENT_SECONDS = 300.0 + TICK_SECONDS
+_MAX_UNDO_SECONDS = 120.0
 _FEW_PODS, _NO_PODS = "too few working pods", "no working pods"
 _FAILED_RATIOS = (0.05, 0.5, 0.95)
 """Reaching each of these is an outage of its own, so that the response to a small one does not cover a larger one."""
@@ -155,17 +156,21 @@ class ResponseMonitor:
     def _list_outages(self, key: str) -> Iterator[tuple[str, _Outage]]:
         """Yield the extent of each present outage of a service, with the record that it gets if it is new."""
         observer, now, fault_at = self._observer, self._clock.elapsed(), self._fault_at.get(key, 0.0)
-        pods = observer.health[key][-1].unimpaired
+        pods, began = observer.health[key][-1].unimpaired, now - TICK_SECONDS
+        writes = [write for write in observer.writes if key in write.services]
+        changed_at = max([0.0, *(at for at, _, _ in observer.user_changes), *(w.at for w in writes if w.is_fix)])
+        # The page about a failed fix also covers the outage that its undo brings back.
+        if any(write.at > max(changed_at, now - _MAX_UNDO_SECONDS) for write in writes):
+            began = min(began, changed_at)
         if pods < self._site.workloads[key].count_desired():
             for extent in (_FEW_PODS,) if pods else (_FEW_PODS, _NO_PODS):
-                yield extent, _Outage((key,), now, now - TICK_SECONDS, fault_at)
+                yield extent, _Outage((key,), now, began, fault_at)
         services = self._site.list_with_callers(key)
         failed = max(observer.health[service][-1].failed_ratio for service in services)
         for ratio in (ratio for ratio in _FAILED_RATIOS if failed >= ratio):
             # One page covers a failure that spreads, as in a rollout, until the next change.
-            changes = [at for at, _, _ in observer.user_changes] + [w.at for w in observer.writes if key in w.services]
             extent = f"at least {ratio:.0%} failed requests, its own or a caller's,"
-            yield extent, _Outage(services, now, min(now - TICK_SECONDS, max(changes, default=0.0)), fault_at)
+            yield extent, _Outage(services, now, min(began, changed_at), fault_at)
 
     def _advance(self, outage: _Outage, problem: str) -> None:
         outage.is_handled = outage.is_handled or outage.is_acknowledged or self._has_response(outage)
