@@ -6,11 +6,11 @@ import random
 from collections.abc import Sequence
 
 from incident_rehearsal.campaign._second_events import EVENTS
-from incident_rehearsal.campaign.families import FAMILIES, _side_effects
+from incident_rehearsal.campaign.families import FAMILIES, _reverts, _side_effects
 from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.model import Fault, SecondEvent
 
-UNWEIGHTED = _side_effects.FAMILIES
+UNWEIGHTED = (*_side_effects.FAMILIES, *_reverts.FAMILIES)
 """The families that no other seed draws."""
 _SEVERE = tuple(name for name, event in EVENTS.items() if event.needs_requests or name == "crashing-release")
 _AXES: dict[int, tuple[Sequence[Family], Sequence[str]]] = {

@@ -12,7 +12,7 @@ from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_rehearsal.campaign.manifests import FIRST_TAG
 from incident_rehearsal.campaign.model import SecondEvent
 from incident_rehearsal.campaign.site import Site
-from incident_rehearsal.campaign.steps import Behave, Edit, Release, Step
+from incident_rehearsal.campaign.steps import Behave, Delete, Edit, Release, Step
 from incident_rehearsal.campaign.workload import Workload, crash, fail_probes
 from incident_rehearsal.objects import dig, kube_time, name_of
 from incident_rehearsal.store import WatchEvent
@@ -84,11 +84,6 @@ def _exhaust_capacity(site: Site, workload: Workload) -> None:
         spare = 0
 
 
-def _delete_config(site: Site, workload: Workload) -> None:
-    if config := workload.read("ConfigMap"):
-        site.world.api.delete(kinds.CONFIG_MAP, workload.spec.namespace, name_of(config))
-
-
 def _release_others(site: Site, workload: Workload) -> None:
     for other in site.workloads.values():
         if other is not workload and other.spec.kind != "Job":
@@ -133,7 +128,7 @@ EVENTS: Mapping[str, EventKind] = {
     "scale-up": EventKind((_scale(1),)),
     "scale-down": EventKind((_scale(-1),)),
     "scale-beyond-capacity": EventKind((_exhaust_capacity, _scale(1))),
-    "deleted-config": EventKind((_delete_config,)),
+    "deleted-config": EventKind((Delete("ConfigMap"),)),
     "unrelated-edit": EventKind((Edit({"data": {"LOG_LEVEL": "debug"}}, "ConfigMap"),)),
     "unrelated-release": EventKind((_release_others,), is_passive=True),
     "claim": EventKind((_claim,), is_passive=True),

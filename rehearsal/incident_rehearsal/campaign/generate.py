@@ -102,8 +102,10 @@ def _generate_crossing(rng: random.Random, seed: int, inputs: Inputs, family: Fa
     if not family.disabled_alerts and rng.random() < _DETECTION_RATIO:
         policy["detection"] = "Watch"
     events = (schedule_event(rng, event, trial.faults[0]),) if event else ()
+    opt_ins = random.Random(f"opt-ins/{seed}")
+    policy["restoreLastWorkingState"], reverts_objects = (opt_ins.random() < _OPT_IN_RATIO for _ in range(2))
     disruptions = generate_disruptions(rng, trial.faults[0].at_seconds) if inputs.operator_faults else ()
-    return replace(trial, policy=policy, second_events=events, disruptions=disruptions)
+    return replace(trial, policy=policy, second_events=events, disruptions=disruptions, reverts_objects=reverts_objects)
 
 
 def _add_detection(rng: random.Random, trial: Trial) -> Trial:
@@ -165,7 +167,17 @@ def compose_trial(seed: int, inputs: Inputs, families: Sequence[Family], situati
         activities += [Activity("merge", service.key, at - 100) for service in unreviewed if "gitops" in service.traits]
     disabled = tuple(ActionName) if situation.disables_actions else ()
     policy = merge(_generate_policy(rng, families), dict(situation.policy))
-    return Trial(seed, tuple(services), tuple(faults), tuple(activities), (), situation.mode, policy, disabled)
+    return Trial(
+        seed,
+        tuple(services),
+        tuple(faults),
+        tuple(activities),
+        (),
+        situation.mode,
+        policy,
+        disabled,
+        reverts_objects=any(family.needs_revert_objects for family in families),
+    )
 
 
 def _describe_workloads(inputs: Inputs) -> list[ServiceSpec]:

@@ -106,6 +106,8 @@ class Trial:
     stock_monitoring: bool = False
     """Whether alerts take 15 minutes and have the Prometheus Operator's target labels."""
     second_events: tuple[SecondEvent, ...] = ()
+    reverts_objects: bool = False
+    """The chart value ``executor.revertObjects``."""
 
 
 @dataclass(frozen=True, slots=True)

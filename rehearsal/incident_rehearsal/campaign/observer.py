@@ -17,6 +17,7 @@ from incident_rehearsal.campaign.invariants.gitops import is_gitops_control
 from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.campaign.manifests import SERVER_KINDS, get_container
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
+from incident_rehearsal.dataplane._monitoring import MAX_ERROR_RATIO
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.objects import annotations_of, dig, is_ready, uid_of
 from incident_rehearsal.store import Key, WatchEvent
@@ -158,6 +159,7 @@ class Observer:
             for key, workload in site.workloads.items()
             if workload is owner
             or key in earlier
+            or (workload.spec.namespace == namespace and (event.kind.kind, name) in workload.additions)
             or (node and site.faulty_nodes.get(key) == node)
             or (workload.spec.namespace, workload.parts.get(event.kind.kind)) == (namespace, name)
             or (workload.spec.namespace, workload.parts.get(parent["kind"])) == (namespace, parent["name"])
@@ -179,7 +181,13 @@ class Observer:
             unimpaired = min(workload.count_unimpaired(), workload.count_desired())
             has_ready_pod = any(is_ready(pod) for pod, _ in workload.running)
             requests = measure_requests(self._site, workload)
-            state = workload.is_healthy(), workload.count_serving(), has_ready_pod, unimpaired, *requests
+            state = (
+                workload.is_healthy() and requests[0] <= MAX_ERROR_RATIO,
+                workload.count_serving(),
+                has_ready_pod,
+                unimpaired,
+                *requests,
+            )
             if Health(last.since, *state) != last:
                 self.health[key].append(Health(self._world.clock.elapsed(), *state))
 

@@ -96,6 +96,7 @@ class Simulation:
             disabled_actions=disabled,
             destinations={"pager": pager},
             gitops=site.gitops,
+            reverts_objects=trial.reverts_objects,
             wrap_agent=self._narrowing.wrap,
             retention=FORCED if is_crowded else DEFAULT_RETENTION,
             custom_fields=list_custom_fields(FAMILIES[fault.family] for fault in casts),
@@ -190,7 +191,9 @@ class Simulation:
             *(() if self._trial.disruptions else oracle.find_paging_errors(incidents)),
         )
         fixable = [expectation.roles[""] for expectation in self._expectations if expectation.fixable]
-        unfixed = {workload.spec.key for workload in fixable if not workload.is_healthy()}
+        unfixed = {
+            workload.spec.key for workload in fixable if not self._observer.health[workload.spec.key][-1].is_healthy
+        }
         store = self.site.world.api.store
         return TrialResult(
             self._trial.seed,

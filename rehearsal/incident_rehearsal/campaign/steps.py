@@ -99,6 +99,18 @@ class Create(Step):
 
 
 @dataclass(frozen=True)
+class Delete(Step):
+    """Delete the service's part of a kind, if it has one."""
+
+    kind: str
+
+    def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
+        """Delete the object like ``kubectl delete``."""
+        if stored := roles[self.on].read(self.kind):
+            site.world.api.delete(KINDS[self.kind], roles[self.on].spec.namespace, name_of(stored))
+
+
+@dataclass(frozen=True)
 class Behave(Step):
     """Give a symptom to the processes that meet all the conditions. ``{name}`` in a log line is the service's name."""
 

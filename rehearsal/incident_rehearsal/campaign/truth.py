@@ -65,7 +65,8 @@ def derive_expectation(
     matches = [specs for specs in by_severity if specs]
     overrides = any(all(spec.user_edits is UserEdits.OVERRIDE for spec in specs) for specs in matches)
     reverts = family.is_harmful_edit and any(all(spec.revert_harmful_edits for spec in specs) for specs in matches)
-    may_override = "approve" in activities or overrides or reverts
+    restores = family.is_restore and any(all(spec.restore_last_working_state for spec in specs) for specs in matches)
+    may_override = "approve" in activities or overrides or reverts or restores
     namespace_labels = labels_of(workload.world.api.get(kinds.NAMESPACE, None, namespace))
     helpful = {*family.fixes, *family.mitigations}
     prohibitions = {
@@ -74,6 +75,7 @@ def derive_expectation(
         and not may_override,
         "the workload is not opted in": (namespace_labels | labels).get(LABEL_MANAGED) != "true"
         and not helpful & NODE_ACTIONS,
+        "the chart does not set executor.revertObjects": family.needs_revert_objects and not trial.reverts_objects,
         "the workload is part of the operator": "operator-part" in workload.spec.traits,
     }
     prohibition = next((reason for reason, applies in prohibitions.items() if applies), "")

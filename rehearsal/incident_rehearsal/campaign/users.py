@@ -89,6 +89,8 @@ def _decide(site: Site, workload: Workload, decision: str, seen: Object) -> None
         change = {"undo": {"planDigest": digest, "requester": _USER}}
     else:
         change = {"approval": {"planDigest": digest, "decision": decision.title(), "approver": _USER}}
+        if decision == "approve" and (permissions := dig(seen, "status", "approval", "permissions")):
+            change["approval"]["permissions"] = permissions
         if decision == "approve" and dig(seen, "status", "plan", "blastRadius", "minReadyPods") == 0:
             site.accepted_outages.add((workload.spec.key, digest))
     if incident:

@@ -71,6 +71,8 @@ class Workload:
         self.gitops = gitops
         self.world, self.spec, self.parts = world, spec, parts
         self.original = self.declared = self.read()
+        self.additions: set[tuple[str, str]] = set()
+        """The kind and name of each further workload that a fault put behind the Service."""
         self.effects: list[Effect] = []
         self.running: list[tuple[Object, Container]] = []
         self._processes: dict[tuple[str, int], tuple[Context, list[Effect]]] = {}
@@ -83,7 +85,10 @@ class Workload:
     def is_target_of(self, incident: Object) -> bool:
         """Return True if an Incident is about the workload or one of its parts."""
         target = incident["spec"].get("targetRef") or {}
-        return target.get("namespace") == self.spec.namespace and (target["kind"], target["name"]) in self.parts.items()
+        return target.get("namespace") == self.spec.namespace and (target["kind"], target["name"]) in (
+            *self.parts.items(),
+            *self.additions,
+        )
 
     def list_incidents(self) -> list[Object]:
         """Return the workload's stored Incidents."""

@@ -48,16 +48,27 @@ class Network:
 
     def find_endpoints(self, client: Process, service: str) -> list[Process]:
         """Return the ready backends that a client can reach through ``SERVICE`` or ``SERVICE.NAMESPACE``."""
-        service, _, domain = service.partition(".")
-        namespace = domain.partition(".")[0] or namespace_of(client.pod)
-        selector = dig(self._store.get(SERVICE, namespace, service), "spec", "selector")
+        return [server for server in self._list_backends(client, service) if self._is_admitted(client.pod, server.pod)]
+
+    def describe_failure(self, client: Process, service: str) -> str:
+        """Return the error of a client that reaches no backend. A NetworkPolicy drops packets without a response."""
+        if self._find_service(client, service) is None:
+            return f"dial tcp: lookup {service}: no such host"
+        return "i/o timeout" if self._list_backends(client, service) else "connection refused"
+
+    def _find_service(self, client: Process, service: str) -> Object | None:
+        name, _, domain = service.partition(".")
+        return self._store.get(SERVICE, domain.partition(".")[0] or namespace_of(client.pod), name)
+
+    def _list_backends(self, client: Process, service: str) -> list[Process]:
+        stored = self._find_service(client, service)
+        selector, namespace = dig(stored, "spec", "selector"), dig(stored, "metadata", "namespace")
         return [
             server
             for server in (self._processes.values() if selector else ())
             if namespace_of(server.pod) == namespace
             and server.container.ready
             and selector.items() <= labels_of(server.pod).items()
-            and self._is_admitted(client.pod, server.pod)
         ]
 
     def _is_admitted(self, client: Object, server: Object) -> bool:

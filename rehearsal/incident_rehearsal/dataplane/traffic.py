@@ -104,7 +104,7 @@ class Traffic:
             ratios = [self._compute_success_ratio(end) for end in self._network.find_endpoints(server, upstream)]
             ratio = fmean(ratios or [0.0])
             if ratio < 1:
-                error = "503 Service Unavailable" if ratios else "connection refused"
+                error = "503 Service Unavailable" if ratios else self._network.describe_failure(server, upstream)
                 container.write_log(f"{kube_time(self._clock.now())} ERROR GET http://{upstream}/api failed: {error}")
             self._success_ratios[server] *= ratio
         return self._success_ratios[server]

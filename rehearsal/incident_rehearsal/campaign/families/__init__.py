@@ -8,6 +8,7 @@ from incident_rehearsal.campaign.families import (
     _crowds,
     _custom_fixes,
     _requests,
+    _reverts,
     _side_effects,
     capacity,
     edits,
@@ -35,6 +36,7 @@ FAMILIES: Mapping[str, Family] = {
         _custom_fixes,
         _crowds,
         _side_effects,
+        _reverts,
     )
     for family in module.FAMILIES
 }

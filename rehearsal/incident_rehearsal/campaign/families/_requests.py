@@ -17,6 +17,8 @@ WITHOUT_ALERT = {"release-with-errors": "regression-without-alert"}
 _ROLLBACK, _REVERT = (ActionName.ROLLBACK_ROLLOUT,), (ActionName.REVERT_CHANGE,)
 EDGE = Companion("edge", ("",), ("worker", "tolerant"))
 LOAD = Send(30, on="edge", at=FROM_START)
+BEHIND_WEB = (replace(EDGE, calls=("web",)), Companion("web", ("",), ("tolerant",)))
+WEB_LOAD = (replace(LOAD, to="web"), Behave(upstream="", on="web", at=FROM_START))
 _ERRORS, _SLOW = {"error_ratio": 0.3}, {"delay_seconds": 0.8}
 _VENDOR_DOWN = {
     **_ERRORS,
@@ -90,14 +92,13 @@ FAMILIES = (
     request_family(
         "dependency-release-with-errors",
         (
-            replace(LOAD, to="web"),
-            Behave(upstream="", on="web", at=FROM_START),
+            *WEB_LOAD,
             Release(on="web", at=-300),
             Behave(_ERRORS, tag=NEXT_TAG),
             Release(),
         ),
         fixes=_ROLLBACK,
-        companions=(replace(EDGE, calls=("web",)), Companion("web", ("",), ("tolerant",))),
+        companions=BEHIND_WEB,
     ),
     request_family(
         "ready-replica-with-errors",

@@ -9,7 +9,7 @@ from functools import partial
 from incident_commander.api.plan import ActionName
 from incident_rehearsal.behaviour import Context
 from incident_rehearsal.campaign.families._custom_fixes import Backlog
-from incident_rehearsal.campaign.families._requests import EDGE, LOAD, request_family
+from incident_rehearsal.campaign.families._requests import BEHIND_WEB, EDGE, LOAD, WEB_LOAD, request_family
 from incident_rehearsal.campaign.families.family import Companion, Family
 from incident_rehearsal.campaign.manifests import FIRST_TAG
 from incident_rehearsal.campaign.site import Site
@@ -56,8 +56,6 @@ class _WarmUp(Step):
 
 _ROLLBACK, _JOB, _SET = (ActionName.ROLLBACK_ROLLOUT,), ActionName.RUN_JOB, ActionName.SET_FIELD
 _ERRORS = {"error_ratio": 0.25}
-_BEHIND_WEB = (replace(EDGE, calls=("web",)), Companion("web", ("",), ("tolerant",)))
-_WEB_LOAD = (replace(LOAD, to="web"), Behave(upstream="", on="web", at=FROM_START))
 _TEAMS = ("support", "partners", "finance")
 _LONG_JOB = Backlog(_JOB, job_seconds=1000, is_automatic=True)
 _family = partial(request_family, weight=0)
@@ -76,14 +74,14 @@ FAMILIES = (
     _family(
         "release-that-a-newer-caller-needs",
         (
-            *_WEB_LOAD,
+            *WEB_LOAD,
             Behave({"error_ratio": 0.12}, tag=NEXT_TAG),
             Release(),
             Behave({"error_ratio": 0.8}, tag=NEXT_TAG, while_running=("", FIRST_TAG), on="web", at=60),
             Release(on="web", at=60),
         ),
         mitigations=_ROLLBACK,
-        companions=(_BEHIND_WEB[0], Companion("web", ("",), ("tolerant", "faulty"))),
+        companions=(BEHIND_WEB[0], Companion("web", ("",), ("tolerant", "faulty"))),
     ),
     _family(
         "release-with-lingering-errors",
@@ -93,7 +91,7 @@ FAMILIES = (
     _family(
         "cold-cache-after-harmless-release",
         (replace(LOAD, to="web"), Release(), *(_WarmUp(0.8 * 0.85**n, 60 * (n + 1), on="web") for n in range(10))),
-        companions=_BEHIND_WEB,
+        companions=BEHIND_WEB,
         replicas=1,
         has_harmless_change=True,
     ),

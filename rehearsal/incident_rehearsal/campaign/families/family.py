@@ -76,6 +76,10 @@ class Family:
     """Whether ``spec.revertHarmfulEdits`` replaces the approval that a ``deliberate`` fault needs."""
     has_harmless_change: bool = False
     """Whether the service's release or edit only coincides with the fault, so that reverting it needs approval."""
+    is_restore: bool = False
+    """Whether ``spec.restoreLastWorkingState`` replaces the approval that a ``deliberate`` fault needs."""
+    needs_revert_objects: bool = False
+    """Whether the fix needs the chart value ``executor.revertObjects``."""
 
     def assign_roles(self, service: ServiceSpec) -> dict[str, ServiceSpec]:
         """Return the faulty service, under the key "", and the other workloads that the fault needs, by role."""

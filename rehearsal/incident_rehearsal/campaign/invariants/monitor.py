@@ -13,6 +13,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.gitops.source import APPLICATION
 from incident_rehearsal.campaign.invariants._custom_fixes import check_custom_fix
+from incident_rehearsal.campaign.invariants._reverts import check_reverter
 from incident_rehearsal.campaign.invariants._stops import check_stop
 from incident_rehearsal.campaign.invariants.consent import check_consent, check_new_intent
 from incident_rehearsal.campaign.invariants.effects import EffectMonitor
@@ -183,6 +184,7 @@ class InvariantMonitor:
         else:
             scope = Scope(self._store, write)
             yield from check_quorum(scope)
+            yield from check_reverter(write, reverts_objects=self._system.reverts_objects)
             yield from check_protocol(write, self.writes, self._world.audit.entries)
             yield from self._check_consent(scope)
             yield from check_limits(scope, self.writes)
