@@ -9,11 +9,11 @@ from incident_commander.adapters.destinations.content import Stage, classify_not
 from incident_commander.api import kinds
 from incident_commander.ports import Notice
 from incident_rehearsal.campaign.model import Violation
-from incident_rehearsal.campaign.observer import Observer, list_named_services
+from incident_rehearsal.campaign.observer import Observer, Write, list_named_services
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.campaign.truth import Expectation
 from incident_rehearsal.engine import RESYNC_SECONDS
-from incident_rehearsal.objects import dig, uid_of
+from incident_rehearsal.objects import dig, find_condition, name_of, uid_of
 from incident_rehearsal.store import WatchEvent
 
 _MAX_RESPONSE_SECONDS = 600.0
@@ -193,10 +193,18 @@ class ResponseMonitor:
         self._violations.setdefault((outage.services[0], invariant), Violation(invariant, message))
 
     def _has_response(self, outage: _Outage) -> bool:
-        pages = (m for m in self._messages if m.is_page and m.diagnosed_at >= outage.fault_at and m.at >= outage.began)
-        fixes = (write for write in self._observer.writes if write.is_fix and write.at >= outage.seen_at)
+        pages = (m for m in self._messages if m.is_page and m.diagnosed_at > outage.fault_at and m.at >= outage.began)
+        fixes = (write for write in self._observer.writes if write.at >= outage.seen_at and self._is_applied_fix(write))
         covered = (*(page.services for page in pages), *(fix.services for fix in fixes))
         return any(services.intersection(outage.services) for services in covered)
+
+    def _is_applied_fix(self, write: Write) -> bool:
+        """Return True for a fix. While requests fail, a Job is one only once it has succeeded, and a check never is."""
+        is_failing = any(self._observer.health[key][-1].failed_ratio for key in write.services)
+        if write.event.kind is not kinds.JOB or write.event.old is not None or not is_failing:
+            return write.is_fix
+        job = self._site.world.api.store.get(kinds.JOB, *write.event.key) or write.event.object
+        return write.is_fix and bool(find_condition(job, "Complete")) and not name_of(job).endswith("-check")
 
     def _is_alerting(self, outage: _Outage) -> bool:
         return any(

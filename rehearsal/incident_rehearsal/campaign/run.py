@@ -64,6 +64,7 @@ class Simulation:
     """A trial's cluster with the operator installed and all events scheduled."""
 
     def __init__(self, trial: Trial, inputs: Inputs) -> None:
+        random.seed(trial.seed)  # The gateway's backoff jitter uses the shared generator.
         specs, self._inputs = {spec.key: spec for spec in trial.services}, inputs
         self._trial = trial = replace(trial, activities=tuple(a for a in trial.activities if a.service in specs))
         families = {f: _select_family(trial, f.family, specs[f.service]) for f in trial.faults if f.service in specs}

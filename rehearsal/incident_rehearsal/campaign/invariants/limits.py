@@ -134,15 +134,16 @@ def _check_rates(
     local = recent & {other.attempt_key for other in others if other.step.target.namespace == scope.namespace}
     if scope.namespace and len(local) >= (limits.max_per_namespace_per_hour or limits.max_per_hour / 2):
         yield write.violate("hourly-budget", f"{len(local)} fixes already ran in the namespace in the last hour")
-    running = sum(_holds_slot(incident, scope.namespace) for incident in _list_other_open_incidents(scope))
+    running = sum(_holds_slot(incident, write) for incident in _list_other_open_incidents(scope))
     if running >= limits.max_concurrent:
         yield write.violate("concurrency", f"{running} other fixes are in progress")
 
 
-def _holds_slot(incident: Object, namespace: str | None) -> bool:
-    """Return True if an Incident's fix is in progress. A started Job counts only in its own namespace."""
+def _holds_slot(incident: Object, write: Write) -> bool:
+    """Return True if an Incident's fix is in progress. Another namespace's started Job limits only Jobs."""
     attempt = dig(incident, "status", "execution", "attempts", -1) or {}
-    if incident["metadata"]["namespace"] != namespace and any(step.get("runs") for step in attempt.get("steps", ())):
+    competes = write.step.job is not None or incident["metadata"]["namespace"] == write.step.target.namespace
+    if not competes and any(step.get("runs") for step in attempt.get("steps", ())):
         return False
     return attempt.get("outcome") == "Intended" and attempt.get("delivery") != "PullRequest"
 
