@@ -4,6 +4,7 @@
 
 The directories hold Prometheus range responses (*.json.xz, or inside *.tar.xz), which supply the slow variation
 of traffic, latency and errors. Recordings are too coarse for bursts, warm-up and shutdown, so those are simulated.
+Some releases also have a blackbox probe, and callers with their own noise.
 """
 
 from __future__ import annotations
@@ -16,18 +17,27 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 
 import numpy as np
 from numpy.typing import NDArray
 
-from incident_commander._releases.judge import Traffic, judge_release
+from incident_commander._releases.judge import judge_release
 from incident_commander._releases.release import Release
+from incident_commander._releases.traffic import Caller, Traffic
 from incident_commander._releases.verdict import Analysis, Verdict
 
 Array = NDArray[np.float64]
 STEP, TICK, START, END = 15, 3, 3600, 4800
-FAULTS = {"20 % errors": (0.2, 1.0), "5x latency": (0.0, 5.0), "5 % errors": (0.05, 1.0), "3x latency": (0.0, 3.0)}
+FAULTS = {
+    "100 % errors": (1.0, 1.0),
+    "20 % errors": (0.2, 1.0),
+    "5x latency": (0.0, 5.0),
+    "5 % errors": (0.05, 1.0),
+    "3x latency": (0.0, 3.0),
+}
+_PROBE_TIMEOUT_SECONDS = 5
 _LOAD_KINDS = ("traffic", "load", "cpu", "connections")
 
 
@@ -48,10 +58,19 @@ class Case:
     serving: float
     traits: tuple[str, ...]
     meets_thresholds: bool
+    probes: Sequence[Traffic] = ()
+    callers: Sequence[Caller] = ()
 
     def judge(self) -> Analysis:
         """Replay every look."""
-        return judge_release(self.release, [self.traffic], _to_time(END))
+        return judge_release(self.release, [self.traffic, *self.probes], _to_time(END), callers=self.callers)
+
+    def judge_from_outside(self) -> Iterator[tuple[str, Analysis]]:
+        """Replay the release as if the workload had no metrics of its own."""
+        if self.probes:
+            yield "only a probe", judge_release(self.release, self.probes, _to_time(END))
+        if self.callers:
+            yield "only callers", judge_release(self.release, [], _to_time(END), callers=self.callers)
 
 
 def read_noise(directories: Sequence[Path]) -> Noise:
@@ -88,17 +107,60 @@ def _draw_noise(rng: np.random.Generator, recordings: Sequence[Array], times: Ar
     return np.asarray(values / np.median(values))
 
 
-def simulate(seed: int, noise: Noise, fault: tuple[float, float] | None = None) -> Case:
+def _draw(rng: np.random.Generator, low: float, high: float) -> float:
+    return float(np.exp(rng.uniform(np.log(low), np.log(high))))
+
+
+def _add_bursts(rng: np.random.Generator, times: Array, errors: Array, latency: Array) -> None:
+    for _ in range(rng.poisson(_draw(rng, 1, 12) * END / 3600)):
+        begin, kind = rng.uniform(0, END), rng.integers(3)
+        during = (times >= begin) & (times < begin + rng.exponential(20))
+        errors[during] += _draw(rng, 0.02, 0.6) * (kind != 0)
+        latency[during] *= _draw(rng, 2, 10) if kind != 1 else 1
+
+
+def _count(
+    rng: np.random.Generator, requests: Array, errors: Array, latency: Array, variation: float, step: int
+) -> Array:
+    """Draw the outcomes of the requests in each tick, and add them up for each scrape."""
+    failed = rng.binomial(requests.astype(int), errors.clip(0, 1))
+    duration = rng.gamma(requests / variation**2, latency * variation**2)
+    ticks = np.stack([failed, requests, duration, requests, np.ones_like(requests)], axis=-1)
+    return np.asarray(ticks.reshape(-1, step // TICK, 5).sum(axis=1))
+
+
+def _simulate_probe(rng: np.random.Generator, errors: Array, latency: Array, variation: float, step: int) -> Traffic:
+    """Send one request per scrape. Up to 2 % of them fail for reasons of their own."""
+    requests = (np.arange(1, len(errors) + 1) % (step // TICK) == 0).astype(np.float64)
+    table = _count(rng, requests, errors + _draw(rng, 1e-4, 0.02), latency, variation, step)
+    table[table[:, 2] > _PROBE_TIMEOUT_SECONDS, 0] = 1
+    table[:, 2] = table[:, 2].clip(0, _PROBE_TIMEOUT_SECONDS)
+    return Traffic("probe", 0, step, {"": table}, is_probe=True)
+
+
+def _simulate_caller(
+    rng: np.random.Generator, noise: Noise, times: Array, callee: Sequence[Array], step: int
+) -> Caller:
+    """Simulate a service that passes on the callee's errors and latency, for all of its requests or for some."""
+    share = 1 if rng.random() < 0.5 else _draw(rng, 0.1, 1)
+    usual_errors = _draw(rng, 0.005, 0.1) if rng.random() < 0.3 else _draw(rng, 1e-5, 2e-3)
+    errors = usual_errors * _draw_noise(rng, noise.load, times)
+    latency = _draw(rng, 0.01, 0.4) * _draw_noise(rng, noise.latency, times)
+    if rng.random() < 0.3:
+        _add_bursts(rng, times, errors, latency)
+    requests = rng.poisson(callee[0] / share * TICK).astype(np.float64)
+    table = _count(rng, requests, errors + share * callee[1], latency + share * callee[2], _draw(rng, 0.3, 2), step)
+    return Caller("caller", [Traffic("caller", 0, step, {"": table})])
+
+
+def simulate(seed: int, noise: Noise, fault: tuple[float, float] | None = None, step: int = STEP) -> Case:
     """Simulate an hour of traffic and a rolling update. A fault adds errors and multiplies latency, at 5 requests/s."""
     rng = np.random.default_rng(seed)
-
-    def draw(low: float, high: float) -> float:
-        return float(np.exp(rng.uniform(np.log(low), np.log(high))))
-
+    draw = partial(_draw, rng)
     odds = {"proxy": 0.5, "chronic errors": 0.3, "bursts": 0.3, "warm-up": 0.5, "shutdown errors": 0.5}
     traits = tuple(trait for trait, probability in odds.items() if rng.random() < probability)
     times = np.arange(TICK / 2, END, TICK, dtype=np.float64) - rng.uniform(0, STEP)  # The scrape phase.
-    replicas, startup, at = int(rng.integers(1, 7)), draw(3, 30), START + rng.uniform(0, STEP)
+    replicas, startup, at = int(rng.integers(1, 7)), draw(3, 30), START + rng.uniform(0, step)
     ready = at + startup * np.arange(1, replicas + 1)
     ages = times - ready[:, None]
     rate = (5 if fault else draw(0.5, 200)) * _draw_noise(rng, noise.load, times)
@@ -106,11 +168,8 @@ def simulate(seed: int, noise: Noise, fault: tuple[float, float] | None = None) 
     usual_latency, variation = draw(0.01, 0.4), draw(0.3, 2)
     errors = usual_errors * _draw_noise(rng, noise.load, times)
     latency = usual_latency * _draw_noise(rng, noise.latency, times)
-    for _ in range(rng.poisson(draw(1, 12) * END / 3600) if "bursts" in traits else 0):
-        begin, kind = rng.uniform(0, END), rng.integers(3)
-        during = (times >= begin) & (times < begin + rng.exponential(20))
-        errors[during] += draw(0.02, 0.6) * (kind != 0)
-        latency[during] *= draw(2, 10) if kind != 1 else 1
+    if "bursts" in traits:
+        _add_bursts(rng, times, errors, latency)
     shares = {"old": (ages < 0) / replicas, "new": (ages >= 0) / replicas}
     cold = np.zeros_like(times)
     if "warm-up" in traits:
@@ -131,22 +190,27 @@ def simulate(seed: int, noise: Noise, fault: tuple[float, float] | None = None) 
         failed = rng.binomial(requests, error_ratio.clip(0, 1))
         duration = rng.gamma(requests / variation**2, mean * variation**2)
         ticks = np.stack([failed, requests, duration, requests, shares[side] > 0], axis=-1)
-        for index, table in enumerate(ticks.reshape(replicas, -1, STEP // TICK, 5).sum(axis=2)):
+        for index, table in enumerate(ticks.reshape(replicas, -1, step // TICK, 5).sum(axis=2)):
             tables[f"{side}-{index}"] = table
     pods = {"": np.sum(list(tables.values()), axis=0)} if "proxy" in traits else tables
     release = Release(workload={}, at=_to_time(at), completed_at=_to_time(ready[-1]), replica_set="new")
     meets_thresholds = usual_errors < 0.005 and usual_latency < 0.25
-    return Case(release, Traffic("simulated", 0, STEP, pods), ready[0], traits, meets_thresholds)
+    errors = np.sum([shares[side] * levels[side][0].clip(0, 1) for side in levels], axis=(0, 1))
+    latency = np.sum([shares[side] * levels[side][1] for side in levels], axis=(0, 1))
+    probes = [_simulate_probe(rng, errors, latency, variation, step)] if rng.random() < 0.5 else []
+    callers = [_simulate_caller(rng, noise, times, (rate, errors, latency), step) for _ in range(rng.integers(4))]
+    return Case(release, Traffic("simulated", 0, step, pods), ready[0], traits, meets_thresholds, probes, callers)
 
 
 def apply_flagger_rule(case: Case, failed_checks: int) -> float | None:
     """Return when that many of ten one-minute checks saw under 99 % success or a mean over 500 ms, if they did."""
     table = case.traffic.add_up("" if "proxy" in case.traits else "new")
     first, failures = case.traffic.locate(case.serving) + 1, []
-    for end in range(first + 4, first + 44, 4):
-        errors, requests, duration, *_ = table[end - 4 : end].sum(axis=0)
+    minute = 60 // case.traffic.step
+    for end in range(first + minute, first + 11 * minute, minute):
+        errors, requests, duration, *_ = table[end - minute : end].sum(axis=0)
         if not requests or errors > 0.01 * requests or duration > 0.5 * requests:
-            failures.append(end * STEP)
+            failures.append(end * case.traffic.step)
     return failures[failed_checks - 1] if len(failures) >= failed_checks else None
 
 
@@ -156,11 +220,11 @@ def _list_alarms(case: Case, analysis: Analysis) -> dict[str, float | None]:
     return {"release analysis": decided.timestamp() if decided else None, **flagger}
 
 
-def report_healthy(noise: Noise, seeds: range) -> None:
+def report_healthy(noise: Noise, seeds: range, step: int) -> None:
     """Print the verdicts of healthy releases and each rule's false alarms."""
     verdicts, alarms, within, total_within = Counter[str](), Counter[str](), Counter[str](), 0
     for seed in seeds:
-        case = simulate(seed, noise)
+        case = simulate(seed, noise, step=step)
         analysis = case.judge()
         verdicts[f"{analysis.verdict} ({analysis.reason})"] += 1
         total_within += case.meets_thresholds
@@ -175,18 +239,21 @@ def report_healthy(noise: Noise, seeds: range) -> None:
         print(f"  {rule:22} {count} false alarms ({count / len(seeds):.2%}); {subset}")
 
 
-def report_faulty(noise: Noise, seeds: range) -> None:
+def report_faulty(noise: Noise, seeds: range, step: int) -> None:
     """Print each rule's power, and its delay from the first ready pod."""
     for name, fault in FAULTS.items():
         delays: dict[str, list[float]] = {}
         passed = 0
         for seed in seeds:
-            case = simulate(seed, noise, fault)
+            case = simulate(seed, noise, fault, step)
             analysis = case.judge()
             passed += analysis.verdict is Verdict.GOOD
             for rule, at in _list_alarms(case, analysis).items():
                 source = "" if "Flagger" in rule else ", proxy" if "proxy" in case.traits else ", pods"
                 delays.setdefault(rule + source, []).append(np.inf if at is None else at - case.serving)
+            for view, result in case.judge_from_outside():
+                decided = result.decided_at if result.verdict is Verdict.REGRESSED else None
+                delays.setdefault(view, []).append(decided.timestamp() - case.serving if decided else np.inf)
         print(f"\n{len(seeds)} releases with {name}: {passed} judged Good")
         for rule, seconds in sorted(delays.items()):
             detected = [delay for delay in seconds if delay < np.inf]
@@ -205,13 +272,14 @@ def main() -> None:
     parser.add_argument("--first-seed", type=int, default=2_000_000, help="seeds below 100,000 were used for tuning")
     parser.add_argument("--healthy", type=int, default=10_000)
     parser.add_argument("--faulty", type=int, default=500, help="releases for each fault")
+    parser.add_argument("--scrape", type=int, choices=(15, 30, 60), default=STEP, help="scrape interval in seconds")
     args = parser.parse_args()
     noise = read_noise(args.directories)
     if not noise.load or not noise.latency:
         parser.error(f'the directories need series with a kind label in {_LOAD_KINDS}, and with quantile="0.5"')
     print(f"noise: {len(noise.load)} load series, {len(noise.latency)} latency series")
-    report_healthy(noise, range(args.first_seed, args.first_seed + args.healthy))
-    report_faulty(noise, range(args.first_seed, args.first_seed + args.faulty))
+    report_healthy(noise, range(args.first_seed, args.first_seed + args.healthy), args.scrape)
+    report_faulty(noise, range(args.first_seed, args.first_seed + args.faulty), args.scrape)
 
 
 if __name__ == "__main__":

@@ -3,25 +3,19 @@
 from __future__ import annotations
 
 import math
-from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
-from itertools import pairwise
 
-import numpy as np
-
-from incident_commander._releases.judge import MIN_STEP_SECONDS, Dependency, Traffic, find_deadline, judge_release
-from incident_commander._releases.release import BASELINE, MAX_ANALYSIS, Release
-from incident_commander._releases.statistics import Table
+from incident_commander._releases.judge import find_deadline, judge_release
+from incident_commander._releases.release import BASELINE, MAX_ANALYSIS, Release, list_workload_changes
+from incident_commander._releases.traffic import Caller, Dependency, Traffic, tabulate
 from incident_commander._releases.verdict import Analysis, Verdict
 from incident_commander.api import kinds
-from incident_commander.errors import Forbidden
-from incident_commander.evidence._requests import counts
-from incident_commander.evidence._requests.catalogue import Shape
-from incident_commander.evidence._requests.discovery import discover_sources, read_objects
-from incident_commander.evidence._requests.sources import RequestSignal, Source
+from incident_commander.errors import Forbidden, QueryRefused
+from incident_commander.evidence._requests.discovery import read_objects, survey_sources
+from incident_commander.evidence._service.gather import read_sources
 from incident_commander.evidence._workloads.changes import Interval
 from incident_commander.evidence.dependencies import iter_calls
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
@@ -31,7 +25,12 @@ from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object
 
 _SOURCE_OBJECTS = "request-sources"
 """The key in ``Evidence.objects`` of the objects that name request metrics. Some belong to other namespaces."""
+_CALLERS = "callers"
+"""The key of the callers that ``keep_request_sources`` has selected."""
 _DISCOVERY_DELAY = timedelta(minutes=5)
+_MAX_CALLERS = 3
+_RIVAL_WINDOW = timedelta(minutes=2)
+"""Another change that took effect this shortly before the release may be what a caller shows."""
 
 
 async def read_evidence(
@@ -48,33 +47,74 @@ async def read_evidence(
     return Evidence(None, now, objects, namespace=namespace, versions=versions)
 
 
-def keep_request_sources(evidence: Evidence) -> Evidence:
+def keep_request_sources(evidence: Evidence, workload: Object) -> Evidence:
     """Reduce ``read_evidence``'s result to what is needed to judge a known release, regardless of its dependencies."""
-    return replace(evidence, objects={_SOURCE_OBJECTS: evidence.objects[_SOURCE_OBJECTS]})
+    callers = _CallGraph(evidence).list_callers(workload)[:_MAX_CALLERS]
+    return replace(evidence, objects={_SOURCE_OBJECTS: evidence.objects[_SOURCE_OBJECTS], _CALLERS: callers})
 
 
 async def analyse_release(metrics: Metrics, evidence: Evidence, release: Release) -> Analysis:
     """Judge a release as of the capture of ``read_evidence``'s result. Raises ``MetricsUnavailable``.
 
-    Sends up to three queries, and as many for each dependency before it reports a regression.
+    Sends up to five queries for the workload and for each of its nearest callers, and as many for each of their
+    dependencies before it reports a regression.
     """
-    now, sources = evidence.captured_at, await _read_traffic(metrics, evidence, release.workload, release)
-    analysis = judge_release(release, sources, now)
-    if analysis.verdict is not Verdict.REGRESSED:
+    now, graph, workload = evidence.captured_at, _CallGraph(evidence), release.workload
+    sources, flaw = await _read_traffic(metrics, evidence, workload, release)
+    upstream = evidence.objects.get(_CALLERS) or graph.list_callers(workload)
+    callers = [await _read_caller(metrics, evidence, caller, release) for caller in upstream[:_MAX_CALLERS]]
+    analysis = judge_release(release, sources, now, (), callers, flaw)
+    if analysis.verdict is not Verdict.REGRESSED or _CALLERS in evidence.objects:
         return analysis
-    topology, caller = Topology(evidence.objects), reference(release.workload)
-    callees = {link.cause for link in iter_calls(evidence.objects, topology) if link.effect == caller}
-    dependencies = [
-        Dependency(
-            build_target_ref(workload).short_ref,
-            await _read_traffic(metrics, evidence, workload, release),
-            _find_outage(workload, topology.pods_of(workload), release, now),
-        )
-        for kind in LONG_RUNNING_KINDS
-        for workload in evidence.list_objects(kind)
-        if reference(workload) in callees
-    ]
-    return judge_release(release, sources, now, dependencies) if dependencies else analysis
+
+    async def read_dependencies(callees: Iterable[Object]) -> list[Dependency]:
+        return [
+            Dependency(
+                build_target_ref(callee).short_ref,
+                (await _read_traffic(metrics, evidence, callee, release))[0],
+                _find_outage(callee, graph.topology.pods_of(callee), release, now),
+            )
+            for callee in callees
+        ]
+
+    dependencies = await read_dependencies(graph.list_callees(workload, is_direct=True))
+    analysis = judge_release(release, sources, now, dependencies, callers, flaw) if dependencies else analysis
+    if not analysis.caller:
+        return analysis
+    for index, caller in enumerate(upstream[:_MAX_CALLERS]):
+        path = [other for other in graph.list_callees(caller) if reference(other) != reference(workload)]
+        others = await read_dependencies(other for other in path if other not in upstream)
+        changed_at = _find_rival_change(evidence, [caller, *path], release)
+        callers[index] = replace(callers[index], dependencies=others, changed_at=changed_at)
+    return judge_release(release, sources, now, dependencies, callers, flaw)
+
+
+class _CallGraph:
+    """The calls between a namespace's workloads. Results list the nearest first."""
+
+    def __init__(self, evidence: Evidence) -> None:
+        self.topology = Topology(evidence.objects)
+        self._workloads = {reference(w): w for kind in LONG_RUNNING_KINDS for w in evidence.list_objects(kind)}
+        self._calls = sorted({(link.effect, link.cause) for link in iter_calls(evidence.objects, self.topology)})
+
+    def list_callers(self, workload: Object) -> list[Object]:
+        return self._follow(workload, [(callee, caller) for caller, callee in self._calls])
+
+    def list_callees(self, workload: Object, *, is_direct: bool = False) -> list[Object]:
+        return self._follow(workload, [call for call in self._calls if not is_direct or call[0] == reference(workload)])
+
+    def _follow(self, workload: Object, edges: Sequence[tuple[str, str]]) -> list[Object]:
+        reached = [reference(workload)]
+        for ref in reached:
+            reached += [target for source, target in edges if source == ref and target not in reached]
+        return [self._workloads[ref] for ref in reached[1:] if ref in self._workloads]
+
+
+def _find_rival_change(evidence: Evidence, workloads: Sequence[Object], release: Release) -> float:
+    """Return the Unix time of the first change to these workloads around the release, or infinity."""
+    window = evidence.captured_at - release.at + BASELINE
+    periods = (p for w in workloads for change in list_workload_changes(evidence, w, window) for p in change.effective)
+    return min((p.start.timestamp() for p in periods if p.end >= release.at - _RIVAL_WINDOW), default=math.inf)
 
 
 def _find_outage(workload: Object, members: Sequence[Object], release: Release, now: datetime) -> Interval | None:
@@ -89,28 +129,18 @@ def _find_outage(workload: Object, members: Sequence[Object], release: Release, 
     return Interval(release.at, now) if release.at - BASELINE < failed <= find_deadline(release) else None
 
 
-async def _read_traffic(metrics: Metrics, evidence: Evidence, workload: Object, release: Release) -> list[Traffic]:
-    """Read the best source that names pods, and the best that does not: only a proxy sees dropped connections."""
-    start, end = release.at - BASELINE, min(evidence.captured_at, find_deadline(release))
-    objects, best = evidence.objects[_SOURCE_OBJECTS], dict[bool, Source]()
-    for source in await discover_sources(metrics, workload, objects, min(end, release.at + _DISCOVERY_DELAY)):
-        best.setdefault(bool(source.pod_label), source)
-    return [
-        _tabulate(source, intervals, start.timestamp(), end.timestamp())
-        for source in best.values()
-        if (intervals := await counts.read_counts(metrics, source, start, end, MIN_STEP_SECONDS))
-    ]
+async def _read_caller(metrics: Metrics, evidence: Evidence, caller: Object, release: Release) -> Caller:
+    traffic: list[Traffic] = []
+    with suppress(QueryRefused):  # A caller with too many series must not prevent the verdict.
+        traffic, _ = await _read_traffic(metrics, evidence, caller, release)
+    return Caller(build_target_ref(caller).short_ref, traffic)
 
 
-def _tabulate(source: Source, intervals: Sequence[counts.Interval], start: float, end: float) -> Traffic:
-    """Arrange counts in steps that are long enough to contain a scrape of every pod."""
-    scrapes = sorted((interval.pod, interval.end) for interval in intervals)
-    gaps = [later - earlier for (pod, earlier), (other, later) in pairwise(scrapes) if pod == other]
-    step = round(np.quantile(gaps or [MIN_STEP_SECONDS], 0.8, method="higher"))
-    start = start // step * step
-    tables: dict[str, Table] = defaultdict(lambda: np.zeros((math.ceil((end - start) / step), 5)))
-    for interval in intervals:
-        row = (interval.failures, interval.requests, interval.latency_seconds, interval.timed, 1)
-        tables[interval.pod][math.ceil((interval.end - start) / step) - 1] += row
-    has_errors, is_smoothed = RequestSignal.ERRORS in source.signals, source.shape is Shape.MOVING_AVERAGE
-    return Traffic(source.name, start, step, dict(tables), has_errors, is_smoothed)
+async def _read_traffic(
+    metrics: Metrics, evidence: Evidence, workload: Object, release: Release
+) -> tuple[list[Traffic], str]:
+    """Return a workload's traffic around the release, and why its sources could miss a failure."""
+    end, objects = min(evidence.captured_at, find_deadline(release)), evidence.objects[_SOURCE_OBJECTS]
+    survey = await survey_sources(metrics, workload, objects, min(end, release.at + _DISCOVERY_DELAY))
+    results = await read_sources(metrics, survey.sources, release.at - BASELINE, end)
+    return [tabulate(series, release, end.timestamp()) for series in results], survey.flaw

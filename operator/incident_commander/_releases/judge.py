@@ -2,19 +2,21 @@
 
 A regression is a window in which a signal is above its limit in every third, with enough evidence for all looks
 together. Bursts and warm-up break the independence that this bound assumes, so the window must also outlast the
-baseline's bursts and show no recovery, and the degradation must have started with the release.
+baseline's bursts and show no recovery, and the degradation must have started with the release. An outage, in
+which most requests have failed ever since the release, is one test instead of many and needs fewer scrapes.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from itertools import pairwise
 
 import numpy as np
 
+from incident_commander._releases.client_errors import ClientErrors
 from incident_commander._releases.release import MAX_ANALYSIS, Release
 from incident_commander._releases.statistics import (
     MIN_REQUESTS,
@@ -25,14 +27,13 @@ from incident_commander._releases.statistics import (
     Table,
     fit_norm,
 )
+from incident_commander._releases.traffic import MIN_STEP_SECONDS, Caller, Dependency, Traffic
 from incident_commander._releases.verdict import Analysis, Baseline, Reason, Signal, Summary, Verdict, format_level
-from incident_commander.evidence._workloads.changes import Interval
 from incident_commander.evidence.kube import fields
 
 MIN_OBSERVATION = timedelta(minutes=5)
 MAX_OBSERVATION = timedelta(minutes=10)
 """Both are measured from the end of the rollout."""
-MIN_STEP_SECONDS = 15
 
 _WINDOW_INTERVALS = (3, 4, 5, 6, 8, 10, 12, 18, 24)
 _MAX_TESTS = MAX_ANALYSIS.total_seconds() / MIN_STEP_SECONDS * len(_WINDOW_INTERVALS) * len(Signal)
@@ -46,6 +47,15 @@ _MIN_PERSISTENCE = 0.8
 _RECOVERY_EVIDENCE = {Signal.ERRORS: 1.0, Signal.LATENCY: 0.1}
 """Warm-up mostly affects latency, so there a hint of recovery defers the verdict."""
 _WARM_SECONDS = 45
+_OUTAGE_LEVEL, _OUTAGE_HARM_SECONDS, _OUTAGE_PERSISTENCE = 0.5, 42, 0.9
+"""An outage fails half of the requests, has done the harm of 42 s without service, and is near its peak."""
+_OUTAGE_EVIDENCE = math.log(1 / 0.001)
+_OUTAGE_GRACE_SECONDS, _PROBE_OUTAGE_SECONDS = 30, 60
+_MIN_OUTAGE_FAILURES, _MIN_FAILED_PROBES, _MIN_BASELINE_PROBES = 10, 3, 8
+_MAX_QUIET_ERROR_RATIO = 0.05
+"""A series with more errors than this before the release can reach any level by itself."""
+_MIN_INDIRECT_SECONDS, _MIN_INDIRECT_ERROR_RATIO, _MIN_INDIRECT_SLOWDOWN = 120, 0.15, 3
+"""Each caller and probe adds its own bursts and drift, so only a longer and larger degradation counts there."""
 _MAX_DIP_RATIO = 0.1
 _SMOOTHED_REQUESTS = 1024
 _MAX_UNNOTICED_ERROR_RATIO = 0.05
@@ -53,42 +63,7 @@ _MIN_COVERAGE = 0.8
 _MIN_TRAFFIC_RATIO = 0.1
 _MIN_SURGE_FACTOR = 1.4
 _NAMES = {Signal.ERRORS: "the error ratio", Signal.LATENCY: "mean latency"}
-_DOUBTS = (Reason.DEPENDENCY_DEGRADED, Reason.OLD_PODS_DEGRADED, Reason.INCONCLUSIVE)
-
-
-@dataclass(frozen=True, slots=True)
-class Traffic:
-    """One source's counts in equal intervals from ``start``, by pod. A proxy's are under the empty name."""
-
-    source: str
-    start: float
-    step: int
-    pods: Mapping[str, Table]
-    has_errors: bool = True
-    is_smoothed: bool = False
-    """Whether latency is a moving average, which stays high long after a warm-up."""
-
-    def locate(self, at: float) -> int:
-        """Return the index of the interval that contains a Unix time."""
-        return math.floor((at - self.start) / self.step + 1e-6)
-
-    def add_up(self, prefix: str = "", *, matching: bool = True) -> Table:
-        """Sum the pods whose names start with ``prefix``, or all the others."""
-        total = np.zeros_like(next(iter(self.pods.values())))
-        for pod, table in self.pods.items():
-            if pod.startswith(prefix) == matching:
-                total += table
-        total[:, 4] = total[:, 4] > 0
-        return total
-
-
-@dataclass(frozen=True, slots=True)
-class Dependency:
-    """A workload that the released one calls. ``outage`` is a period in which it had no ready pod."""
-
-    name: str
-    traffic: Sequence[Traffic] = ()
-    outage: Interval | None = None
+_DOUBTS = (Reason.DEPENDENCY_DEGRADED, Reason.OLD_PODS_DEGRADED, Reason.INCONCLUSIVE, Reason.CLIENT_ERRORS_INCREASED)
 
 
 def find_deadline(release: Release) -> datetime:
@@ -98,24 +73,43 @@ def find_deadline(release: Release) -> datetime:
 
 
 def judge_release(
-    release: Release, sources: Sequence[Traffic], now: datetime, dependencies: Sequence[Dependency] = ()
+    release: Release,
+    sources: Sequence[Traffic],
+    now: datetime,
+    dependencies: Sequence[Dependency] = (),
+    callers: Sequence[Caller] = (),
+    flaw: str = "",
 ) -> Analysis:
-    """Return the first verdict that was reached by ``now``, or why there is none yet."""
+    """Return the first verdict that was reached by ``now``, or why there is none yet.
+
+    ``flaw`` says why the sources could miss a failure, which rules out a pass. Callers can only show a regression.
+    """
     deadline = find_deadline(release)
     end = min(now, deadline)
-    if not sources:
-        return Analysis(
-            Verdict.NOT_JUDGED, Reason.NO_METRICS, "Prometheus has no request metrics for it", decided_at=end
-        )
-    comparisons = [_Comparison(release, traffic) for traffic in sources]
+    reason = Reason.UNRELIABLE_METRICS if flaw else Reason.NO_METRICS
+    blind = Analysis(Verdict.NOT_JUDGED, reason, flaw or "Prometheus has no request metrics for it")
+    watched = [*sources, *(traffic for caller in callers for traffic in caller.traffic)]
+    if not watched:
+        return replace(blind, decided_at=end)
+    comparisons = [_Comparison(release, traffic) for traffic in sources if not traffic.is_probe]
+    counted = _list_counted(comparisons)
+    comparisons += [_Comparison(release, traffic, counted=counted) for traffic in sources if traffic.is_probe]
     controls = _Controls(release, comparisons, dependencies)
+    witnesses = [_Witness(release, caller, comparisons, dependencies) for caller in callers]
+    observed_at = (release.completed_at + MIN_OBSERVATION).timestamp() if release.completed_at else math.inf
     looks = {
         traffic.start + (index + 1) * traffic.step
-        for traffic in sources
+        for traffic in watched
         for index in range(traffic.locate(release.at.timestamp()), traffic.locate(end.timestamp()))
     }
     for at in sorted(looks) or [end.timestamp()]:
-        analysis = min((comparison.look(at, controls) for comparison in comparisons), key=_rank)
+        results = [comparison.look(at, controls) for comparison in comparisons]
+        results += filter(None, (witness.look(at) for witness in witnesses))
+        analysis = min(results, key=_rank, default=blind)
+        if (flaw or not sources) and analysis.verdict is not Verdict.REGRESSED:
+            analysis = blind if at >= observed_at else replace(blind, verdict=Verdict.PENDING)
+        elif analysis.reason is Reason.CLIENT_ERRORS_INCREASED and at >= observed_at:
+            analysis = replace(analysis, verdict=Verdict.NOT_JUDGED)
         if analysis.verdict is not Verdict.PENDING:
             return replace(analysis, decided_at=datetime.fromtimestamp(at, UTC))
     if now < deadline:
@@ -133,6 +127,10 @@ def _rank(analysis: Analysis) -> tuple[bool, bool, bool]:
     return verdict is not Verdict.REGRESSED, analysis.reason not in _DOUBTS, verdict is not Verdict.GOOD
 
 
+def _list_counted(own: Sequence[_Comparison]) -> set[Signal]:
+    return {signal for comparison in own if not comparison.traffic.is_probe for signal in comparison.norms}
+
+
 def _get_warm_up(release: Release) -> timedelta:
     return timedelta(seconds=fields.integer(release.workload, "spec", "minReadySeconds") or 0)
 
@@ -147,7 +145,11 @@ def _drop_first(table: Table, intervals: int) -> Table:
 class _Comparison:
     """One source's traffic, divided into the baseline, the old pods and the release."""
 
-    def __init__(self, release: Release, traffic: Traffic) -> None:
+    def __init__(
+        self, release: Release, traffic: Traffic, *, is_caller: bool = False, counted: Collection[Signal] = ()
+    ) -> None:
+        """Divide the traffic. ``counted`` are the signals that the workload's own counters measure."""
+        self._is_indirect, self._counted = is_caller or traffic.is_probe, counted
         self._release, self.traffic, step = release, traffic, traffic.step
         self._first = first = max(0, traffic.locate(release.at.timestamp()))
         self._completed = release.completed_at.timestamp() if release.completed_at else math.inf
@@ -168,10 +170,14 @@ class _Comparison:
             new[: self._rolled_out] = 0
         self.new, self.old = Counts(new, step), Counts(old, step)
         self.norms = {signal: norm for signal in Signal if (norm := fit_norm(self.old, signal, first))}
+        if traffic.is_probe and (norm := fit_norm(self.old, Signal.ERRORS, first, _MIN_BASELINE_PROBES)):
+            self.norms[Signal.ERRORS] = norm
+        self._client_errors = ClientErrors(traffic, first) if traffic.client_errors else None
+        self._has_new_pods = bool(prefix and self.new.active)
         # The first interval that shows the release, rather than pods that start or terminate.
         self._settled = self._rolled_out if release.replaces_pods else first
         self._earliest, self._warm = first, self.new
-        if prefix and self.new.active:
+        if self._has_new_pods:
             warm_up = math.ceil(_get_warm_up(release).total_seconds() / step)
             self._earliest = self._settled = self.new.active[0] + 1 + warm_up
             # While pods start one after another, their warm-ups add up to a steady degradation.
@@ -184,20 +190,96 @@ class _Comparison:
     def look(self, at: float, controls: _Controls) -> Analysis:
         """Evaluate the intervals that have ended by a Unix time."""
         end, step = self.traffic.locate(at), self.traffic.step
-        excused = None
-        for norm in self.norms.values():
-            for length in _WINDOW_INTERVALS:
-                if self._is_regression(norm, end - length, end):
-                    analysis = self._describe_regression(norm, end - length, end)
-                    level = self.new.sample(norm.signal, end - length, end).level
-                    cause = controls.find_other_cause(norm.signal, level, at - length * step, at)
-                    cause = cause or self._find_added_work(norm.signal, end - length, end)
-                    if cause is None:
-                        return analysis
-                    message = f"{analysis.message}, but {cause[1]}"
-                    excused = replace(analysis, verdict=Verdict.PENDING, reason=cause[0], message=message)
         start = max(self._first, end - max(3, (RECENT_SECONDS - 60) // step))
-        return excused or self._build_analysis(*self._check_pass(at, start, end), start, end)
+        return self.find_regression(at, controls) or self._build_analysis(*self._check_pass(at, start, end), start, end)
+
+    def find_regression(self, at: float, controls: _Controls) -> Analysis | None:
+        """Return a regression, or a pending analysis if the degradation has another explanation."""
+        end, excused = self.traffic.locate(at), None
+        for norm, start in self._iter_degraded_windows(end):
+            analysis = self._describe_regression(norm, start, end)
+            level = self.new.sample(norm.signal, start, end).level
+            cause = controls.find_other_cause(norm.signal, level, at - (end - start) * self.traffic.step, at)
+            cause = cause or self._find_added_work(norm.signal, start, end) or self._find_lost_work(norm, start, end)
+            if cause is None:
+                return analysis
+            message = f"{analysis.message}, but {cause[1]}"
+            excused = replace(analysis, verdict=Verdict.PENDING, reason=cause[0], message=message)
+        return excused
+
+    def may_decide_soon(self, at: float) -> bool:
+        """Return True during the minutes in which the source is degraded, or has too few scrapes to show that."""
+        end, since = self.traffic.locate(at), min(self._completed, at)
+        is_degraded = any(norm.is_elevated(self.new.sample(norm.signal, end - 2, end)) for norm in self.norms.values())
+        return at < since + (_SUSTAINED_SECONDS if is_degraded else 3 * self.traffic.step)
+
+    def refuses_more(self, at: float) -> bool:
+        """Return True during a shift to client errors, which callers may report as failures of their own."""
+        end = self.traffic.locate(at)
+        return bool(self._client_errors and self._client_errors.describe_shift(max(self._first, end - 3), end))
+
+    def _iter_degraded_windows(self, end: int) -> Iterator[tuple[Norm, int]]:
+        for norm in self.norms.values():
+            starts = (end - length for length in _WINDOW_INTERVALS if self._is_regression(norm, end - length, end))
+            yield from ((norm, start) for start in starts if not self._is_indirect or self._is_large(norm, start, end))
+            if norm.signal is Signal.ERRORS and (start := self._find_outage(norm, end)) is not None:
+                yield norm, start
+
+    def _is_large(self, norm: Norm, start: int, end: int) -> bool:
+        """Return True if a regression at a caller or probe is enough to blame the release."""
+        level, seconds = self.new.sample(norm.signal, start, end).level, (end - start) * self.traffic.step
+        is_contradicted = norm.signal in self._counted
+        if norm.signal is Signal.LATENCY:
+            is_slow = level >= _MIN_INDIRECT_SLOWDOWN * norm.usual.level
+            return is_slow and not is_contradicted and seconds >= _SUSTAINED_SECONDS
+        needed = _SUSTAINED_SECONDS if is_contradicted else _MIN_INDIRECT_SECONDS
+        return norm.calm_level <= _MAX_QUIET_ERROR_RATIO and level >= _MIN_INDIRECT_ERROR_RATIO and seconds >= needed
+
+    def _find_outage(self, norm: Norm, end: int) -> int | None:
+        """Return the first interval of an outage that began with the release and still lasts."""
+        step, floor = self.traffic.step, max(_OUTAGE_LEVEL, norm.limit)
+
+        def get_level(index: int, counts: Counts = self.new) -> float:
+            return counts.sample(Signal.ERRORS, index, index + 1).level
+
+        start = end
+        while start > self._first and get_level(start - 1) >= floor:
+            start -= 1
+        if self._first < start < end and get_level(start - 1) > norm.limit:
+            start -= 1  # It began within this interval.
+        onset = self.new.active[0] if self._has_new_pods else self._rolled_out
+        if end - start < 2 or start > onset or not self._has_outlasted_start(start, end):
+            return None
+        whole, levels = self.new.sample(Signal.ERRORS, start, end), list(map(get_level, range(start, end)))
+        earlier = [index for index in range(self._first) if get_level(index, self.old) >= floor]
+        is_outage = (
+            sum(level - norm.usual.level * (1 - level) for level in levels) * step >= _OUTAGE_HARM_SECONDS
+            and levels[-1] >= _OUTAGE_PERSISTENCE * max(levels)
+            and whole.level * whole.size >= (_MIN_FAILED_PROBES if self.traffic.is_probe else _MIN_OUTAGE_FAILURES)
+            and norm.weigh(whole, norm.usual.level) >= _OUTAGE_EVIDENCE
+            and len(levels) >= min(3 * len(earlier), _SUSTAINED_SECONDS / step)
+            and start - 1 not in earlier
+            and norm.calm_level <= _MAX_QUIET_ERROR_RATIO
+        )
+        return start if is_outage else None
+
+    def _has_outlasted_start(self, start: int, end: int) -> bool:
+        """Return True if the last scrape is too late to show a cold start, or the downtime of the rollout itself."""
+        traffic, warm_up = self.traffic, _get_warm_up(self._release).total_seconds()
+        grace = _PROBE_OUTAGE_SECONDS if traffic.is_probe else _OUTAGE_GRACE_SECONDS
+        if (end - start - 1) * traffic.step < grace + (warm_up if self._has_new_pods else 0):
+            return False
+        scraped_at = traffic.start + end * traffic.step - traffic.lag
+        is_rolled_out = scraped_at >= self._completed + max(grace, traffic.step)
+        return self._has_new_pods or is_rolled_out or not self._release.replaces_pods
+
+    def _find_lost_work(self, norm: Norm, start: int, end: int) -> tuple[Reason, str] | None:
+        """Return a doubt if a level rose only because the good requests turned into client errors."""
+        if self._client_errors and (shift := self._client_errors.describe_shift(start, end)):
+            remaining = 1 - self._client_errors.measure_share(start, end)
+            if self.new.sample(norm.signal, start, end).level * remaining <= norm.limit:
+                return Reason.CLIENT_ERRORS_INCREASED, shift
+        return None
 
     def _is_regression(self, norm: Norm, start: int, end: int) -> bool:
         signal, usual, limit, step = norm.signal, norm.usual.level, norm.limit, self.traffic.step
@@ -272,6 +354,14 @@ class _Comparison:
             return Reason.ROLLOUT_INCOMPLETE, "the rollout has not finished"
         if at < self._completed + MIN_OBSERVATION.total_seconds():
             return Reason.OBSERVING, "a pass needs five minutes of traffic after the change has reached every pod"
+        if shift := self._client_errors and self._client_errors.describe_shift(start, end):
+            return Reason.CLIENT_ERRORS_INCREASED, f"{shift}, which may be intended"
+        errors, latest = self.norms.get(Signal.ERRORS), self.new.sample(Signal.ERRORS, end - 2, end)
+        if self.traffic.is_probe and errors and latest.level == 1 and errors.is_elevated(latest):
+            return Reason.INCONCLUSIVE, "its probe fails, but has not done so steadily since the change"
+        return self._check_traffic(start, end)
+
+    def _check_traffic(self, start: int, end: int) -> tuple[Reason, str]:
         before, after = self._summarise_baseline(), self.new.summarise(start, end)
         if self.new.count_scraped(start, end) < _MIN_COVERAGE * (end - start) or not self.new.count_scraped(
             end - 1, end
@@ -283,6 +373,8 @@ class _Comparison:
             return Reason.NO_BASELINE, "too few requests were recorded in the hour before the change"
         if after.requests * before.seconds < _MIN_TRAFFIC_RATIO * before.requests * after.seconds:
             return Reason.INCONCLUSIVE, "the request rate fell to less than a tenth"
+        if before.error_ratio == after.error_ratio == 1:
+            return Reason.INCONCLUSIVE, "every request counts as failed, both before and after the change"
         return self._check_signals(start, end)
 
     def _check_signals(self, start: int, end: int) -> tuple[Reason, str]:
@@ -321,7 +413,7 @@ class _Comparison:
         return Analysis(
             Verdict.REGRESSED,
             Reason.ERRORS_INCREASED if signal is Signal.ERRORS else Reason.LATENCY_INCREASED,
-            f"{_NAMES[signal]} {rise}",
+            f"{_NAMES[signal]}{' of its probe' if self.traffic.is_probe else ''} {rise}",
             self.traffic.source,
             signal,
             Baseline.OLD_PODS if is_concurrent else Baseline.TIME_BEFORE,
@@ -343,6 +435,31 @@ class _Comparison:
             if level < limit and norm.weigh(sample, norm.usual.level) > NOTABLE_EVIDENCE:
                 return True
         return False
+
+
+class _Witness:
+    """A caller's view of the release."""
+
+    def __init__(
+        self, release: Release, caller: Caller, own: Sequence[_Comparison], dependencies: Sequence[Dependency]
+    ) -> None:
+        self._caller, self._own = caller, own
+        whole = replace(release, replica_set="")
+        self._comparisons = [
+            _Comparison(whole, traffic, is_caller=True, counted=_list_counted(own)) for traffic in caller.traffic
+        ]
+        self._controls = _Controls(release, [*own, *self._comparisons], [*dependencies, *caller.dependencies])
+
+    def look(self, at: float) -> Analysis | None:
+        """Return the caller's regression. The workload's own metrics go first, because they locate the fault."""
+        name = self._caller.name
+        if at >= self._caller.changed_at or any(own.may_decide_soon(at) or own.refuses_more(at) for own in self._own):
+            return None
+        for comparison in self._comparisons:
+            analysis = comparison.find_regression(at, self._controls)
+            if analysis and analysis.verdict is Verdict.REGRESSED:
+                return replace(analysis, caller=name, message=f"at its caller {name}, {analysis.message}")
+        return None
 
 
 class _Controls:

@@ -11,6 +11,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from incident_commander._releases.verdict import Signal, Summary
+from incident_commander.evidence._service.statistics import EPSILON, add_min_effect, measure_divergence
 
 Table = NDArray[np.float64]
 """One row per interval: errors, requests, total latency in seconds, timed requests, and 1 if it was scraped."""
@@ -20,11 +21,8 @@ NOTABLE_EVIDENCE = 3.0
 MIN_REQUESTS = 100
 RECENT_SECONDS = 300
 
-_MIN_FACTOR = 2.0
-_MIN_INCREASE = {Signal.ERRORS: 0.01, Signal.LATENCY: 0.02}
 _COLUMNS = {Signal.ERRORS: 0, Signal.LATENCY: 2}
 _BLOCK_INTERVALS = 8
-_EPSILON = 1e-9
 
 
 class Sample(NamedTuple):
@@ -53,7 +51,7 @@ class Counts:
         ratio = self.sample(Signal.ERRORS, start, end).level
         samples = (self.sample(Signal.ERRORS, index, index + 1) for index in range(start, end))
         squares = sum(sample.size * (sample.level - ratio) ** 2 for sample in samples)
-        return squares / max(ratio * (1 - ratio) * (end - start - 1), _EPSILON)
+        return squares / max(ratio * (1 - ratio) * (end - start - 1), EPSILON)
 
     def count_scraped(self, start: int, end: int) -> float:
         """Count the intervals of a window that have data."""
@@ -91,8 +89,7 @@ class Norm:
 
     def add_min_effect(self, level: float) -> float:
         """Double a latency or the odds of an error, and add at least the minimum increase."""
-        scaled = level * _MIN_FACTOR / (1 + level * (_MIN_FACTOR - 1) if self.signal is Signal.ERRORS else 1)
-        return max(scaled, level + _MIN_INCREASE[self.signal])
+        return add_min_effect(self.signal, level)
 
     def weigh(self, sample: Sample, limit: float) -> float:
         """Return the log-likelihood ratio of a sample's level against ``limit``, negated if the level is lower.
@@ -100,24 +97,19 @@ class Norm:
         Errors are binomial and latency is gamma distributed. By the Chernoff bound, a true level within the limit
         yields more than ``x`` with a probability of at most ``exp(-x)``.
         """
-        level, limit = max(sample.level, _EPSILON), max(limit, _EPSILON)
-        if self.signal is Signal.ERRORS:
-            level, limit = min(level, 1 - _EPSILON), min(limit, 1 - _EPSILON)
-            divergence = level * math.log(level / limit) + (1 - level) * math.log((1 - level) / (1 - limit))
-        else:
-            divergence = level / limit - 1 - math.log(level / limit)
-        return math.copysign(sample.size * divergence / self.dispersion, level - limit)
+        divergence = measure_divergence(self.signal, sample.level, limit)
+        return math.copysign(sample.size * divergence / self.dispersion, sample.level - limit)
 
     def is_elevated(self, sample: Sample) -> bool:
         """Return True if the sample exceeds the limit, and chance is unlikely to explain its rise."""
         return sample.level > self.limit and self.weigh(sample, self.usual.level) > NOTABLE_EVIDENCE
 
 
-def fit_norm(counts: Counts, signal: Signal, end: int) -> Norm | None:
+def fit_norm(counts: Counts, signal: Signal, end: int, min_requests: int = MIN_REQUESTS) -> Norm | None:
     """Learn a signal's level, variance and bursts from the intervals before ``end``. None if they are too few."""
     whole, recent = (counts.sample(signal, start, end) for start in (0, end - RECENT_SECONDS // counts.step))
     samples = [s for index in counts.active if index < end and (s := counts.sample(signal, index, index + 1)).size]
-    if whole.size < MIN_REQUESTS or len(samples) < 3:
+    if whole.size < min_requests or len(samples) < 3:
         return None
     usual = max(whole, recent) if recent.size >= MIN_REQUESTS else whole
     if signal is Signal.ERRORS:  # A short baseline without errors does not show that the ratio is zero.
@@ -125,8 +117,8 @@ def fit_norm(counts: Counts, signal: Signal, end: int) -> Norm | None:
     levels, sizes = np.array(samples).T
     # Differences of neighbours ignore drift, and their 80th percentile ignores bursts. 1.64 is that of chi-squared.
     variance = usual.level * (1 - usual.level) if signal is Signal.ERRORS else usual.level**2
-    squares = np.diff(levels) ** 2 * sizes[1:] * sizes[:-1] / (sizes[1:] + sizes[:-1] + _EPSILON)
-    dispersion = max(1.0, float(np.quantile(squares, 0.8)) / 1.64 / max(variance, _EPSILON))
+    squares = np.diff(levels) ** 2 * sizes[1:] * sizes[:-1] / (sizes[1:] + sizes[:-1] + EPSILON)
+    dispersion = max(1.0, float(np.quantile(squares, 0.8)) / 1.64 / max(variance, EPSILON))
     blocks = [counts.sample(signal, index - _BLOCK_INTERVALS, index) for index in range(end, 0, -_BLOCK_INTERVALS)]
     calm = min(usual.level, max(blocks[0].level, median(block.level for block in blocks if block.size)))
     norm = Norm(signal, whole, calm, dispersion)

@@ -31,6 +31,8 @@ class Reason(enum.StrEnum):
     NO_METRICS = "NoMetrics"
     NO_BASELINE = "NoBaseline"
     MISSING_DATA = "MissingData"
+    UNRELIABLE_METRICS = "UnreliableMetrics"
+    CLIENT_ERRORS_INCREASED = "ClientErrorsIncreased"
     LOW_TRAFFIC = "LowTraffic"
     ROLLOUT_INCOMPLETE = "RolloutIncomplete"
     SUPERSEDED = "Superseded"
@@ -79,6 +81,8 @@ class Analysis:
     before: Summary | None = None
     after: Summary | None = None
     decided_at: datetime | None = None
+    caller: str = ""
+    """The calling workload, as Kind/name, if the source and the measurements are its own."""
 
 
 def format_level(signal: Signal, level: float | None) -> str:

@@ -38,6 +38,8 @@ async def poll_release(
     health = assess_workload_health(build_target_ref(workload), evidence.objects, since=release.at)
     if analysis.reason is Reason.ROLLOUT_INCOMPLETE and health.failed:
         analysis = replace(analysis, verdict=Verdict.NOT_JUDGED, message="the rollout exceeded its progress deadline")
+    elif analysis.reason in (Reason.NO_METRICS, Reason.UNRELIABLE_METRICS) and health.failed:
+        analysis = replace(analysis, verdict=Verdict.NOT_JUDGED)
     return release, analysis
 
 

@@ -83,3 +83,12 @@ def test_a_fix_is_compared_with_the_baseline_and_the_outage(after, traffic, cour
 def test_a_computed_value_is_not_reported_as_its_first_metric(promql, quantity, noun):
     symptom = Symptom("", "m", promql, Quantity(quantity), 1, 0.8, 15, 60, sample([0.01] * 20 + [1.46] * 8))
     assert symptom.describe().partition(" rose from ")[0] == noun
+
+
+@pytest.mark.parametrize(
+    ("later", "before"),
+    [([0.08] * 60 + [0.8] * 6, 0.08), ([0.08] * 60 + [0.18] * 6, 0), ([0.08] * 9 + [0.8] * 6, 0)],
+    ids=["much larger", "similar", "same rollout"],
+)
+def test_a_much_larger_step_on_a_plateau_is_a_new_one(later, before):
+    assert find_step(list(enumerate([0] * 40 + later)), 1, 0.05).before == before

@@ -11,8 +11,9 @@ import pytest
 from bench.releases import FAULTS, Noise, simulate
 from incident_commander._releases.gather import _find_outage
 from incident_commander._releases.history import list_recorded_rollouts
-from incident_commander._releases.judge import Dependency, Traffic, judge_release
+from incident_commander._releases.judge import judge_release
 from incident_commander._releases.release import Release, link_releases, list_releases
+from incident_commander._releases.traffic import Caller, Dependency, Traffic
 from incident_commander._releases.waiting import _check_started
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
@@ -41,8 +42,8 @@ def proxy(**levels):
     return traffic(**{"": counts(**levels)})
 
 
-def judge(*sources, release=RELEASE, now=1800, dependencies=()):
-    return judge_release(release, sources, at(now), dependencies)
+def judge(*sources, release=RELEASE, now=1800, dependencies=(), **more):
+    return judge_release(release, sources, at(now), dependencies, **more)
 
 
 FAILING = proxy(errors=0.2 * during(0))
@@ -192,3 +193,76 @@ def test_retry_is_not_compared_with_its_own_first_attempt():
     web = shop.deployments["web"]
     web["status"] = {"conditions": [{"type": "Progressing", "lastUpdateTime": format_time(at(620))}]}
     assert [(r.at, r.excluded) for r in list_releases(shop.evidence, web)] == [(at(600), ((at(0), at(570)),))]
+
+
+def scrape_every_30_s(source):
+    return replace(source, step=30, pods={pod: t.reshape(-1, 2, 5).sum(axis=1) for pod, t in source.pods.items()})
+
+
+def probe(errors, **levels):
+    return replace(scrape_every_30_s(proxy(errors=errors, rate=1 / 30, **levels)), is_probe=True)
+
+
+@pytest.mark.parametrize(("errors", "seconds"), [(1, 60), (0.55, 90), (0.2, 120)])
+@pytest.mark.parametrize("by_pod", [False, True])
+def test_a_larger_effect_needs_fewer_scrapes(errors, seconds, by_pod):
+    pods = traffic(old_a=counts(scraped=~during(0)), new_a=counts(errors, scraped=during(0)))
+    analysis = judge(scrape_every_30_s(pods if by_pod else proxy(errors=errors * during(0))))
+    assert (analysis.verdict, analysis.decided_at) == ("Regressed", at(seconds))
+
+
+@pytest.mark.parametrize(
+    ("failing", "completed"),
+    [
+        pytest.param(during(0, 45), 5, id="cold start"),
+        pytest.param(during(0, 120), 110, id="downtime of the rollout"),
+        pytest.param(during(-30), 5, id="began earlier"),
+        pytest.param(during(120), 5, id="began later"),
+        pytest.param(during(-900, -810) | during(0, 120), 5, id="recurring"),
+    ],
+)
+def test_other_outages_are_no_regression(failing, completed):
+    release, source = replace(RELEASE, completed_at=at(completed)), scrape_every_30_s(proxy(errors=failing))
+    assert judge(source, release=release).verdict != "Regressed"
+    assert judge(probe(failing), release=release).verdict != "Regressed"
+    assert judge(release=release, callers=[Caller("web", [source])]).verdict != "Regressed"
+
+
+def test_three_failed_probes_overrule_healthy_counters():
+    analysis = judge(proxy(), probe(during(0), scraped=during(-600)))
+    assert (analysis.verdict, analysis.decided_at) == ("Regressed", at(90))
+    assert [judge(proxy(), probe(during(*p))).verdict for p in ((0, 60), (150,))] == ["Good", "NotJudged"]
+    assert judge(probe(0)).verdict == "NotJudged"
+
+
+def test_a_caller_shows_a_regression_unless_it_has_another_cause():
+    caller = Caller("Deployment/web", [FAILING])
+    assert judge(callers=[caller]).caller == judge(proxy(), callers=[caller]).caller == "Deployment/web"
+    assert not judge(FAILING, callers=[Caller("web", [proxy(errors=during(0))])]).caller
+    for other in ({"changed_at": at(10).timestamp()}, {"dependencies": [Dependency("db", [FAILING])]}):
+        assert judge(proxy(), callers=[replace(caller, **other)]).verdict == "Good"
+    assert judge(callers=[Caller("web", [proxy()])]).reason == "NoMetrics"
+
+
+def test_a_flaw_rules_out_a_pass_but_not_a_regression():
+    for analysis in (judge(flaw="a typo"), judge(proxy(), flaw="a typo")):
+        assert (analysis.verdict, analysis.reason, analysis.message) == ("NotJudged", "UnreliableMetrics", "a typo")
+    assert judge(FAILING, flaw="a typo").verdict == "Regressed"
+
+
+@pytest.mark.parametrize(
+    ("served", "errors", "verdict", "reason"),
+    [
+        pytest.param(2, 0, "NotJudged", "ClientErrorsIncreased", id="shift"),
+        pytest.param(0, 0, "NotJudged", "ClientErrorsIncreased", id="complete shift"),
+        pytest.param(2, 0.25, "NotJudged", "ClientErrorsIncreased", id="chronic errors remain"),
+        pytest.param(2, 1, "Regressed", "ErrorsIncreased", id="server errors too"),
+        pytest.param(10, 0.05, "Good", "NoRegression", id="crawler"),
+    ],
+)
+def test_client_errors(served, errors, verdict, reason):
+    table = np.where(during(0)[:, None], counts(errors, rate=served), counts(0.05, rate=10))
+    table[:, 4] = 1
+    callers = [Caller("web", [proxy(errors=(1 - served / 10) * during(0))])]
+    analysis = judge(replace(traffic(**{"": table}), client_errors=list(8 * 15 * during(0))), callers=callers)
+    assert (analysis.verdict, analysis.reason) == (verdict, reason)

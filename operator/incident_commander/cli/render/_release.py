@@ -19,6 +19,8 @@ _TIME = "%Y-%m-%d %H:%M:%S UTC"
 _STYLES = {Verdict.GOOD: "bold green", Verdict.REGRESSED: "bold red"}
 _ADVICE = {
     Reason.NO_METRICS: "run `incident-commander doctor` to check the request metrics",
+    Reason.UNRELIABLE_METRICS: "correct this, then check the request metrics with `incident-commander doctor`",
+    Reason.CLIENT_ERRORS_INCREASED: "check whether the change was meant to deny requests or remove routes",
     Reason.NO_RELEASE: "use --since 14d to judge earlier releases",
     Reason.ROLLOUT_INCOMPLETE: "run `incident-commander diagnose` to find out why",
     Reason.TIMEOUT: "run the command again, or raise --timeout",
@@ -83,6 +85,7 @@ def to_json(release: Release | None, analysis: Analysis) -> dict[str, object]:
         "startedAt": release and format_time(release.at),
         "decidedAt": analysis.decided_at and format_time(analysis.decided_at),
         "source": analysis.source or None,
+        "caller": analysis.caller or None,
         "baseline": analysis.baseline.value,
         "before": analysis.before and _summary_to_json(analysis.before),
         "after": analysis.after and _summary_to_json(analysis.after),

@@ -8,8 +8,8 @@ from datetime import timedelta
 
 from incident_commander._releases.gather import analyse_release, read_evidence
 from incident_commander._releases.history import read_past_releases
-from incident_commander._releases.judge import MIN_STEP_SECONDS
 from incident_commander._releases.release import Release
+from incident_commander._releases.traffic import MIN_STEP_SECONDS
 from incident_commander._releases.verdict import Analysis, Reason, Verdict
 from incident_commander._releases.waiting import poll_release
 from incident_commander.api import kinds

@@ -10,8 +10,9 @@ from incident_commander.api._effect import MAX_MEASURED_CALLERS, WorkloadState
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import NotFound
 from incident_commander.evidence._requests import counts
+from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.discovery import discover_sources, read_objects
-from incident_commander.evidence._requests.sources import Source
+from incident_commander.evidence._requests.sources import PROFILE, Source
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
 from incident_commander.evidence._workloads.situation import Situation
@@ -20,6 +21,7 @@ from incident_commander.evidence.situation import read_situation
 from incident_commander.ports import Cluster, Metrics, Object
 
 _STEP_SECONDS = 15
+_MAX_COUNTERS = 3
 
 
 async def read_service(
@@ -67,16 +69,26 @@ async def read_requests(
     end: datetime,
     discovered_at: datetime | None = None,
 ) -> list[RequestSeries]:
-    """Read the best source that names pods, and the best that does not: only a proxy sees dropped connections.
+    """Discover and read a workload's sources. ``objects`` come from ``read_objects``. Raises ``MetricsUnavailable``."""
+    return await read_sources(
+        metrics, await discover_sources(metrics, workload, objects, discovered_at or end), start, end
+    )
 
-    ``objects`` come from ``read_objects``. Raises ``MetricsUnavailable``.
+
+async def read_sources(
+    metrics: Metrics, sources: Sequence[Source], start: datetime, end: datetime
+) -> list[RequestSeries]:
+    """Read the best source of each kind, because each can miss what another shows.
+
+    Only a proxy or probe sees dropped connections, and a profile or gRPC server counts other requests than HTTP does.
     """
-    best: dict[bool, Source] = {}
-    for source in await discover_sources(metrics, workload, objects, discovered_at or end):
-        best.setdefault(bool(source.pod_label), source)
+    best: dict[object, Source] = {}
+    for source in (source for source in sources if source.shape is not Shape.PROBE):
+        best.setdefault((bool(source.pod_label), source.family == PROFILE, source.family.endswith("rpc")), source)
+    probes = [source for source in sources if source.shape is Shape.PROBE]
     return [
         RequestSeries(source, intervals)
-        for source in best.values()
+        for source in (*list(best.values())[:_MAX_COUNTERS], *probes[:1])
         if (intervals := await counts.read_counts(metrics, source, start, end, _STEP_SECONDS))
     ]
 

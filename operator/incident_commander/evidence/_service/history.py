@@ -18,6 +18,12 @@ class RequestSeries:
     source: Source
     intervals: Sequence[Interval]
 
+    @property
+    def shows_failures(self) -> bool:
+        """Whether a count of zero failures can be believed: the source is sound, or has counted some."""
+        is_proven = not self.source.flaw or any(interval.failures for interval in self.intervals)
+        return RequestSignal.ERRORS in self.source.signals and is_proven
+
     def count(self, start: datetime, end: datetime) -> RequestCounts | None:
         """Add up the scrapes after ``start`` and by ``end``, or return None if there are none."""
         first, last = start.timestamp(), end.timestamp()
@@ -29,7 +35,7 @@ class RequestSeries:
             is_self_reported=bool(self.source.pod_label),
             seconds=round(last - first),
             requests=round(sum(interval.requests for interval in scraped)),
-            failures=round(sum(i.failures for i in scraped)) if RequestSignal.ERRORS in self.source.signals else None,
+            failures=round(sum(i.failures for i in scraped)) if self.shows_failures else None,
             latency_milliseconds=round(1000 * sum(i.latency_seconds for i in scraped) / timed) if timed else None,
         )
 

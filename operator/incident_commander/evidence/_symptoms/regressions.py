@@ -23,6 +23,7 @@ from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.discovery import discover_sources, read_objects
 from incident_commander.evidence._requests.expressions import build_condition
 from incident_commander.evidence._requests.sources import RequestSignal, Source, find_source
+from incident_commander.evidence._service.statistics import add_min_effect
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.reader import SymptomReader
 from incident_commander.evidence._symptoms.signals import shorten_ranges
@@ -39,7 +40,6 @@ _MAX_ALERTS, _MAX_SPLITS, _MAX_PEERS = 2, 4, 12
 _BASELINE_SECONDS = 1800
 _DECAY_REQUESTS = 512
 """The time constant of HAProxy's moving average, in requests."""
-_MIN_FACTOR, _MIN_INCREASE = 2, {RequestSignal.ERRORS: 0.01, RequestSignal.LATENCY: 0.02}
 
 
 async def measure_regressions(
@@ -116,7 +116,7 @@ async def _read_regression(
 
     if recent := await read_values(plain.window_seconds):
         usual = median_low(await read_values(_BASELINE_SECONDS))
-        limit = max(_MIN_FACTOR * usual, usual + _MIN_INCREASE[signal])
+        limit = add_min_effect(signal, usual)
         is_material = max(recent) >= limit or any(v >= limit for v in await read_values(15, source.pod_label))
         condition = replace(condition, threshold=(usual + max(recent)) / 2 if is_material else limit)
     return await reader.read(condition, {}, splits)

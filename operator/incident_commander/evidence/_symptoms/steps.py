@@ -70,7 +70,8 @@ def _locate(values: Sequence[float], threshold: float | None) -> tuple[int, floa
     size, noise = fmean(values[split:]) - before, median(abs(value - before) for value in history)
     is_step = size > max(_MIN_DEVIATIONS * noise, _MIN_RELATIVE_SIZE * before, _ROUNDING_ERROR * abs(before))
     was_breached = threshold is not None and median(values[:split][-_RECOVERED_POINTS:]) > threshold
-    if was_breached and (earlier := _locate(values[:split], threshold)):
+    earlier = _locate(values[:split], threshold) if was_breached else None
+    if earlier and not (is_step and _is_second_step(values[earlier[0] : split], earlier[1], size)):
         return earlier
     if not is_step:
         return None
@@ -82,6 +83,14 @@ def _locate(values: Sequence[float], threshold: float | None) -> tuple[int, floa
     while values[split] <= cutoff:
         split += 1
     return (split, before) if split >= _MIN_BEFORE else None
+
+
+def _is_second_step(degraded: Sequence[float], baseline: float, size: float) -> bool:
+    """Return True if an earlier degradation had levelled off, and a rise of ``size`` on top of it is far larger."""
+    if len(degraded) < _BASELINE_POINTS:
+        return False
+    first, last = (median(degraded[-n * _RECOVERED_POINTS :][:_RECOVERED_POINTS]) - baseline for n in (2, 1))
+    return last - first <= _MIN_RELATIVE_SIZE * last and size >= 2 * last
 
 
 def _find_episode_start(values: Sequence[float], threshold: float | None) -> int:

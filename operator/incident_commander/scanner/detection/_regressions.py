@@ -10,8 +10,10 @@ from incident_commander._releases.release import Release
 from incident_commander._releases.verdict import Analysis, Baseline, Signal, format_level
 from incident_commander.api.detection import REQUEST_SIGNAL_LABEL, REQUEST_SOURCE_LABEL, DetectedFailure
 from incident_commander.api.incident import Alert
+from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.counts import Interval
 from incident_commander.evidence._requests.sources import Source
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.scanner.detection._alerts import REVISION_LABEL, build_alert
 from incident_commander.scanner.detection.symptoms import Symptom
 from incident_commander.scanner.detection.workloads import Workload
@@ -20,6 +22,7 @@ _RECOVERED_FRACTION = 0.25
 _MIN_RECOVERY_SECONDS = 60
 _MIN_AFFECTED_REQUESTS = 20
 """A recovery needs enough requests that this many would otherwise have failed or been slow."""
+_MIN_AFFECTED_PROBES = 3
 
 
 @dataclass(slots=True)
@@ -53,8 +56,9 @@ class Regression:
         if own and own[-1].end > intervals[-1].end - _MIN_RECOVERY_SECONDS:
             intervals = own  # Old pods would dilute the regression.
         is_errors, total, requests = self.signal is Signal.ERRORS, 0.0, 0.0
+        needed = _MIN_AFFECTED_PROBES if self.source and self.source.shape is Shape.PROBE else _MIN_AFFECTED_REQUESTS
         for interval in reversed(intervals):
-            if interval.end <= since and requests * (self.after if is_errors else 1) >= _MIN_AFFECTED_REQUESTS:
+            if interval.end <= since and requests * (self.after if is_errors else 1) >= needed:
                 return total / requests <= self.before + _RECOVERED_FRACTION * (self.after - self.before)
             total += interval.failures if is_errors else interval.latency_seconds
             requests += interval.requests if is_errors else interval.timed
@@ -66,10 +70,11 @@ def build_regression(
 ) -> Regression:
     """Build the alert for a verdict. It starts when the verdict was reached, so a restart builds the same one."""
     signal = analysis.signal or Signal.ERRORS
+    changed = f" to {build_target_ref(release.workload).short_ref}" if analysis.caller else ""
     symptom = Symptom(
         DetectedFailure.REGRESSION,
         workload.object,
-        f"after the change at {release.at:%H:%M}Z, {describe_analysis(analysis)}",
+        f"after the change{changed} at {release.at:%H:%M}Z, {describe_analysis(analysis)}",
         pods=workload.pods,
         revision=release.replica_set or release.key,
     )

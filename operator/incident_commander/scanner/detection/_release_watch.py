@@ -10,8 +10,8 @@ from datetime import datetime, timedelta
 import structlog
 
 from incident_commander._releases.gather import analyse_release, keep_request_sources, read_evidence
-from incident_commander._releases.judge import MIN_STEP_SECONDS
 from incident_commander._releases.release import MAX_ANALYSIS, Release, list_releases
+from incident_commander._releases.traffic import MIN_STEP_SECONDS
 from incident_commander._releases.verdict import Analysis, Reason, Verdict
 from incident_commander.api import kinds
 from incident_commander.api.detection import REQUEST_SOURCE_LABEL, is_regression
@@ -116,8 +116,10 @@ class ReleaseWatch:
                 continue
             evidence = evidence or await read_evidence(self.detector.cluster, workload.object, now)
             try:
-                pending = await self._judge(workload, evidence, progress)
-                progress.pending = _Pending(pending, keep_request_sources(evidence), stored) if pending else None
+                pending = await self._judge(workload, workloads, evidence, progress)
+                progress.pending = (
+                    _Pending(pending, keep_request_sources(evidence, workload.object), stored) if pending else None
+                )
                 progress.settled_for = None if pending else changes
             except (ClusterError, MetricsUnavailable, NotDelivered) as error:
                 errors.append(error)
@@ -156,7 +158,9 @@ class ReleaseWatch:
         sources = replace(pending.sources, captured_at=now)
         return {(await self._analyse(sources, release)).verdict for release in pending.releases} == {Verdict.PENDING}
 
-    async def _judge(self, workload: Workload, evidence: Evidence, progress: _Progress) -> list[Release]:
+    async def _judge(
+        self, workload: Workload, workloads: Sequence[Workload], evidence: Evidence, progress: _Progress
+    ) -> list[Release]:
         """Record the workload's new verdicts, and return the releases that have none yet."""
         live = evidence.find(_get_kind(workload), evidence.namespace, fields.name(workload.object))
         live, pending = live or await self._read_live(workload), []
@@ -169,11 +173,20 @@ class ReleaseWatch:
                 continue
             is_current = release.superseded_at is None and (release.change is None or release.change.is_current)
             if analysis.verdict is Verdict.REGRESSED and is_current:
-                regression = build_regression(workload, release, analysis, self.detector.cluster_labels)
-                await self._update_alert(self._track(regression), [workload])
+                await self._raise_alert(workload, workloads, release, analysis)
             await self._record(release, analysis)
             progress.recorded.add(release.key)
         return pending
+
+    async def _raise_alert(
+        self, released: Workload, workloads: Sequence[Workload], release: Release, analysis: Analysis
+    ) -> None:
+        """Alert on the workload whose series regressed, as a rule would. For a caller, both must have opted in."""
+        callers = [w for w in workloads if build_target_ref(w.object).short_ref == analysis.caller]
+        if self._get_setting(released) is ReleaseAnalysis.ENABLED:
+            for affected in callers if analysis.caller else [released]:
+                regression = build_regression(affected, release, analysis, self.detector.cluster_labels)
+                await self._update_alert(self._track(regression), [affected])
 
     async def _analyse(self, evidence: Evidence, release: Release) -> Analysis:
         try:

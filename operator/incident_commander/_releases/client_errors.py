@@ -1,0 +1,41 @@
+"""Recognise successful requests that became client errors. Pure."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from incident_commander._releases.statistics import RECENT_SECONDS, Counts, fit_norm
+from incident_commander._releases.traffic import Traffic
+from incident_commander._releases.verdict import Signal
+
+_MIN_SHIFT = 0.05
+_MIN_LOST_RATIO = 0.1
+
+
+class ClientErrors:
+    """The share of 4xx responses in one source. ``first`` is the release's first interval."""
+
+    def __init__(self, traffic: Traffic, first: int) -> None:
+        table = traffic.add_up()
+        table[:, 0] = np.array(traffic.client_errors)
+        table[:, 1] += table[:, 0]
+        self._counts = Counts(table, traffic.step)
+        self._norm = fit_norm(self._counts, Signal.ERRORS, first, min_requests=1)
+        self._before = self._counts.summarise(first - RECENT_SECONDS // traffic.step, first)
+
+    def measure_share(self, start: int, end: int) -> float:
+        """Return the share of client errors among a window's responses."""
+        return self._counts.sample(Signal.ERRORS, start, end).level
+
+    def describe_shift(self, start: int, end: int) -> str:
+        """Describe an ongoing rise that displaced other responses. A crawler's errors only come on top of them."""
+        norm, before, after = self._norm, self._before, self._counts.summarise(start, end)
+        if not (norm and before and after) or after.error_ratio < before.error_ratio + _MIN_SHIFT:
+            return ""
+        if not norm.is_elevated(self._counts.sample(Signal.ERRORS, start, end)):
+            return ""
+        added = after.errors / after.seconds - before.errors / before.seconds
+        served, serves = ((side.requests - side.errors) / side.seconds for side in (before, after))
+        if served - serves < min(added / 3, _MIN_LOST_RATIO * served) or self.measure_share(end - 3, end) <= norm.limit:
+            return ""
+        return f"client errors (4xx) rose from {before.error_ratio:.1%} to {after.error_ratio:.1%} of responses"

@@ -1,0 +1,81 @@
+"""A release of api that fails every request, with 30 s scrapes and no alert rule. web calls api."""
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Outcome
+from incident_commander.api.policy import Mode
+from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.dataplane.traffic import Traffic
+from incident_rehearsal.objects import is_ready
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem, build_policy
+from incident_rehearsal.world import World
+from tests.simulation.test_release_watch import APPLICATION, PROXY
+
+
+async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False):
+    world = World(1, target_labels=True)
+    policy = build_policy(Mode.AUTO, release_analysis="Enabled", verification={"windowSeconds": 180})
+    system = RehearsedSystem(world, policies=[policy])
+    world.add_namespace("shop", managed=True)
+    world.add_node("node", cpu="32", memory="64Gi")
+    Traffic(world, monitoring)
+    scrape_all = world.prometheus.exporters["http"]
+
+    def scrape():
+        for metric, labels, value in scrape_all():
+            if labels["service"] in seen_by:
+                yield metric, {k: status if v == "503" else v for k, v in labels.items()}, value
+        if "probe" in seen_by:
+            images = [p["spec"]["containers"][0]["image"] for p in world.api.store.scan(kinds.POD) if is_ready(p)]
+            is_up, labels = not any(image.endswith("api:2") for image in images), {"instance": "http://api.shop/"}
+            yield "probe_success", labels, float(is_up)
+            yield "probe_http_status_code", labels, float(200 if is_up else status)
+
+    world.prometheus.exporters["http"] = scrape
+    api = Service(world, "shop", "api", lambda c: Behaviour(error_ratio=float(c.tag == "2")), ("1", "2"), 2)
+    web = Service(
+        world, "shop", "web", lambda _: Behaviour(upstreams=("api",)), ("1", "2"), 2, env={"API": "http://api"}
+    )
+    users = Service(world, "shop", "users", lambda _: Behaviour(requests_per_second={"web": 5}), ("1",), 1)
+    for service in (api, web, users):
+        service.deploy()
+    await system.engine.run(seconds=370)
+    for service in (api, web) if also_web else (api,):
+        service.roll_out(tag="2")
+    return system, world.clock.now()
+
+
+@pytest.mark.parametrize(
+    ("seen_by", "monitoring", "max_seconds"),
+    [
+        pytest.param({"api", "web"}, APPLICATION, 80, marks=pytest.mark.slow),
+        pytest.param({"api"}, PROXY, 110, marks=pytest.mark.slow),
+        ({"web"}, APPLICATION, 110),
+        ({"probe"}, APPLICATION, 140),
+    ],
+    ids=["pods", "proxy", "caller", "probe"],
+)
+async def test_it_is_rolled_back_and_verified(seen_by, monitoring, max_seconds):
+    system, released_at = await release(seen_by, monitoring)
+    await system.engine.run(seconds=480)
+    (incident,) = system.incidents()
+    status = incident.status
+    assert (status.outcome, status.action) == (Outcome.REMEDIATED, "RollbackRollout"), status.message
+    assert status.plan.steps[0].target.name == "api"
+    print(
+        "T",
+        incident.spec.alerts[0].starts_at - released_at,
+        status.execution.attempts[0].started_at - released_at,
+        incident.spec.alerts[0].annotations["summary"],
+    )
+    assert (status.execution.attempts[0].started_at - released_at).total_seconds() <= max_seconds
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("seen_by", "options"), [({"api", "probe"}, {"status": "404"}), ({"web"}, {"also_web": True})])
+async def test_client_errors_or_a_second_release_authorise_no_write(seen_by, options):
+    system, _ = await release(seen_by, **options)
+    await system.engine.run(seconds=240)
+    assert not any(incident.status.execution.attempts for incident in system.incidents())
