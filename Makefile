@@ -266,7 +266,7 @@ bench-ablation: $(STAMP) ## count the cases that each diagnosis step decides (DI
 bench-releases: $(STAMP) ## count false alarms on simulated releases (NOISE="DIR..." of recorded series; ARGS=--help)
 	@$(BIN)/python -m bench.releases $(NOISE) $(ARGS)
 
-bench-recovery: $(STAMP) ## measure fault to recovery on the reference stack (SUITE=regressions or healthy; STOCK_RULES=DIR; ARGS=--help)
+bench-recovery: $(STAMP) ## measure fault to recovery on the reference stack (SUITE=regressions, outages or healthy; STOCK_RULES=DIR; ARGS=--help)
 	@$(BIN)/python -m e2e.recovery $(or $(SUITE),benchmark) $(ARGS)
 
 ##@ Release

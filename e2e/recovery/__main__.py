@@ -19,12 +19,18 @@ from e2e.recovery.measurement import Arm
 from e2e.recovery.policy import build_policy
 from e2e.recovery.traffic.cases import draw_healthy_cases
 from e2e.recovery.traffic.healthy import run_healthy
+from e2e.recovery.traffic.outages import run_outages
 from e2e.recovery.traffic.regressions import ARMS, run_regressions
 from e2e.reference.cases import HERE, Case, load_cases
 from e2e.reference.monitoring import load_rules
 from e2e.reference.stack import Stack, start_stack
 
-_TIMINGS = {"benchmark": Timing(630, 15, 1500), "regressions": Timing(300, 18, 480), "healthy": Timing(240, 2.5, 720)}
+_TIMINGS = {
+    "benchmark": Timing(630, 15, 1500),
+    "regressions": Timing(300, 18, 480),
+    "healthy": Timing(240, 2.5, 720),
+    "outages": Timing(165, 19, 300),
+}
 _RELEASE_POLICY = Path(__file__).parent / "traffic" / "policy.yaml"
 
 
@@ -43,6 +49,7 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
         "regressions", help="measure recovery from releases that are Ready but failing"
     ).add_argument
     add("--arms", nargs="+", type=Arm, choices=ARMS, default=ARMS, help="recovery methods (default: all)")
+    suites.add_parser("outages", help="measure recovery from releases that fail every request, with 30 s scrapes")
     add = suites.add_parser("healthy", help="count false alarms on healthy releases").add_argument
     add("--count", type=int, default=100, help="number of releases (default: 100)")
     add("--seed", type=int, default=0, help="selects the services' noise and traffic (default: 0)")
@@ -85,7 +92,10 @@ async def _run(options: argparse.Namespace) -> int:
     print(f"alert rules: {options.rules or 'from the chart; set STOCK_RULES=DIR for stock rules'}", flush=True)
     async with AsyncExitStack() as exits:
         stack = await start_stack(exits, cases, load_rules(options.rules, cases, fast=False), out)
-        await stack.api.apply([build_policy()] if cases else read(_RELEASE_POLICY))
+        (policy,) = [build_policy()] if cases else read(_RELEASE_POLICY)
+        if options.suite == "outages":  # The report and the undo must not come from a shortened verification.
+            del policy["spec"]["verification"]
+        await stack.api.apply([policy])
         detector = await exits.enter_async_context(
             run_detector(
                 stack.api,
@@ -108,6 +118,8 @@ async def _measure(options: argparse.Namespace, stack: Stack, cases: Sequence[Ca
     timing = Timing(options.baseline, options.spacing, options.limit)
     if options.suite == "regressions":
         return await run_regressions(stack, options.arms, timing, out)
+    if options.suite == "outages":
+        return await run_outages(stack, timing, out)
     if options.suite == "healthy":
         return await run_healthy(stack, draw_healthy_cases(options.count, options.seed), timing, out)
     return await run_benchmark(stack, cases, timing, out)

@@ -14,6 +14,13 @@ class Source(StrEnum):
     HAPROXY = "haproxy"
     TRAEFIK = "traefik"
     APPLICATION = "application"
+    CALLER = "caller"
+    PROBE = "probe"
+
+
+PROXIES = (Source.HAPROXY, Source.TRAEFIK)
+COUNTERS = (*PROXIES, Source.APPLICATION)
+"""The sources that count the service's own requests."""
 
 
 class Version(StrEnum):
@@ -23,9 +30,10 @@ class Version(StrEnum):
     HEALTHY = "1.1.0"
     ERRORS = "1.2.0"
     SLOW = "1.3.0"
+    OUTAGE = "1.4.0"
 
 
-DEFECT_FLAGS = {Version.ERRORS: ["-errors=0.2"], Version.SLOW: ["-slowdown=5"]}
+DEFECT_FLAGS = {Version.ERRORS: ["-errors=0.2"], Version.SLOW: ["-slowdown=5"], Version.OUTAGE: ["-errors=1"]}
 
 
 @dataclass(frozen=True)
@@ -50,6 +58,8 @@ class Case:
     behaviour: Behaviour
     replicas: int
     requests_per_second: float = 5
+    expires_after: float = 0
+    """If set, a pod of the initial version fails every request if it starts this many seconds after the deployment."""
 
     @property
     def name(self) -> str:
@@ -60,14 +70,28 @@ def list_regressions() -> list[Case]:
     """Return each defect on each source, for a service that a slowdown takes past 500 ms and for a faster one."""
     return [
         Case(version.name.lower(), source, version, Behaviour(latency), 2 if source is Source.APPLICATION else 1)
-        for latency, version, source in itertools.product((0.12, 0.04), DEFECT_FLAGS, Source)
+        for latency, version, source in itertools.product((0.12, 0.04), (Version.ERRORS, Version.SLOW), COUNTERS)
     ]
+
+
+def list_outages() -> list[Case]:
+    """Return releases that fail every request, in the order of release. Probes need the longest baseline."""
+    sources = [source for counter in COUNTERS for source in (Source.CALLER, counter)] + [Source.PROBE] * 3
+    return [
+        Case("outage", source, Version.OUTAGE, Behaviour(0.02 + index / 1000), 1, requests_per_second=3)
+        for index, source in enumerate(sources)
+    ]
+
+
+def build_broken_rollback(baseline: float) -> Case:
+    """Return a slow release whose predecessor no longer works when it is started again."""
+    return Case("broken-rollback", Source.APPLICATION, Version.SLOW, Behaviour(0.1), 1, 3, expires_after=baseline)
 
 
 def draw_healthy_cases(count: int, seed: int) -> list[Case]:
     """Return releases that change nothing, cycling through the kinds of noise and the sources."""
     generator, cases = random.Random(seed), []
-    for index, source in zip(range(count), itertools.cycle(Source)):
+    for index, source in zip(range(count), itertools.cycle(COUNTERS)):
         steady = Behaviour(generator.uniform(0.02, 0.12), seed=generator.getrandbits(32))
         errors, bursts, warm_up = (
             generator.uniform(0.005, 0.08),

@@ -12,7 +12,7 @@ from statistics import median
 
 from e2e.recovery.benchmark import Timing
 from e2e.recovery.policy import DETECTED_PREFIX
-from e2e.recovery.traffic.cases import Case, Source, list_regressions
+from e2e.recovery.traffic.cases import COUNTERS, Case, list_regressions
 from e2e.recovery.traffic.fleet import run_fleet
 from e2e.recovery.traffic.rules import FLAGGER_INTERVAL_SECONDS, Reading, read_after
 from e2e.recovery.traffic.service import Service
@@ -51,7 +51,7 @@ class Outcome:
 
 async def run_healthy(stack: Stack, cases: Sequence[Case], timing: Timing, out: Path) -> bool:
     """Release each case once, write the report, and return True if every outcome is correct."""
-    controls = [replace(case, kind=CONTROL) for case in list_regressions()[: len(Source)]]
+    controls = [replace(case, kind=CONTROL) for case in list_regressions()[: len(COUNTERS)]]
     services = [Service(stack, case, await stack.create_namespace(DETECTED_PREFIX)) for case in (*cases, *controls)]
     async with run_fleet(stack, services):
         await asyncio.sleep(timing.baseline)

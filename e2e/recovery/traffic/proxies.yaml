@@ -27,7 +27,7 @@ kind: Service
 metadata: {name: traefik, namespace: $NAMESPACE}
 spec:
   selector: {app: traefik}
-  ports: [{name: http, port: 80, targetPort: 8000}, {name: telemetry, port: 8080}]
+  ports: [{name: http, port: 80, targetPort: 8000}, {name: $METRICS_PORT, port: 8080}]
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -78,7 +78,7 @@ kind: Service
 metadata: {name: haproxy, namespace: $NAMESPACE}
 spec:
   selector: {app: haproxy}
-  ports: [{name: http, port: 80, targetPort: 8000}, {name: telemetry, port: 8080}]
+  ports: [{name: http, port: 80, targetPort: 8000}, {name: $METRICS_PORT, port: 8080}]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -30,6 +30,7 @@ var (
 	extraErrors = flag.Float64("errors", 0, "ratio of requests that this release fails")
 	slowdown    = flag.Float64("slowdown", 1, "latency factor of this release")
 	started     = time.Now()
+	client      = http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	lock        sync.Mutex
 	series      = map[string]histogram{}
 )
@@ -39,7 +40,25 @@ func setting(name string) float64 {
 	return value
 }
 
-func work() int {
+// forward serves a request through the service in ORDERS_URL, and reports that service's version.
+func forward(w http.ResponseWriter) int {
+	response, err := client.Get(os.Getenv("ORDERS_URL"))
+	if err != nil {
+		w.Header().Del("X-Version")
+		return http.StatusBadGateway
+	}
+	defer response.Body.Close()
+	w.Header().Set("X-Version", response.Header.Get("X-Version"))
+	return response.StatusCode
+}
+
+func work(w http.ResponseWriter) int {
+	if os.Getenv("ORDERS_URL") != "" {
+		return forward(w)
+	}
+	if expiry := setting("EXPIRES_AT"); *version == "1.0.0" && expiry > 0 && float64(started.Unix()) > expiry {
+		return http.StatusInternalServerError
+	}
 	seconds := setting("LATENCY") * *slowdown * math.Exp(setting("SIGMA")*rand.NormFloat64())
 	errors := setting("ERROR_RATIO") + *extraErrors
 	if cold := 1 - time.Since(started).Seconds()/setting("WARM_UP"); cold > 0 {
@@ -62,12 +81,12 @@ func work() int {
 	return http.StatusOK
 }
 
-func handle(route string, respond func() int) {
+func handle(route string, respond func(http.ResponseWriter) int) {
 	http.HandleFunc(route, func(w http.ResponseWriter, _ *http.Request) {
 		began := time.Now()
-		status := respond()
-		seconds := time.Since(began).Seconds()
 		w.Header().Set("X-Version", *version)
+		status := respond(w)
+		seconds := time.Since(began).Seconds()
 		w.WriteHeader(status)
 		labels := fmt.Sprintf(`http_request_method="GET",http_route=%q,http_response_status_code="%d"`, route, status)
 		lock.Lock()
@@ -100,7 +119,7 @@ func writeMetrics(w http.ResponseWriter, _ *http.Request) {
 func main() {
 	flag.Parse()
 	handle("/orders", work)
-	handle("/healthz", func() int { return http.StatusOK })
+	handle("/healthz", func(http.ResponseWriter) int { return http.StatusOK })
 	log.Printf("version %s is listening", *version)
 	go func() { log.Fatal(http.ListenAndServe(":9464", http.HandlerFunc(writeMetrics))) }()
 	log.Fatal(http.ListenAndServe(":8080", nil))

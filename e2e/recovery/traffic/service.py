@@ -13,11 +13,11 @@ import aiohttp
 
 from e2e.harness.api import Json, deployment, incidents
 from e2e.harness.manifests import read
-from e2e.recovery.traffic.cases import Case, Source, Version
+from e2e.recovery.traffic.cases import PROXIES, Case, Source, Version
 from e2e.reference.stack import Stack
 
 HERE = Path(__file__).parent
-NAME = "orders-api"
+NAME, CALLER = "orders-api", "storefront"
 IMAGE = f"docker.io/local/{NAME}"
 _SLOW_FACTOR = 3
 
@@ -40,20 +40,36 @@ class Service:
     namespace: str
     responses: list[Response] = field(default_factory=list)
 
-    async def deploy(self) -> None:
-        """Create the initial version, with an Ingress or with scraped pods."""
-        case, is_direct = self.case, self.case.source is Source.APPLICATION
-        settings = {**asdict(case.behaviour), "GOMAXPROCS": 1}
+    async def deploy(self, metrics_port: str) -> None:
+        """Create the initial version, with an Ingress or a caller if that is its source."""
+        case, settings = self.case, asdict(self.case.behaviour)
+        if case.expires_after:
+            settings["EXPIRES_AT"] = round(time.time() + case.expires_after)
+        *manifests, ingress = self._render(
+            NAME, metrics_port if case.source is Source.APPLICATION else "admin", settings
+        )
+        if case.source in PROXIES:
+            manifests.append(ingress)
+        elif case.source is Source.CALLER:
+            manifests += self._render(CALLER, metrics_port, {"ORDERS_URL": f"http://{NAME}/orders"})[:-1]
+        await self.stack.api.apply(manifests)
+
+    async def deploy_probe(self) -> None:
+        """Start probing the service. It must be ready, or the probe's baseline begins with failures."""
+        await self.stack.api.apply(read(HERE / "probe.yaml", {"NAMESPACE": self.namespace, "NAME": NAME}))
+
+    def _render(self, name: str, metrics_port: str, settings: Json) -> list[Json]:
+        env = [{"name": key.upper(), "value": str(value)} for key, value in {**settings, "GOMAXPROCS": 1}.items()]
         variables = {
+            "NAME": name,
             "NAMESPACE": self.namespace,
-            "SOURCE": case.source,
-            "METRICS_PORT": "telemetry" if is_direct else "admin",
-            "REPLICAS": str(case.replicas),
+            "SOURCE": self.case.source,
+            "METRICS_PORT": metrics_port,
+            "REPLICAS": str(self.case.replicas),
             "IMAGE": f"{IMAGE}:{Version.INITIAL}",
-            "ENV": json.dumps([{"name": name.upper(), "value": str(value)} for name, value in settings.items()]),
+            "ENV": json.dumps(env),
         }
-        *workload, ingress = read(HERE / "service.yaml", variables)
-        await self.stack.api.apply(workload if is_direct else [*workload, ingress])
+        return read(HERE / "service.yaml", variables)
 
     async def release(self, version: Version) -> None:
         """Start a rolling update."""
@@ -78,7 +94,7 @@ class Service:
 
     async def _send(self, session: aiohttp.ClientSession, address: str) -> None:
         sent_at, version, headers = time.monotonic(), "", {"Host": f"{self.namespace}.test"}
-        if self.case.source is Source.APPLICATION:
+        if self.case.source not in PROXIES:
             headers["Connection"] = "close"  # kube-proxy balances connections, not requests.
         try:
             async with session.get(f"http://{address}/orders", headers=headers) as response:

@@ -1,20 +1,20 @@
 apiVersion: v1
 kind: Service
-metadata: {name: orders-api, namespace: $NAMESPACE}
+metadata: {name: $NAME, namespace: $NAMESPACE}
 spec:
-  selector: {app: orders-api}
+  selector: {app: $NAME}
   ports:
     - {name: http, port: 80, targetPort: 8080}
-    - {name: $METRICS_PORT, port: 9464} # Prometheus scrapes the name "telemetry".
+    - {name: $METRICS_PORT, port: 9464} # Prometheus scrapes "telemetry" every 15 s and "metrics" every 30 s.
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: orders-api, namespace: $NAMESPACE}
+metadata: {name: $NAME, namespace: $NAMESPACE}
 spec:
   replicas: $REPLICAS
-  selector: {matchLabels: {app: orders-api}}
+  selector: {matchLabels: {app: $NAME}}
   template:
-    metadata: {labels: {app: orders-api}}
+    metadata: {labels: {app: $NAME}}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -35,4 +35,4 @@ spec:
   rules:
     - host: $NAMESPACE.test
       http:
-        paths: [{path: /, pathType: Prefix, backend: {service: {name: orders-api, port: {number: 80}}}}]
+        paths: [{path: /, pathType: Prefix, backend: {service: {name: $NAME, port: {number: 80}}}}]
