@@ -51,16 +51,18 @@ spec:
 
 Each value is a selector, without functions or ranges. It is restricted to the profile's namespace and the workload's
 pods. If `targets` names exactly one workload and its pods lack the metric, every series with that `namespace` or
-`exported_namespace` is read.
+`exported_namespace` is read. A selector that is invalid or matches nothing
+[prevents a `Good` verdict](../release-analysis.md#unreliable-metrics).
 
 ## Counting
 
 | Case | Handling |
 |---|---|
-| Client errors (4xx and their gRPC equivalents) | Excluded wherever a status label identifies them |
+| Client errors (4xx and their gRPC equivalents) | Counted apart wherever a status label or a probe identifies them |
 | Health checks | Excluded: the paths of the workload's HTTP probes other than `/`, and the pattern below |
 | First error, new pod, counter reset | Counted from zero |
 | Missed scrapes | Counted at the next scrape, if it comes within five minutes |
+| The last 30 s in VictoriaMetrics, which repeat an earlier point | Counted once the real points appear |
 | Duplicate scrapes, Prometheus HA pairs | Counted once per `instance` |
 
 ```text

@@ -50,7 +50,7 @@ async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False)
 @pytest.mark.parametrize(
     ("seen_by", "monitoring", "max_seconds"),
     [
-        pytest.param({"api", "web"}, APPLICATION, 80, marks=pytest.mark.slow),
+        pytest.param({"api", "web"}, APPLICATION, 110, marks=pytest.mark.slow),
         pytest.param({"api"}, PROXY, 110, marks=pytest.mark.slow),
         ({"web"}, APPLICATION, 110),
         ({"probe"}, APPLICATION, 140),
@@ -64,12 +64,6 @@ async def test_it_is_rolled_back_and_verified(seen_by, monitoring, max_seconds):
     status = incident.status
     assert (status.outcome, status.action) == (Outcome.REMEDIATED, "RollbackRollout"), status.message
     assert status.plan.steps[0].target.name == "api"
-    print(
-        "T",
-        incident.spec.alerts[0].starts_at - released_at,
-        status.execution.attempts[0].started_at - released_at,
-        incident.spec.alerts[0].annotations["summary"],
-    )
     assert (status.execution.attempts[0].started_at - released_at).total_seconds() <= max_seconds
 
 

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 import enum
-import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from incident_commander.api._effect import RequestCounts, ServiceMeasure, WorkloadService, WorkloadState
+from incident_commander.evidence._requests.sources import RequestSignal
+from incident_commander.evidence._service.statistics import add_min_effect, measure_divergence
 
 MIN_EVIDENCE = 6.0
 """A log-likelihood ratio that chance exceeds in about one of 2,000 comparisons of independent requests."""
 MIN_TRAFFIC_RATIO = 0.3
-_MIN_FACTOR = 2.0
 _MIN_ERROR_INCREASE, _MIN_SLOWDOWN_MILLISECONDS = 0.03, 100
 _HALF_VALUE_MILLISECONDS = 2000
 """When errors are weighed against latency, a response that takes this long counts as half a failure."""
@@ -130,15 +130,10 @@ def _fails_more(high: RequestCounts, low: RequestCounts, min_evidence: float) ->
     """Return True if the odds of a failure are at least twice as high, by a binomial likelihood ratio test."""
     if high.failures is None or low.failures is None or not (high.requests and low.requests):
         return False
-    more, less = high.error_ratio, low.error_ratio
-    if more - less < _MIN_ERROR_INCREASE or more * (1 - less) < _MIN_FACTOR * less * (1 - more):
+    if high.error_ratio < add_min_effect(RequestSignal.ERRORS, low.error_ratio, _MIN_ERROR_INCREASE):
         return False
-    pooled = (high.failures + low.failures) / (high.requests + low.requests)
-    return min_evidence <= sum(
-        counts.requests * observed * math.log(observed / expected)
-        for counts in (high, low)
-        for observed, expected in ((counts.error_ratio, pooled), (1 - counts.error_ratio, 1 - pooled))
-        if observed > 0
+    return (
+        _weigh(RequestSignal.ERRORS, (high.error_ratio, high.requests), (low.error_ratio, low.requests)) >= min_evidence
     )
 
 
@@ -147,10 +142,15 @@ def _is_slower(high: RequestCounts, low: RequestCounts, min_evidence: float) -> 
     if high.latency_milliseconds is None or low.latency_milliseconds is None or not (high.requests and low.requests):
         return False
     slow, fast = high.latency_milliseconds, max(low.latency_milliseconds, 1)
-    if slow < max(_MIN_FACTOR * fast, fast + _MIN_SLOWDOWN_MILLISECONDS):
+    if slow < add_min_effect(RequestSignal.LATENCY, fast, _MIN_SLOWDOWN_MILLISECONDS):
         return False
-    pooled = (high.requests * slow + low.requests * fast) / (high.requests + low.requests)
-    return high.requests * math.log(pooled / slow) + low.requests * math.log(pooled / fast) >= min_evidence
+    return _weigh(RequestSignal.LATENCY, (slow, high.requests), (fast, low.requests)) >= min_evidence
+
+
+def _weigh(signal: RequestSignal, *samples: tuple[float, int]) -> float:
+    """Return the log-likelihood ratio that samples, each a level and its requests, have no common level."""
+    pooled = sum(level * requests for level, requests in samples) / sum(requests for _, requests in samples)
+    return sum(requests * measure_divergence(signal, level, pooled) for level, requests in samples)
 
 
 def _score(counts: RequestCounts) -> float:
