@@ -67,8 +67,8 @@ def warn_about_fault(incident: Incident, attempt: Attempt) -> Iterator[str]:
     status = incident.status
     patched = [step for step in attempt.steps if step.verb is Verb.PATCH and step.undo_possible]
     diff = [change for step in patched for change in list_changes(step.operations, step.pre_image)]
-    deletes_object = any(step.verb is Verb.CREATE and step.undo_possible for step in attempt.steps)
-    is_restart = is_restart_only(diff) and not deletes_object
+    changes_existence = any(step.verb in (Verb.CREATE, Verb.DELETE) and step.undo_possible for step in attempt.steps)
+    is_restart = is_restart_only(diff) and not changes_existence
     if not status.hypotheses or is_restart or get_verification_result(incident, attempt) is CheckResult.FAIL:
         return
     cause = status.plan.cause if status.plan is not None and status.plan.digest == attempt.plan_digest else None

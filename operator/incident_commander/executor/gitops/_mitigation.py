@@ -102,7 +102,10 @@ async def explain_missing_references(git: GitContext, source: Source, plan: Plan
     """Return what the patched pod templates would need but the cluster lacks, or an empty string."""
     missing: set[str] = set()
     for step in (step for step in list_git_steps(plan) if step.changes_pod_template):
-        steps = [await restore_step(git.cluster, other) if other is step else other for other in plan.steps]
+        try:
+            steps = [await restore_step(git.cluster, other) if other is step else other for other in plan.steps]
+        except Refusal as refusal:  # A re-created workload has no revision with the values.
+            return str(refusal)
         situation = await read_situation(git.cluster, step.target, with_config=True, with_callers=False)
         missing.update(list_missing_references(steps, situation, [situation.target]))
         pruned = list_pruned_references(source.reconciler, situation.target, predict_workload(steps, situation.target))

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from incident_commander.api.causes import Cause
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, StepOutcome, StepRecord
-from incident_commander.api.plan import ACTION_TRAITS, ActionName, Step
+from incident_commander.api.plan import ACTION_TRAITS, ActionName, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.history._attempts import select_written_steps
@@ -131,6 +131,8 @@ def _describe_steps(steps: Sequence[Step | StepRecord], subject: str = "", *, is
         sizes = list_changes(step.operations, step.pre_image) if traits.is_sizing else []
         detail = f" ({describe_changes(sizes).replace(';', ',')})" if sizes else ""
         changed = f"{step.job.template} for {name}" if step.job else traits.object.format(name)
+        if step.action is ActionName.REVERT_CHANGE and step.verb in (Verb.CREATE, Verb.DELETE):
+            changed = f"the {'deletion' if step.verb is Verb.CREATE else 'creation'} of {step.target.short_ref}"
         phrases.append(f"{traits.past if is_past else traits.infinitive} {changed}{detail}")
     more = f", with {format_count(len(steps) - _MAX_STEPS, 'more step')}" if len(steps) > _MAX_STEPS else ""
     return " and ".join(phrases) + more
