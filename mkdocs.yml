@@ -77,6 +77,7 @@ nav:
       - From plan to fix:
           - rollbacks.md
           - restores.md
+          - last-working-state.md
           - blast-radius.md
           - consensus.md
           - verification.md

@@ -9,9 +9,11 @@ from decimal import Decimal
 
 from incident_agents._rulebook import Rulebook
 from incident_agents.agent import Ballot, Case
+from incident_agents.diagnosis._attribution.outages import find_outages
 from incident_agents.diagnosis.engine import build_case
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
 from incident_agents.diagnosis.symptoms.health import is_starting
+from incident_agents.diagnosis.vote import focus_on_plan
 from incident_agents.log_evidence import (
     MISSING_EVIDENCE_REASONS,
     add_reported_facts,
@@ -34,7 +36,7 @@ from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.gitops.plans import attach_change
 from incident_commander.planning._approval.invalid_edits import REJECTED_IN_LOGS
-from incident_commander.planning._change_steps import MEASURED_HARM
+from incident_commander.planning._change_steps import LAST_WORKING_STATE, MEASURED_HARM
 from incident_commander.planning.blast_radius import find_unrecorded
 from incident_commander.planning.planner import Candidates, find_object
 from incident_commander.planning.policy import get_bounds
@@ -81,6 +83,7 @@ def review_diagnosis(
         diagnosis = redact_diagnosis(case, evidence, diagnosis)
     if plan.cause is not Cause.HARMFUL_CHANGE:
         diagnosis = _discount_timing(diagnosis)
+    diagnosis = focus_on_plan(plan, diagnosis)
     support = find_supporting_hypothesis(plan, diagnosis, case)
     if isinstance(support, Ballot):
         if support.reason != VoteReason.CAUSE_UNKNOWN:
@@ -88,6 +91,8 @@ def review_diagnosis(
         with closing(build_case(evidence, case.incident, case.now)) as lookups:
             early = is_starting(lookups)
             is_alerting = not diagnosis.healthy and has_application_alert(lookups, plan.object)
+            if plan.cause is Cause.REPLICA_DEGRADED and plan.approval_reason:
+                is_alerting |= any(str(plan.object) in outage.path for outage in find_outages(lookups))
         sees_failure = is_alerting or has_failing_pods(evidence, plan.object)
         # Unknown names the Incident's target, which may be the Service in front of the plan's object.
         unexplained = [h for h in diagnosis.hypotheses if is_alerting and h.cause is Cause.UNKNOWN]
@@ -157,7 +162,7 @@ def _discount_timing(diagnosis: Diagnosis) -> Diagnosis:
     """Treat a change without measured harm as an unknown cause: it neither confirms nor contradicts another cause."""
     hypotheses = [
         h.model_copy(update={"cause": Cause.UNKNOWN, "facts": {}})
-        if h.cause is Cause.HARMFUL_CHANGE and MEASURED_HARM not in h.facts
+        if h.cause is Cause.HARMFUL_CHANGE and h.facts.keys().isdisjoint((MEASURED_HARM, LAST_WORKING_STATE))
         else h
         for h in diagnosis.hypotheses
     ]

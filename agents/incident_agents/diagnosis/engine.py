@@ -154,7 +154,7 @@ def _demote_logged_cause(finding: Finding) -> Finding:
 
 def _diagnose_case(case: Case, *, are_errors_unlinked: bool = False) -> Workup:
     by_analyser = run_analysers(ALL, case)
-    ranked = attribute(case, rank_findings(case, by_analyser))
+    ranked, offer = attribute(case, rank_findings(case, by_analyser))
     if are_errors_unlinked:
         ranked = sorted(map(_demote_logged_cause, ranked), key=lambda finding: -finding.confidence)
     verdict, unknown = Verdict.CAUSE_FOUND, []
@@ -166,7 +166,11 @@ def _diagnose_case(case: Case, *, are_errors_unlinked: bool = False) -> Workup:
         if verdict is Verdict.HEALTHY:
             ranked = [f for f in ranked if f.confidence > MAX_UNRELATED_CONFIDENCE]  # the remarks
         unknown = [_build_unknown_hypothesis(case, verdict, message, ranked)]
-    top = add_cause_chains(case, ranked)[: _MAX_HYPOTHESES - len(unknown)]
+    offers = [offer] if offer is not None and verdict is not Verdict.HEALTHY else []
+    if offers:  # Unknown stays below the offer, because it has the leads for a failure that the revert does not fix.
+        verdict, cap = Verdict.CAUSE_FOUND, CONFIDENCE[Verdict.UNKNOWN]
+        unknown = [h.model_copy(update={"confidence": min(h.confidence, cap)}) for h in unknown]
+    top = [*add_cause_chains(case, ranked)[: _MAX_HYPOTHESES - len(unknown) - len(offers)], *offers]
     enriched = [add_symptom(case, add_advice(case, finding)) for finding in top]
     hypotheses: list[tuple[Hypothesis, Finding | None]] = [
         (add_onset(case, build_hypothesis(f), f.depends_on), f) for f in enriched

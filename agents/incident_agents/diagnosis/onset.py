@@ -141,7 +141,7 @@ def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datet
         if alerted_at is None or alerted_at - MAX_ALERT_DELAY - changed_at < _MAX_DETECTION_LAG:
             return None
         return _classify(alerted_at - MAX_ALERT_DELAY - changed_at, alerted_at)
-    measured = [run for run in _read_healthy_runs(workload) if run.end - run.start >= MIN_HEALTHY_RUN]
+    measured = [run for run in read_healthy_runs(workload) if run.end - run.start >= MIN_HEALTHY_RUN]
     estimated = [run for pod in failing if (run := estimate_healthy_run(pod)) is not None]
     for runs in filter(None, (measured, estimated)):
         longest = max(run.measure_after(changed_at) for run in runs)
@@ -187,7 +187,7 @@ def _get_mode(failing: Sequence[Object], started_at: datetime) -> FailureMode:
     return FailureMode.UNREADY if failing else FailureMode.ALERT_ONLY
 
 
-def _read_healthy_runs(workload: Workload) -> Iterator[HealthyRun]:
+def read_healthy_runs(workload: Workload) -> Iterator[HealthyRun]:
     """Yield the finished periods in which Prometheus saw every pod ready, oldest first."""
     suffix = "" if str(workload.evidence.target) == workload.ref else f":{workload.name}"
     unready = workload.evidence.metrics.get(f"pods_not_ready{suffix}")

@@ -9,7 +9,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
-from incident_commander.planning._change_steps import FACT_BY_ACTION, decode_reversals
+from incident_commander.planning._change_steps import FACT_BY_ACTION, decode_reversals, find_offer
 from incident_commander.planning.provenance import same_object
 
 
@@ -21,6 +21,7 @@ def vote(plan: Plan, diagnosis: Diagnosis) -> Ballot:
     """
     if plan.only_asks:
         return Ballot(Decision.APPROVE, VoteReason.ASKS_PEOPLE, "the plan only escalates and changes nothing")
+    diagnosis = focus_on_plan(plan, diagnosis)
     top = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
     if top is None or top.cause is Cause.UNKNOWN or top.confidence < CONFIDENCE_THRESHOLD:
         summary = top.summary if top is not None else "no hypothesis"
@@ -52,6 +53,15 @@ def vote(plan: Plan, diagnosis: Diagnosis) -> Ballot:
         return Ballot(Decision.APPROVE, VoteReason.ACTS_ON_TOP_CAUSE, message, tuple(planned.evidence))
     message = f"{planned.cause} ({planned.confidence}) ranks below {top.cause} ({top.confidence}): {top.summary}"
     return Ballot(Decision.REJECT, VoteReason.ACTS_ON_SYMPTOM, message, tuple(top.evidence))
+
+
+def focus_on_plan(plan: Plan, diagnosis: Diagnosis) -> Diagnosis:
+    """Judge a revert by the voter's own way back to the last working state, and any other fix without that."""
+    offer = find_offer(diagnosis.hypotheses)
+    if offer is None:
+        return diagnosis
+    others = [hypothesis for hypothesis in diagnosis.hypotheses if hypothesis is not offer]
+    return diagnosis.model_copy(update={"hypotheses": [offer] if plan.cause is offer.cause else others})
 
 
 def _reject_unsupported(plan: Plan, top: Hypothesis, diagnosis: Diagnosis) -> Ballot:

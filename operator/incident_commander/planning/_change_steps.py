@@ -16,6 +16,9 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.ports import Version
 
 MEASURED_HARM = "measuredHarm"
+LAST_WORKING_STATE, FAILURE_LINK, SUSPECTED_CHANGE = "lastWorkingState", "failureLink", "suspectedChange"
+MIN_BULK_WORKLOADS = 3
+"""The same edit of this many workloads is one change, which gets one plan."""
 FACT_BY_ACTION: Mapping[ActionName, str] = {
     ActionName.REVERT_CHANGE: "editedObjects",
     ActionName.ROLLBACK_ROLLOUT: "releasedWorkloads",
@@ -52,6 +55,11 @@ class Reversal(NamedTuple):
         if self.action is not ActionName.REVERT_CHANGE or not self.argument:
             return {}
         return {RETRY: "true"} if self.argument == RETRY else {VERSIONS: self.argument}
+
+
+def find_offer(hypotheses: Iterable[Hypothesis]) -> Hypothesis | None:
+    """Return the hypothesis that leads back to the last working state. It ranks below one that names the failure."""
+    return next((hypothesis for hypothesis in hypotheses if LAST_WORKING_STATE in hypothesis.facts), None)
 
 
 def encode_reversals(reversals: Sequence[Reversal]) -> dict[str, str]:

@@ -42,9 +42,10 @@ from incident_commander.planning._approval.intent import (
 )
 from incident_commander.planning._approval.replacement import add_blast_radius
 from incident_commander.planning._approval.table import Derivation, judge_plan
-from incident_commander.planning._change_steps import expand_step
+from incident_commander.planning._change_steps import expand_step, find_offer
 from incident_commander.planning._custom_fixes import require_offered
 from incident_commander.planning._custom_resources import require_field_offered, resolve_resource
+from incident_commander.planning._offer.ranking import insert_offer, mention_offer
 from incident_commander.planning._symptoms import build_verification, needs_symptom
 from incident_commander.planning.data import require_data_kept
 from incident_commander.planning.delivery import choose_delivery, unwrap_proposal
@@ -162,7 +163,7 @@ def derive_candidates(
         name = runbook.metadata.name
         if any(done.metadata.name == name for _, done, _ in plans):
             continue
-        advised = _mention_reverted_fix(hypothesis, runbook, declined)
+        advised = _mention_reverted_fix(mention_offer(hypothesis, runbook, hypotheses, tried), runbook, declined)
         try:
             plan = derive(incident, advised, runbook, situations, policy, now)
             check(plan)
@@ -171,12 +172,14 @@ def derive_candidates(
             continue
         plans.append((hypothesis, runbook, plan))
     plans.sort(key=lambda p: (-p[0].confidence, -p[1].spec.priority, _RISKS.index(p[2].risk), p[2].runbook))
+    offer = find_offer(hypotheses)
+    offered, plans = [p for p in plans if p[0] is offer], [p for p in plans if p[0] is not offer]
     _prefer_keeping_edits(plans, situations)
     _prefer_keeping_pods_ready(plans)
     _demote_failed_fixes(plans, incident.status.doubts)
     _promote_symptom_fixes(plans)
     chosen: list[Plan] = []
-    for hypothesis, runbook, plan in plans:
+    for hypothesis, runbook, plan in insert_offer(plans, offered, hypotheses):
         if not (plan.only_asks and any(other.only_asks for other in chosen)):
             chosen.append(
                 _add_replacements(

@@ -229,7 +229,7 @@ def test_of_several_stores_the_one_that_says_it_of_itself_or_is_named_is_meant(b
     lines = ["Too many connections"] * 4
     made.logs = [log(made.pods["orders"], *lines, container="orders")]
     names = _exhausted(made)
-    assert set(names) == {"zoo", "db", "archive"}, "nobody says which"
+    assert names == ["orders"], "no server is blamed while nothing shows which one the client uses"
     told_by = "[Warning] Too many connections" if by == "zoo" else "zoo:3306: Too many connections"
     made.logs.append(log(made.pods[by], *[told_by] * 4, container=by))
     assert _exhausted(made) == ["zoo"]

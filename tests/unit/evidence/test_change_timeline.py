@@ -176,7 +176,7 @@ def test_command_omits_a_value_that_is_not_clearly_harmless():
 
 def test_finding_reports_the_part_of_a_change_that_cannot_be_reverted():
     shop = Namespace()
-    shop.edit(kinds.NETWORK_POLICY, {"spec": {"podSelector": {}}}, None)
+    shop.edit(kinds.NETWORK_POLICY, {"spec": {"podSelector": {}, "ingress": "[REDACTED:token]"}}, None)
     shop.roll_out("web", 1, "2")
     assert derive_facts(shop)["inexactRevert"] == "NetworkPolicy/web remains deleted"
 

@@ -26,7 +26,7 @@ _OUTAGE_SECONDS, _CHRONIC_SECONDS = 60, 3600
 def iter_caveats(symptom: Symptom, step: Step) -> Iterator[str]:
     """Describe why the step may be intended, random or temporary."""
     if symptom.is_refusal:
-        yield "the requests are denied or rate-limited, which may be intended"
+        yield "the requests are denied, rate-limited or get other client errors (4xx), which may be intended"
     if (rate := average(symptom.traffic or (), step.last_normal_at)) is not None:
         share = step.after - step.before if symptom.quantity.is_ratio else 1
         if rate * share * (symptom.points[-1][0] - step.last_normal_at) < _MIN_AFFECTED_REQUESTS:

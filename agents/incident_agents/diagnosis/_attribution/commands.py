@@ -6,6 +6,8 @@ import json
 import shlex
 from collections.abc import Sequence
 
+from incident_agents.diagnosis._attribution.reversals import Revert
+from incident_agents.diagnosis.case import group_by
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.meta import TargetRef
@@ -13,17 +15,41 @@ from incident_commander.api.plan import ActionName
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.settings import mask_field
-from incident_commander.planning._change_steps import Reversal
 from incident_commander.ports import Object
 
+COMMAND_FACTS = ("revertCommand", "revertCommand2", "revertCommand3")
+_MAX_IDS = 12
+"""As many as fit in one fact beside the longest namespace name."""
 
-def advise_revert(change: Change, reversals: Sequence[Reversal], *, measured: bool) -> Remedy:
+
+def list_revert_commands(revert: Revert, home: str | None) -> list[str]:
+    """Return the ``kubectl incident revert`` commands that together take the change back.
+
+    A cluster-scoped change is looked up through ``home``, the namespace that it affects.
+    """
+    return [
+        shlex.join(("kubectl", "incident", "revert", *(entry.id for entry in entries[n : n + _MAX_IDS]), *scope))
+        for namespace, entries in group_by(revert.entries, lambda entry: entry.version.namespace or home).items()
+        for scope in [("-n", namespace) if namespace else ()]
+        for n in range(0, len(entries), _MAX_IDS)
+    ]
+
+
+def advise_revert(change: Change, revert: Revert, commands: Sequence[str], *, measured: bool) -> Remedy:
     """Return advice with the most complete command that fits in a fact."""
     main, namespace = change.main_edit, change.main_edit.object.namespace or ""
     if change.kind is ChangeKind.RESTART:
         action = "The restart changed no setting; look for a moved image tag, a changed Secret or lost state"
         return Remedy(action, command=_format_kubectl("logs", main.object))
     condition = "" if measured else " if no other cause is found"
+    recorded = Remedy(f"Revert the change{condition}", command=" && ".join(commands), target=str(main.object))
+    has_command = bool(commands) and len(recorded) <= MAX_FACT_LENGTH
+    if has_command and not revert.is_last_edit:
+        return recorded
+    if revert.obstacles and not revert.writes and main.verb != "created":
+        return Remedy(
+            f"Restore {main.object.short_ref} manually{condition}: {revert.obstacles[0]}", target=recorded.target
+        )
     if main.helm_release and main.author == "helm" and change.is_current:
         command = shlex.join(("helm", "rollback", main.helm_release, "-n", namespace))
         return Remedy(f"Roll back the Helm upgrade{condition}", command=command, target=str(main.object))
@@ -32,13 +58,15 @@ def advise_revert(change: Change, reversals: Sequence[Reversal], *, measured: bo
         _format_kubectl("rollout undo", target, f"--to-revision={revision}")
         if action is ActionName.ROLLBACK_ROLLOUT
         else _format_kubectl("rollout restart", target)
-        for action, target, revision in reversals
+        for action, target, revision in revert.writes
         if action is not ActionName.REVERT_CHANGE
     ]
     action = "Revert the change" if edits else "Roll back the release"
     remedy = Remedy(action + condition, command=" && ".join((*edits, *rollouts)), target=str(main.object))
-    if all(edits) and len(remedy) <= MAX_FACT_LENGTH:
+    if all(edits) and remedy.command and len(remedy) <= MAX_FACT_LENGTH:
         return remedy
+    if has_command:
+        return recorded
     action = (
         f"Restore {main.object.short_ref}{' and replace the pods' if rollouts else ''}{condition}. To see what changed"
     )

@@ -2,43 +2,60 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable
 from dataclasses import replace
 
-from incident_agents.diagnosis._attribution.commands import advise_revert
+from incident_agents.diagnosis._attribution.commands import COMMAND_FACTS, advise_revert, list_revert_commands
+from incident_agents.diagnosis._attribution.effects import list_differences
+from incident_agents.diagnosis._attribution.reversals import plan_revert
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH, Finding, build_workload_finding
-from incident_agents.diagnosis.reasons.migrations import flag_migration
+from incident_agents.diagnosis.reasons.migrations import ROLL_FORWARD_REMEDY, describe_migration
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import MAX_STEPS
 from incident_commander.api.statement import Citation
-from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
-from incident_commander.evidence.config_state import has_started_since
-from incident_commander.planning._change_steps import MEASURED_HARM, Reversal, encode_reversals
-
-_REVERTIBLE = (ChangeKind.CONFIG, ChangeKind.SCALING, ChangeKind.AUTOSCALER, ChangeKind.SERVICE, ChangeKind.ROUTE)
+from incident_commander.evidence._workloads.changes import Change, ChangeKind
+from incident_commander.evidence.kube.mounts import pod_spec
+from incident_commander.evidence.kube.pods import all_containers
+from incident_commander.evidence.migrators import runs_migration_tool
+from incident_commander.planning._change_steps import MEASURED_HARM, SUSPECTED_CHANGE, encode_reversals
 
 
 def build_change_finding(
-    case: Case, change: Change, *, confidence: int, summary: str, evidence: Iterable[Citation], measured: bool
+    case: Case,
+    change: Change,
+    *,
+    confidence: int,
+    summary: str,
+    evidence: Iterable[Citation],
+    measured: bool,
+    doubt: str = "",
+    workload: Workload | None = None,
 ) -> Finding:
     """Build the HarmfulChange finding. Unless the harm was ``measured``, its plan needs approval."""
     cause, citations = Cause.HARMFUL_CHANGE, (*evidence, *change.citations)
-    workload = _choose_workload(case, change)
+    workload = workload or choose_workload(case, change)
     if workload is None:
         finding = Finding(cause, change.main_edit.object, confidence, summary, citations)
     else:
         finding = build_workload_finding(cause, workload, confidence=confidence, summary=summary, evidence=citations)
-    reversals = _list_reversals(case, change, workload)
-    writes = encode_reversals(reversals)
+    revert = plan_revert(case, change, workload)
+    writes, migrations = encode_reversals(revert.writes), _find_migrations(case, change)
+    fits = len(revert.writes) <= MAX_STEPS and all(len(listed) <= MAX_FACT_LENGTH for listed in writes.values())
+    commands = () if "migrated" in migrations else list_revert_commands(revert, case.evidence.namespace)
     facts = {
+        **dict(zip(COMMAND_FACTS, commands, strict=False)),
         MEASURED_HARM: "true" if measured else "",
-        **(writes if all(len(listed) <= MAX_FACT_LENGTH for listed in writes.values()) else {}),
-        "inexactRevert": next(_list_deviations(change, reversals), ""),
-        **_find_migrations(case, finding, reversals),
+        **(writes if fits else {}),
+        "inexactRevert": next(iter(revert.deviations), ""),
+        **migrations,
+        "doubt": "" if measured else doubt,
+        SUSPECTED_CHANGE: identify_change(change),
         "changedBy": change.author,
-        "remedy": advise_revert(change, reversals, measured=measured),
+        "remedy": ROLL_FORWARD_REMEDY
+        if "migrated" in migrations
+        else advise_revert(change, revert, commands, measured=measured),
     }
     return replace(
         finding,
@@ -49,7 +66,14 @@ def build_change_finding(
     )
 
 
-def _choose_workload(case: Case, change: Change) -> Workload | None:
+def identify_change(change: Change) -> str:
+    """Return a name on which all agents agree, although their journals' times may differ."""
+    first, more = change.edits[0], len(change.edits) - 1
+    version = first.revision.number if first.revision else first.recorded.id if first.recorded else first.verb
+    return f"{first.object.short_ref} {version}{f' and {more} more' if more else ''}"
+
+
+def choose_workload(case: Case, change: Change) -> Workload | None:
     """Return the workload that the finding is about, or None if it is about the edited object.
 
     Voters require a link to the Incident's target, which an edit of a Service may have cut.
@@ -61,48 +85,17 @@ def _choose_workload(case: Case, change: Change) -> Workload | None:
     return case.by_ref.get(nearest)
 
 
-def _list_reversals(case: Case, change: Change, subject: Workload | None) -> list[Reversal]:
-    """Return at most one write for each object. A rollback also makes the pods load reverted configuration."""
-    reversals: dict[str, Reversal] = {}
-    for edit in sorted(change.edits, key=lambda edit: edit.kind.value):
-        ref = str(edit.object)
-        if edit.kind is ChangeKind.RELEASE and edit.previous_revision is not None:
-            # If the previous rollout failed, an earlier revision was serving before the change.
-            released = case.by_ref.get(ref)
-            served = released.served if released is not None and released.previous_healthy == "false" else None
-            number = str(min(revision.number for revision in (edit.previous_revision, served) if revision))
-            reversals.setdefault(ref, Reversal(ActionName.ROLLBACK_ROLLOUT, edit.object, number))
-        elif edit.kind in _REVERTIBLE and edit.is_current and edit.verb not in ("created", "deleted"):
-            reversals.setdefault(ref, Reversal(ActionName.REVERT_CHANGE, edit.object))
-            for reader in _list_started_readers(case, change, edit, subject):
-                reversals.setdefault(reader.ref, Reversal(ActionName.RESTART_ROLLOUT, reader.target))
-    return list(reversals.values())
-
-
-def _list_started_readers(case: Case, change: Change, edit: ObjectEdit, subject: Workload | None) -> Iterator[Workload]:
-    """Yield the change's workloads whose pods started with an edited ConfigMap, and so may never reload it."""
-    written = set(map(str, change.objects))
-    for ref in sorted(edit.workloads & case.by_ref.keys()) if edit.kind is ChangeKind.CONFIG else ():
-        reader = case.by_ref[ref]
-        if (reader is subject or ref in written) and any(has_started_since(p, edit.at) for p in reader.active_pods):
-            yield reader
-
-
-def _list_deviations(change: Change, reversals: Sequence[Reversal]) -> Iterator[str]:
-    """Describe how the state after the writes differs from the state before the change."""
-    actions = {str(reversal.target): reversal.action for reversal in reversals}
+def _find_migrations(case: Case, change: Change) -> dict[str, str]:
+    """Return the migration facts of every workload whose pod template would be restored."""
+    facts: dict[str, str] = {}
     for edit in change.edits:
-        if edit.kind is ChangeKind.RELEASE:
-            if not any(other.is_current and other.revision for other in change.edits if other.object == edit.object):
-                yield f"it also discards a later release of {edit.object.short_ref}"
-        elif edit.kind is not ChangeKind.RESTART and (
-            not edit.is_current or actions.get(str(edit.object)) is not ActionName.REVERT_CHANGE
-        ):
-            yield f"{edit.object.short_ref} remains {edit.verb}"
-
-
-def _find_migrations(case: Case, finding: Finding, reversals: Sequence[Reversal]) -> dict[str, str]:
-    """Return the migration facts of every workload that would be rolled back."""
-    released = (reversal.target for reversal in reversals if reversal.action is ActionName.ROLLBACK_ROLLOUT)
-    flagged = [flag_migration(case, replace(finding, object=target)).facts for target in released]
-    return {name: facts[name] for facts in flagged for name in ("migrated", "migrationUnknown") if name in facts}
+        if (edit.kind is ChangeKind.RELEASE or edit.verb == "re-created") and str(edit.object) in case.by_ref:
+            workload = case.by_ref[str(edit.object)]
+            facts |= describe_migration(case, workload)
+            changes_code = any(difference.key == "image" for difference in list_differences(edit))
+            is_unseen = not edit.is_current or edit.revision is None  # The checks compare the last two revisions.
+            if changes_code and is_unseen and any(map(runs_migration_tool, all_containers(pod_spec(workload.object)))):
+                facts.setdefault(
+                    "migrationUnknown", f"{workload.short_ref} runs a migration tool, and its image changed"
+                )
+    return facts

@@ -9,21 +9,29 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis._attribution.caveats import iter_caveats
 from incident_agents.diagnosis._attribution.outages import Outage
+from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.symptoms.failure_rate import measure_log_failures
+from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence._symptoms.steps import Points, Step, average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.storage import has_claims
+from incident_commander.evidence.logs._errors import get_severity, is_error
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.evidence.queries import pod_pattern
 from incident_commander.ports import Object
 
 NORMAL, AFFECTED = 0.2, 0.5
 """Positions on a step, where 0 is the baseline and 1 is the new level."""
 _WARM_UP_SECONDS = 300
+_MAX_SHARE_FACTOR = 1.8
+"""How much more than its even share of the requests one pod is assumed to receive."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +96,7 @@ def describe_affected_pods(outage: Outage, workload: Workload) -> str | None:
     return None
 
 
-def find_degraded_replica(outage: Outage, workload: Workload) -> Finding | None:
+def find_degraded_replica(case: Case, outage: Outage, workload: Workload) -> Finding | None:
     """Return a finding if one pod got worse while all of its identical peers serve normally."""
     for replicas in iter_replicas(outage, workload):
         affected, normal = replicas.partition()
@@ -98,7 +106,43 @@ def find_degraded_replica(outage: Outage, workload: Workload) -> Finding | None:
             and workload.only_newest(affected + normal)
         ):
             return _build_finding(outage, replicas, affected[0], normal)
-    return None
+    is_split = any(any(replicas.partition()) for replicas in iter_replicas(outage, workload))
+    return None if is_split else _compare_logs(case, outage, workload)
+
+
+def _compare_logs(case: Case, outage: Outage, workload: Workload) -> Finding | None:
+    """Return a finding if some requests fail, and one stateless pod keeps logging errors that its peers do not log."""
+    is_stateless = workload.kind == "Deployment" and not has_claims(workload.object) and not detect_datastore(workload)
+    symptom = outage.symptom
+    failed = outage.step.after if symptom.sign > 0 else 1 - outage.step.after
+    if not (is_stateless and symptom.quantity.is_ratio and workload.only_newest(list(workload.ready))):
+        return None
+    read = [pod for pod in workload.ready if any(case.logs(pod))]
+    failing = [(pod, found) for pod in read if (found := measure_log_failures(case, map(case.listen, case.logs(pod))))]
+    if len(failing) != 1 or len(read) < 2 or failed > _MAX_SHARE_FACTOR / len(workload.ready):
+        return None
+    ((pod, failures),) = failing
+    peers = (case.listen(log) for peer in read if peer is not pod for log in case.logs(peer) if not log.previous)
+    errors = sum(
+        g.count for log in peers for g in log.remarks if is_error(g.line) and log.recency(g.last) >= RECENCY_CURRENT
+    )
+    if errors > len(read):
+        return None
+    command = shlex.join(("kubectl", "delete", "pod", fields.name(pod), "-n", workload.namespace))
+    return build_workload_finding(
+        Cause.REPLICA_DEGRADED,
+        workload,
+        [pod],
+        confidence=estimate(Basis.INTERPRETED, "peers", alternatives=1),
+        summary=f"{outage.describe()}; of the {len(read)} pods whose logs were read, only {fields.name(pod)} logs "
+        f"errors: {extract_message(max((c.value for c in failures.citations), key=get_severity), 160)}",
+        evidence=[outage.cite(), *failures.citations],
+        facts={
+            "remedy": Remedy("Replace the pod", command=command),
+            "unproven": "only its log shows that this pod fails unlike its peers",
+        },
+        affected=[outage.workload],
+    )
 
 
 def _build_finding(outage: Outage, replicas: Replicas, pod: Object, peers: Sequence[Object]) -> Finding:

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
 
+from incident_agents.diagnosis._attribution.candidates import list_candidates
 from incident_agents.diagnosis._attribution.caveats import (
     has_recovered_since,
     iter_caveats,
@@ -16,15 +17,16 @@ from incident_agents.diagnosis._attribution.caveats import (
 from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph
 from incident_agents.diagnosis._attribution.replicas import AFFECTED, Replicas, iter_replicas
 from incident_agents.diagnosis._attribution.traffic import find_traffic_change, has_usual_load, is_traffic_known
-from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
 from incident_commander.api.causes import Cause
 from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence._workloads.calls import find_configured_calls
-from incident_commander.evidence._workloads.changes import Change, ChangeKind, list_changes
+from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.evidence import reference
@@ -38,6 +40,9 @@ _MAX_DELAY_SECONDS = 600
 """A change that took effect longer than this before the onset is no suspect."""
 _PROPAGATION_SECONDS = 30
 """For a Service, route or replica count: DNS caches, proxies' reloads and open connections."""
+_MAX_LOG_SKEW = timedelta(seconds=10)
+_LOADED_BY_PODS = (ChangeKind.RELEASE, ChangeKind.CONFIG)
+_ONLY_NEW_PODS = "only the new pods are affected"
 _WAS_HEALTHY = "the service was healthy for a while after that"
 
 
@@ -62,17 +67,16 @@ class Suspect:
     """A finding that explains the outage without the change."""
     counter_evidence: str = ""
     """A measurement that points away from the change. It does not clear the change, which still rivals others."""
+    link: str = ""
+    """How the failure itself points to the change."""
 
 
 def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> list[Suspect]:
     """Return the changes around the onset, best first. At most one has measured harm."""
-    since = outage.onset[0] - _MAX_DELAY_SECONDS
-    changes = _list_changes_since(case, since)
-    recent = (
-        c for c in changes if _is_on_path(case, outage, c) and c.effective and c.effective[-1].end.timestamp() >= since
-    )
+    changes = _list_changes_since(case, outage.onset[0] - _MAX_DELAY_SECONDS)
+    recent = (change for change in changes if _is_on_path(case, outage, change))
     suspects = [_apply_caveats(case, outage, _score(case, outage, change, findings)) for change in recent]
-    suspects.sort(key=lambda suspect: (suspect.standing, not suspect.counter_evidence, suspect.change.at), reverse=True)
+    suspects.sort(key=_rank, reverse=True)
     close = [suspect for suspect in suspects if suspect.standing >= Standing.PLAUSIBLE]
     # Restarting a changed workload is no second suspect. Restarting a dependency is: it may have lost its state.
     edited = {ref for s in close if s.change.kind is not ChangeKind.RESTART for ref in s.change.workloads}
@@ -81,7 +85,11 @@ def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> li
         for suspect in close:
             reason = next(_describe_rival_change(other.change) for other in close if other is not suspect)
             suspects[suspects.index(suspect)] = replace(suspect, standing=Standing.PLAUSIBLE, reason=reason)
-    return suspects
+    return sorted((_apply_log_onset(case, outage, suspect) for suspect in suspects), key=lambda s: -s.standing)
+
+
+def _rank(suspect: Suspect) -> tuple[object, ...]:
+    return suspect.standing, not suspect.counter_evidence, suspect.change.at
 
 
 def list_unlinked_suspects(case: Case, outage: Outage) -> list[Suspect]:
@@ -95,10 +103,30 @@ def list_unlinked_suspects(case: Case, outage: Outage) -> list[Suspect]:
     ]
 
 
-@cached_per_case
 def _list_changes_since(case: Case, since: float) -> list[Change]:
-    """Include the hour before: a setting takes effect at the next restart, which may be long after its edit."""
-    return list_changes(case.evidence, timedelta(hours=1, seconds=case.now.timestamp() - since))
+    """Include earlier edits that took effect late, such as a setting at the next restart."""
+    return [c for c in list_candidates(case) if c.effective and c.effective[-1].end.timestamp() >= since]
+
+
+def _apply_log_onset(case: Case, outage: Outage, suspect: Suspect) -> Suspect:
+    """Demote a change if the logs, which date the onset better than a scrape, show that it does not coincide."""
+    workloads = (case.by_ref[ref] for ref in outage.path.intersection(case.by_ref))
+    logged = filter(None, (measure_failures(case, workload) for workload in workloads))
+    # A time outside the series' onset is in another time zone, or belongs to another error.
+    starts = [
+        (failing.started_at, failing.log_started_at or failing.started_at)
+        for failing in logged
+        if failing.started_at and outage.onset[0] <= failing.started_at.timestamp() <= outage.onset[1]
+    ]
+    if not starts or suspect.standing < Standing.PLAUSIBLE or suspect.reason == _ONLY_NEW_PODS:
+        return suspect
+    (began, log_began), change = min(starts), suspect.change
+    if change.at - began > _MAX_LOG_SKEW:
+        return Suspect(change, Standing.REFUTED, "the logs show that the errors began before that")
+    healthy_seconds = (began - max(log_began, change.effective[-1].end)).total_seconds()
+    if change.kind in _LOADED_BY_PODS and healthy_seconds > _PROPAGATION_SECONDS and _is_abrupt(outage):
+        return Suspect(change, Standing.EARLIER, _WAS_HEALTHY, suspect.rival, _WAS_HEALTHY)
+    return suspect
 
 
 def _apply_caveats(case: Case, outage: Outage, suspect: Suspect) -> Suspect:
@@ -165,18 +193,21 @@ def _is_on_path(case: Case, outage: Outage, change: Change) -> bool:
     """Return True if the change affects a workload on the path, or a Service that one of them calls."""
     callers = (case.by_ref[ref] for ref in outage.path if change.kind is ChangeKind.SERVICE and ref in case.by_ref)
     is_called = any(str(change.main_edit.object) in known_services(case, caller) for caller in callers)
-    return is_called or bool(change.workloads & outage.path)
+    return is_called or bool((change.workloads | change.callers) & outage.path)
 
 
 def _score(case: Case, outage: Outage, change: Change, findings: Sequence[Finding]) -> Suspect:
     rollouts = list(_iter_rollouts(case, outage, change))
     if outage.symptom.quantity.is_service_level and any(_has_only_new_pods_affected(*pair) for pair in rollouts):
-        return Suspect(change, Standing.MEASURED, "only the new pods are affected")
+        return Suspect(change, Standing.MEASURED, _ONLY_NEW_PODS)
     if reason := next(_iter_refutations(case, outage, change, rollouts), None):
         return Suspect(change, Standing.REFUTED, reason)
     rival = next((finding for finding in findings if _is_rival(case, outage, change, finding)), None)
     earliest, latest = outage.onset
-    is_loaded_by_pods = change.kind in (ChangeKind.RELEASE, ChangeKind.CONFIG)
+    is_loaded_by_pods = change.kind in _LOADED_BY_PODS or (change.kind, change.main_edit.verb) == (
+        ChangeKind.WORKLOAD,
+        "re-created",
+    )
     earliest -= 0 if is_loaded_by_pods else _PROPAGATION_SECONDS
     coincides = any(start.timestamp() <= latest and earliest <= end.timestamp() for start, end in change.effective)
     against = next(_iter_counter_evidence(case, outage, change, coincides=coincides), "") if is_loaded_by_pods else ""

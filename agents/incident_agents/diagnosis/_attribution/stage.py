@@ -6,9 +6,14 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import timedelta
 
+from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, has_lowered_limit
+from incident_agents.diagnosis._attribution.candidates import is_bulk_edit
 from incident_agents.diagnosis._attribution.findings import build_change_finding
+from incident_agents.diagnosis._attribution.offers import Offer, build_offer_finding, choose_offer
 from incident_agents.diagnosis._attribution.outages import Outage, find_outages
+from incident_agents.diagnosis._attribution.reloads import find_reload
 from incident_agents.diagnosis._attribution.replicas import describe_affected_pods, find_degraded_replica
+from incident_agents.diagnosis._attribution.reversals import plan_revert
 from incident_agents.diagnosis._attribution.scoring import Standing, Suspect, list_unlinked_suspects, score_changes
 from incident_agents.diagnosis._attribution.traffic import describe_affected_group, find_traffic_change
 from incident_agents.diagnosis.case import Case
@@ -25,10 +30,12 @@ from incident_commander.evidence import citing
 from incident_commander.evidence._symptoms.signals import PLATFORM_METRIC
 from incident_commander.evidence._workloads.changes import ChangeKind, list_changes
 from incident_commander.evidence.alert_expression import list_selectors
+from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.evidence.logs.gist import extract_message
 
 _ANALYSER = "regressions"
 _TIMING_CAUSES = (Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED, Cause.REPLICAS_CHANGED)
+_POD_INPUTS = (*ADMISSION_KINDS, ChangeKind.CONFIG, ChangeKind.SECRET, ChangeKind.ACCESS)
 _MAX_QUOTE_LENGTH = 160
 
 
@@ -38,22 +45,75 @@ def drop_superseded(case: Case, findings: Sequence[Finding]) -> list[Finding]:
     return [f for f in findings if f.cause not in _TIMING_CAUSES or str(f.object) not in measured]
 
 
-def attribute(case: Case, ranked: Sequence[Finding]) -> list[Finding]:
-    """Add the change or replica behind each outage to the ranked findings. Return them best first."""
-    findings = list(ranked)
+def attribute(case: Case, ranked: Sequence[Finding]) -> tuple[list[Finding], Finding | None]:
+    """Add the change or replica behind each outage to the ranked findings, and return them best first.
+
+    Also return the way back to the last working state, unless one of those findings already is that.
+    """
+    findings, offer = list(ranked), choose_offer(case, ranked)
+    is_separate = offer is not None and not _is_sole_explanation(case, offer)
     for outage in find_outages(case):
         # Only the measurement may lead to a rollback of healthy pods.
         measured = _list_measured(case, outage)
         findings = [_withhold_rollback(f) if f in ranked and str(f.object) in measured else f for f in findings]
-        if (best := _explain(case, outage, ranked)) and not any(f.key == best.key for f in findings):
+        suspects = [offer.suspect] if offer and offer.failure is outage else score_changes(case, outage, ranked)
+        best = _explain(case, outage, () if is_separate else suspects, ranked)
+        if best and not any(f.key == best.key for f in findings):
             findings = [best, *(_subordinate(finding, best, outage) for finding in findings)]
+    findings = [_withhold_rollback(f) if _is_template_cleared(case, f, offer) else f for f in findings]
+    offered = build_offer_finding(case, offer) if offer and is_separate else None
+    if offered and findings and _is_redundant(case, offered, findings[0]):
+        offered = None
     if not any(finding.confidence >= CONFIDENCE_THRESHOLD for finding in findings):
-        findings += filter(None, [_suspect_last_change(case)])
-        for outage in find_outages(case):
-            suspected = _suspect_restart(case, outage) or _suspect_unlinked_change(case, outage)
-            if suspected and all(f.key != suspected.key for f in findings):
-                findings.append(suspected)
-    return sorted(findings, key=lambda finding: -finding.confidence)
+        offered = offered or find_reload(case)
+        findings += () if offered else _list_weak_suspects(case, findings)
+    findings.sort(key=lambda finding: -finding.confidence)
+    return findings, offered and _rank_below(replace(offered.shorten(), analyser=_ANALYSER), findings)
+
+
+def _list_weak_suspects(case: Case, findings: Sequence[Finding]) -> list[Finding]:
+    suspected = list(filter(None, [_suspect_last_change(case)]))
+    for outage in find_outages(case):
+        finding = _suspect_restart(case, outage) or _suspect_unlinked_change(case, outage)
+        if finding and all(f.key != finding.key for f in (*findings, *suspected)):
+            suspected.append(finding)
+    return suspected
+
+
+def _is_sole_explanation(case: Case, offer: Offer) -> bool:
+    """Return True for the last edit of ready pods or their routing. It ranks above the analysers' findings."""
+    suspect, outage = offer.suspect, offer.failure
+    if not isinstance(outage, Outage) or not outage.symptom.quantity.is_service_level or is_bulk_edit(offer.change):
+        return False
+    is_doubted = suspect.link and (suspect.rival or suspect.counter_evidence or suspect.standing < Standing.PLAUSIBLE)
+    return not is_doubted and _is_revertible(case, suspect) and plan_revert(case, offer.change, None).is_last_edit
+
+
+def _is_template_cleared(case: Case, finding: Finding, offer: Offer | None) -> bool:
+    """Return True if the pods fail on something that their template does not contain, so a rollback is no fix."""
+    if (workload := case.by_ref.get(str(finding.object))) is None:
+        return False
+    if offer and offer.workload is workload and offer.suspect.link and offer.change.kind in _POD_INPUTS:
+        return True
+    return any(has_lowered_limit(workload, pod) for pod in case.list_unhealthy_pods(workload))
+
+
+def _is_redundant(case: Case, offered: Finding, top: Finding) -> bool:
+    """Return True for a plain rollback that the named cause already leads to, or that a report need not repeat."""
+    workload = case.by_ref.get(str(top.object))
+    if workload is None or top.confidence < CONFIDENCE_THRESHOLD or "editedObjects" in offered.facts:
+        return False
+    name, _, revision = offered.facts.get("releasedWorkloads", "").rpartition("/")
+    is_covered = top.cause.record.startup_only and workload.kind == "Deployment" and not has_claims(workload.object)
+    is_planned = is_covered and top.facts.get("servedRevision") == revision
+    return name == workload.short_ref and (is_planned or case.incident is None)
+
+
+def _rank_below(offered: Finding, findings: Sequence[Finding]) -> Finding:
+    """Leave the first place to a finding that names the failure."""
+    if findings and CONFIDENCE_THRESHOLD <= findings[0].confidence < offered.confidence:
+        return replace(offered, confidence=int(findings[0].confidence))
+    return offered
 
 
 def add_symptom(case: Case, finding: Finding) -> Finding:
@@ -94,14 +154,13 @@ def _is_healthy(case: Case, ref: str) -> bool:
     return workload is not None and bool(workload.ready) and not case.list_unhealthy_pods(workload)
 
 
-def _explain(case: Case, outage: Outage, ranked: Sequence[Finding]) -> Finding | None:
-    suspects = (suspect for suspect in score_changes(case, outage, ranked) if _is_revertible(case, suspect))
-    suspect = next(suspects, None)
+def _explain(case: Case, outage: Outage, suspects: Sequence[Suspect], ranked: Sequence[Finding]) -> Finding | None:
+    suspect = next((suspect for suspect in suspects if _is_revertible(case, suspect)), None)
     finding = _build_finding(case, outage, suspect, ranked) if suspect else None
     if suspect is None or suspect.standing < Standing.PLAUSIBLE:
         explained = {str(f.object) for f in ranked if f.confidence >= CONFIDENCE_THRESHOLD and f.cause.record.resource}
         candidates = (case.by_ref[ref] for ref in _list_measured(case, outage) if ref not in explained)
-        replicas = list(filter(None, (find_degraded_replica(outage, workload) for workload in candidates)))
+        replicas = list(filter(None, (find_degraded_replica(case, outage, workload) for workload in candidates)))
         finding = replicas[0] if len(replicas) == 1 and not find_traffic_change(outage) else finding
     message = citing.redact_and_truncate(outage.symptom.describe(), 256)
     checks = (
@@ -167,10 +226,14 @@ def _is_revertible(case: Case, suspect: Suspect) -> bool:
 
 def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequence[Finding]) -> Finding:
     change, is_measured = suspect.change, suspect.standing is Standing.MEASURED
-    changed = [case.by_ref[ref] for ref in sorted(change.workloads & outage.path)] or [outage.workload]
+    changed = [case.by_ref[ref] for ref in sorted(change.workloads & outage.path & case.by_ref.keys())] or [
+        outage.workload
+    ]
     confident = [f for f in ranked if f.confidence >= CONFIDENCE_THRESHOLD and not f.coincides]
     is_weak = suspect.standing is Standing.EARLIER or not outage.symptom.quantity.is_service_level
-    if is_measured:
+    if not plan_revert(case, change, None).is_last_edit:
+        confidence, is_measured = MAX_REMARK_CONFIDENCE, False  # It was not good enough to be offered.
+    elif is_measured:
         confidence = estimate(Basis.OBSERVED, "baseline", suspect.reason, timing=True)
     elif suspect.rival or (is_weak and confident):
         confidence = min(MAX_REMARK_CONFIDENCE, 100 - confident[0].confidence)
@@ -179,7 +242,9 @@ def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequenc
     else:
         confidence = estimate(Basis.CIRCUMSTANTIAL, "baseline", timing=not is_weak, alternatives=1)
     summary = f"{outage.describe()}, {'when' if is_measured else 'possibly because'} {_describe_change(suspect)}"
-    summary += "" if is_measured else f", but {suspect.counter_evidence or suspect.reason}"
+    summary += (
+        "" if is_measured else f", but {suspect.counter_evidence or suspect.reason or 'only the timing links them'}"
+    )
     notes = [describe_affected_pods(outage, changed[0]), describe_affected_group(outage)]
     evidence = [outage.cite()]
     observed = (f for f in confident if not f.cause.record.inferred)
@@ -191,7 +256,13 @@ def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequenc
         summary += f"; it logs: {extract_message(failure.citation.value, _MAX_QUOTE_LENGTH)}"
         evidence.append(failure.citation)
     finding = build_change_finding(
-        case, change, confidence=confidence, summary=summary, evidence=evidence, measured=is_measured
+        case,
+        change,
+        confidence=confidence,
+        summary=summary,
+        evidence=evidence,
+        measured=is_measured,
+        doubt=suspect.counter_evidence or suspect.reason,
     )
     return replace(finding, affected=finding.affected | {outage.workload.ref})
 

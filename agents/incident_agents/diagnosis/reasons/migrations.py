@@ -33,6 +33,7 @@ from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.logs.times import find_time
 from incident_commander.evidence.migrators import list_migrators
 from incident_commander.evidence.trim import iter_annotations
+from incident_commander.planning._change_steps import LAST_WORKING_STATE
 from incident_commander.ports import Object
 
 _DONE = Phrases((*get_phrases("Migrated"), *get_phrases("NoWayBack")))
@@ -47,7 +48,7 @@ _TECHNOLOGY_SWITCH = re.compile(r"\bmigration (?:to|from)\b", re.IGNORECASE)
 _SCHEMA_ERRORS = tuple(error.phrases for error in ALL if error.name in ("TableMissing", "ColumnMissing"))
 _MAX_LEAD_TIME = timedelta(minutes=30)
 """How long before a release its migration may have run."""
-_ROLL_FORWARD_REMEDY = "Fix the error in the newest revision and roll forward."
+ROLL_FORWARD_REMEDY = "Fix the error in the newest revision and roll forward."
 _AVOID = "a rollback, until you have confirmed that the previous revision works with the migrated data"
 _MAX_QUOTE_LENGTH, _MAX_FOLLOWING_LINES = 160, 100
 _CODE_CHANGES = frozenset({"image", "command", "args", "volumes", "other"})
@@ -58,6 +59,8 @@ def flag_migration(case: Case, finding: Finding) -> Finding:
     workload = case.by_ref.get(str(finding.object))
     if workload is None or not workload.recent_rollout:
         return finding
+    if LAST_WORKING_STATE in finding.facts and "migrated" not in finding.facts:
+        return finding  # Its revert may leave the pod template alone.
     citation = _find_migration(case, workload)
     if citation is None:
         doubt = _explain_doubt(case, workload)
@@ -65,11 +68,20 @@ def flag_migration(case: Case, finding: Finding) -> Finding:
     excerpt = extract_message(citation.value, _MAX_QUOTE_LENGTH)
     facts = {"migrated": excerpt, **finding.facts, "avoid": _AVOID}
     if finding.advises_rollback:
-        facts["remedy"] = _ROLL_FORWARD_REMEDY
+        facts["remedy"] = ROLL_FORWARD_REMEDY
     if "servedRevision" in facts and "remedy" in KNOWN[finding.cause]:
-        facts.setdefault("remedy", facts.get("lasting", _ROLL_FORWARD_REMEDY))
+        facts.setdefault("remedy", facts.get("lasting", ROLL_FORWARD_REMEDY))
     summary = f"{finding.summary}; that revision ran a data migration: {excerpt}"
     return replace(finding, summary=summary, evidence=(citation, *finding.evidence), facts=facts)
+
+
+def describe_migration(case: Case, workload: Workload) -> dict[str, str]:
+    """Return the fact ``migrated`` or ``migrationUnknown`` for a return to an earlier pod template, if one applies."""
+    if not workload.revisions:
+        return {}
+    if citation := _find_migration(case, workload):
+        return {"migrated": extract_message(citation.value, _MAX_QUOTE_LENGTH)}
+    return {"migrationUnknown": doubt} if (doubt := _explain_doubt(case, workload)) else {}
 
 
 @cached_per_case

@@ -56,10 +56,15 @@ class Failing:
 @cached_per_case
 def measure_failures(case: Case, workload: Workload) -> Failing | None:
     """Return the workload's failure statistics, or None if failures are rare or have stopped."""
+    return measure_log_failures(case, case.listen_to(workload))
+
+
+def measure_log_failures(case: Case, logs: Iterable[IndexedLog]) -> Failing | None:
+    """Return the failure statistics of some logs, such as those of one pod."""
     total = failed = 0
     ends_in_failures = False
     latest, errors = 0.0, list[tuple[LineGroup, IndexedLog]]()
-    for parsed in case.listen_to(workload):
+    for parsed in logs:
         if parsed.log.previous or parsed.log.sampled:
             continue
         probe_noise = find_probe_noise(case, parsed)

@@ -577,9 +577,12 @@ class Cause(enum.StrEnum):
     )
     HARMFUL_CHANGE = Record(
         "HarmfulChange",
-        "Errors or latency rose when a release or an edit took effect, although the pods are ready.",
+        "A workload that was healthy began to fail after a change on its path took effect.",
         object="top controller, or the edited Service or route",
-        facts="measuredHarm editedObjects releasedWorkloads restartedWorkloads inexactRevert changedBy remedy",
+        facts=(
+            "measuredHarm editedObjects releasedWorkloads restartedWorkloads inexactRevert changedBy remedy doubt "
+            "lastWorkingState failureLink suspectedChange revertCommand"
+        ),
         explains=(
             "CrashAfterRollout ConfigurationChanged ReplicasChanged ApplicationError AppNotAnswering DependencyDown "
             "DependencySlow NetworkLatency CPUThrottled CPUSaturated HPAAtMaximum GatewayMisrouted "

@@ -36,7 +36,7 @@ def select_logs(
     which can fail while ready; recent migrations.
 
     If no target pod is unhealthy or there is no target, the fault could be anywhere. One healthy pod per controller in
-    the ``namespace`` or on the target node is then added, followed by ingress controllers.
+    the ``namespace`` or on the target node is then added, followed by a few more replicas and ingress controllers.
     """
     names = {(fields.namespace(p), fields.name(p)) for p in target_pods}
     unhealthy = sorted((p for p in target_pods if _failure_score(p)), key=_failure_score, reverse=True)
@@ -69,6 +69,7 @@ def select_logs(
             [p for p in (*chosen, *local_pods) if not _failure_score(p) and pods.phase(p) == "Running"]
         )
         chosen += [p for p in running if p not in chosen][: limits.healthy_pods]
+        chosen += _list_peers([p for p in (*healthy, *dependency_pods) if p not in chosen])[: limits.other_pods]
         chosen += [p for p in ingress_controllers.select_controller_pods(all_pods, namespace) if p not in chosen]
     if not targeted and len(others) > limits.other_pods:
         gaps.append(f"{limits.other_pods} of {len(others)} unhealthy pods were read")
@@ -109,6 +110,11 @@ def _one_per_controller(running: Sequence[Object]) -> list[Object]:
         owner = find_controller(pod)
         by_owner.setdefault(owner.name if owner is not None else fields.name(pod), pod)
     return list(by_owner.values())
+
+
+def _list_peers(unread: Sequence[Object]) -> list[Object]:
+    """Return further ready replicas of Deployments, because only one of them may be failing requests."""
+    return [p for p in unread if pods.is_ready(p) and (owner := find_controller(p)) and owner.kind == "ReplicaSet"]
 
 
 def _failure_score(pod: Object) -> int:

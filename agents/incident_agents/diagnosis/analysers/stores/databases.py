@@ -121,12 +121,18 @@ def analyse(case: Case) -> Iterator[Finding]:
     for errors, possible in candidates:
         likely = [pair for ref, pair in possible.items() if (ref, errors.cause) in certain] or [*possible.values()]
         limit = 1 if errors.cause is Cause.DATABASE_CREDENTIALS_INVALID else 3
+        is_client_pool = errors.kind == POOL and exhausted_pools < _MIN_CLIENTS
+        if len(likely) > 1 and not any(
+            (ref, errors.cause) in certain or _is_known_server(case, errors, *pair) for ref, pair in possible.items()
+        ):
+            yield _build_finding(case, errors, None, None, is_client_pool=is_client_pool, is_ambiguous=True)
+            continue
         for rank, (service, server) in enumerate(likely[:limit]):
-            finding = _build_finding(
-                case, errors, service, server, is_client_pool=errors.kind == POOL and exhausted_pools < _MIN_CLIENTS
-            )
+            finding = _build_finding(case, errors, service, server, is_client_pool=is_client_pool)
             is_relayed = _RELAYED_ERROR in errors.samples[-1][1]
-            finding = replace(finding, confidence=estimate(finding.confidence, alternatives=rank, gaps=is_relayed))
+            finding = replace(
+                finding, confidence=estimate(finding.confidence, alternatives=rank + (len(likely) > 1), gaps=is_relayed)
+            )
             yield attribute_to_job(case, attribute_connection_usage(case, finding, server), server)
     yield from find_session_leaks(case)
     yield from _find_dead_consumers(case)
@@ -251,6 +257,12 @@ def _list_candidate_servers(case: Case, errors: _ErrorGroup) -> dict[str, _Serve
     return mentioned or used or dict(_find_mentioned_servers(case, errors)) or {"": (None, None)}
 
 
+def _is_known_server(case: Case, errors: _ErrorGroup, service: Object | None, server: Workload | None) -> bool:
+    """Return True if the client's settings or errors name the server, which does not merely share its namespace."""
+    is_mentioned = any(_mentions_server(line, service, server) for _, line in errors.samples)
+    return is_mentioned or (service is not None and reference(service) in known_services(case, errors.workload))
+
+
 def _find_mentioned_servers(case: Case, errors: _ErrorGroup) -> Iterator[tuple[str, _Server]]:
     """Yield the dependencies that the errors name, since an image or port may not reveal a server's kind."""
     for service in known_services(case, errors.workload).values() if errors.kind != POOL else ():
@@ -340,13 +352,22 @@ def _is_startup_noise(case: Case, workload: Workload, pod: Object, log: Log, lin
 
 
 def _build_finding(
-    case: Case, errors: _ErrorGroup, service: Object | None, server: Workload | None, *, is_client_pool: bool
+    case: Case,
+    errors: _ErrorGroup,
+    service: Object | None,
+    server: Workload | None,
+    *,
+    is_client_pool: bool,
+    is_ambiguous: bool = False,
 ) -> Finding:
-    """Build the finding for a group of database errors, attributed to the client or the server."""
+    """Build the finding for a group of database errors. With ``is_ambiguous``, any of several servers may be meant."""
     workload, from_server = errors.workload, _is_from_server(errors)
     unhealthy = case.list_unhealthy_pods(workload)
     confidence = _rate_confidence(
-        errors, bool(unhealthy), has_server=server is not None or service is not None, is_client_pool=is_client_pool
+        errors,
+        bool(unhealthy),
+        has_server=is_ambiguous or server is not None or service is not None,
+        is_client_pool=is_client_pool,
     )
     evidence = [citation for citation, _ in errors.samples] + [
         citing.cite_object(p, "status.phase") for p in unhealthy[:1]

@@ -1,0 +1,76 @@
+"""The changes that can have caused a failure, each dated by when it began to act."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from datetime import timedelta
+
+from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, list_mutated_pods
+from incident_agents.diagnosis._attribution.effects import is_inert, list_differences
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
+from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit, list_all_changes
+from incident_commander.evidence.config_state import readiness_changed_at
+from incident_commander.evidence.kube import fields
+from incident_commander.planning._change_steps import MIN_BULK_WORKLOADS
+
+_LOOKBACK = timedelta(hours=24)
+"""An edit can lie dormant until the next pod is created."""
+_MAX_BULK_DURATION = timedelta(minutes=1)
+_DORMANT_KINDS = (*ADMISSION_KINDS, ChangeKind.ACCESS)
+
+
+@cached_per_case
+def list_candidates(case: Case) -> list[Change]:
+    """Return the changes without their inert edits, oldest first."""
+    changes: list[Change] = []
+    for change in list_all_changes(case.evidence, _LOOKBACK):
+        edits = [_date_effect(case, edit) for edit in change.edits if not is_inert(case, edit)]
+        # A quota or role is suspected on its own evidence, even if one Helm upgrade also changed the workloads.
+        parts = group_by(edits, lambda edit: edit if edit.kind in _DORMANT_KINDS else None)
+        changes += (Change(tuple(part)) for part in parts.values())
+    return sorted(_merge_bulk_edits(changes), key=lambda change: change.at)
+
+
+def merge_changes(changes: Iterable[Change]) -> Change:
+    """Return one change with all the edits."""
+    edits = dict.fromkeys(edit for change in changes for edit in change.edits)
+    return Change(tuple(sorted(edits, key=lambda edit: (edit.at, edit.kind.value, str(edit.object)))))
+
+
+def is_bulk_edit(change: Change) -> bool:
+    """Return True if the change applies one setting to several workloads."""
+    settings = {_identify_setting(edit) for edit in change.edits}
+    return len(change.objects) >= MIN_BULK_WORKLOADS and len(settings) == 1 and all(settings)
+
+
+def _merge_bulk_edits(changes: Sequence[Change]) -> Iterator[Change]:
+    for same in group_by(changes, lambda change: _identify_setting(change.main_edit)).values():
+        runs: list[list[Change]] = []
+        for change in same:
+            if not runs or change.at - runs[-1][-1].at > _MAX_BULK_DURATION:
+                runs.append([])
+            runs[-1].append(change)
+        for run in runs:
+            yield from [merged] if is_bulk_edit(merged := merge_changes(run)) else run
+
+
+def _identify_setting(edit: ObjectEdit) -> tuple[str, ...]:
+    """Return the values that a release sets, whatever its containers are called. Empty for a new image."""
+    differences = [d for d in list_differences(edit) if ".labels." not in d.path]
+    if edit.kind is not ChangeKind.RELEASE or not differences or any(d.key == "image" for d in differences):
+        return ()
+    values = (value for d in differences for value in (d.after if isinstance(d.after, list) else [d.after or d.key]))
+    return (edit.object.namespace or "", edit.author, *sorted(set(map(str, values))))
+
+
+def _date_effect(case: Case, edit: ObjectEdit) -> ObjectEdit:
+    """Date an edit that running pods do not notice by the first pod of each workload that it reached."""
+    if edit.kind not in _DORMANT_KINDS:
+        return edit
+    effective = [] if edit.kind in ADMISSION_KINDS else [Interval(edit.at, edit.at)]
+    for workload in (case.by_ref[ref] for ref in edit.workloads & case.by_ref.keys()):
+        reached = list_mutated_pods(workload, edit) if edit.kind in ADMISSION_KINDS else workload.active_pods
+        starts = ((at, pod) for pod in reached if (at := fields.created(pod)) and at >= edit.at)
+        effective += sorted(Interval(at, readiness_changed_at(pod) or at) for at, pod in starts)[:1]
+    return replace(edit, effective=tuple(sorted(effective)))

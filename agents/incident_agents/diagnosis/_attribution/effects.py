@@ -1,0 +1,100 @@
+"""Judge from an edit's content whether it can do harm, whenever it was made."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from incident_agents.diagnosis.case import Case
+from incident_commander.api import kinds
+from incident_commander.evidence._workloads.backends import iter_route_backends, list_backend_names
+from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
+from incident_commander.evidence._workloads.ownership import selects_template
+from incident_commander.evidence.differences import Difference, diff_values
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.kube import fields
+from incident_commander.ports import Object
+
+_DESCRIPTIVE = re.compile(r"metadata\.(?!annotations\.[^/]+/)|spec\.clusterIP")
+"""Controllers read only annotations with a prefix."""
+_CAPACITY = re.compile(r"[rR]eplicas$|\.(?:limits|hard|max)\.|Seconds$|failureThreshold$")
+_OPTIONAL = re.compile(r"\.env(?:\[[^\]]+\])?$|^data\.\S+$")
+
+
+def list_differences(edit: ObjectEdit) -> list[Difference]:
+    """Return the changed fields, or nothing if they are unknown."""
+    if edit.revision is not None and edit.previous_revision is not None:
+        return list(diff_values(edit.previous_revision.template, edit.revision.template, "spec.template"))
+    return edit.recorded.differences if edit.recorded is not None else []
+
+
+def is_minor(change: Change) -> bool:
+    """Return True if the change only adds settings, metadata or capacity. It is then the less likely of two."""
+    edits = (list_differences(edit) for edit in change.edits if edit.kind is not ChangeKind.RESTART)
+    return all(differences and all(map(_is_addition, differences)) for differences in edits)
+
+
+def _is_addition(difference: Difference) -> bool:
+    if "template.metadata." in difference.path or _DESCRIPTIVE.match(difference.path):
+        return True
+    if difference.before is None:
+        return bool(_OPTIONAL.search(difference.path))
+    before, after = (fields.quantity(difference._asdict(), side) for side in ("before", "after"))
+    return bool(_CAPACITY.search(difference.path)) and before is not None and after is not None and after > before
+
+
+def lowers_limit(edit: ObjectEdit, resource: str) -> bool:
+    """Return True if the edit lowers a container's limit of ``cpu`` or ``memory``."""
+    limits = (d for d in list_differences(edit) if d.path.endswith(f".resources.limits.{resource}"))
+    return any(d.after is not None and not _is_addition(d) for d in limits)
+
+
+def is_inert(case: Case, edit: ObjectEdit) -> bool:
+    """Return True if the edit cannot have made an existing workload fail."""
+    if edit.verb == "created":
+        return _is_unused_addition(case, edit)
+    if edit.verb == "deleted":
+        is_restriction = edit.kind in (ChangeKind.QUOTA, ChangeKind.ADMISSION, ChangeKind.AUTOSCALER)
+        return is_restriction or (edit.kind is ChangeKind.SERVICE and _is_spare_service(case, edit))
+    entry = edit.recorded
+    if entry is None or entry.unavailable or (entry.version.redacted and entry.version.changed_redactions != ()):
+        return False
+    if edit.kind is ChangeKind.QUOTA:
+        return is_minor(Change((edit,)))
+    is_routing = edit.kind in (ChangeKind.SERVICE, ChangeKind.ROUTE)
+    return is_routing and all(_DESCRIPTIVE.match(difference.path) for difference in entry.differences)
+
+
+def _is_unused_addition(case: Case, edit: ObjectEdit) -> bool:
+    created = case.object_of(edit.object)
+    match edit.kind:
+        case ChangeKind.ACCESS | ChangeKind.SERVICE | ChangeKind.CONFIG | ChangeKind.SECRET:
+            return True
+        case ChangeKind.WORKLOAD:  # Only its ready pods take requests from the others behind a Service.
+            workload = case.by_ref.get(str(edit.object))
+            return len(edit.workloads) < 2 or workload is None or not workload.ready
+        case ChangeKind.AUTOSCALER:
+            messages = (fields.text(event, "message") for event in case.events(str(edit.object), "SuccessfulRescale"))
+            return not any("below target" in text or "above Spec.MaxReplicas" in text for text in messages)
+        case ChangeKind.ROUTE if created is not None:
+            others = (route for route in _iter_routes(case) if reference(route) != str(edit.object))
+            hosts = _list_hosts(created)
+            is_specific = all(host and "*" not in host for host in hosts)
+            return is_specific and all(hosts.isdisjoint(_list_hosts(route)) for route in others)
+    return False
+
+
+def _is_spare_service(case: Case, edit: ObjectEdit) -> bool:
+    """Return True if no setting or route names a deleted Service, and its pods have another."""
+    if edit.callers or any(edit.object.name in list_backend_names(route) for route in _iter_routes(case)):
+        return False
+    backends = (case.by_ref[ref] for ref in edit.workloads & case.by_ref.keys())
+    return all(any(selects_template(service, w.object) for service in case.services(w.namespace)) for w in backends)
+
+
+def _iter_routes(case: Case) -> Iterator[Object]:
+    return (route for kind in (kinds.INGRESS, kinds.HTTP_ROUTE) for route in case.evidence.list_objects(kind))
+
+
+def _list_hosts(route: Object) -> set[str]:
+    return {host for backend in iter_route_backends(route) for host, _, _ in backend.matches}

@@ -1,0 +1,186 @@
+"""Choose the change whose revert leads back to the last state that worked, whatever form the failure takes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from incident_agents.diagnosis._attribution.breakdowns import Breakdown, find_breakdown, score_breakdown
+from incident_agents.diagnosis._attribution.candidates import list_candidates, merge_changes
+from incident_agents.diagnosis._attribution.effects import is_minor
+from incident_agents.diagnosis._attribution.findings import build_change_finding, choose_workload, identify_change
+from incident_agents.diagnosis._attribution.links import LOGGED_EFFECTS, find_link
+from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph, find_outages
+from incident_agents.diagnosis._attribution.reversals import plan_revert
+from incident_agents.diagnosis._attribution.scoring import Standing, Suspect, score_changes
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.confidence import Basis, estimate
+from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure
+from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
+from incident_agents.diagnosis.workload import RECENT_ROLLOUT, Workload
+from incident_commander.api.incident import Phase
+from incident_commander.evidence._workloads.changes import Change, ChangeKind
+from incident_commander.planning._change_steps import FAILURE_LINK, LAST_WORKING_STATE, SUSPECTED_CHANGE
+
+
+@dataclass(frozen=True, slots=True)
+class Offer:
+    """A change that the evidence does not refute, and the failure that it would explain."""
+
+    suspect: Suspect
+    workload: Workload
+    failure: Outage | Breakdown | None
+    """None if neither a series nor a pod dates the failure."""
+
+    @property
+    def change(self) -> Change:
+        """The change to revert."""
+        return self.suspect.change
+
+
+def choose_offer(case: Case, findings: Sequence[Finding]) -> Offer | None:
+    """Return the best candidate, together with the edits of the same objects that may equally be at fault."""
+    if not list_candidates(case):
+        return None
+    offers = [offer for offer in _iter_offers(case, findings) if _is_users_change(case, offer.change)]
+    offers.sort(key=lambda offer: _rank(case, offer), reverse=True)
+    offers = [offer for offer in offers if plan_revert(case, offer.change, None).is_needed]
+    widened = [_widen(offer, offers) for offer in offers]
+    # A voter without logs may rank its candidates differently. It confirms any that its own evidence leaves standing.
+    status = case.incident.status if case.incident is not None else None
+    reported = status.hypotheses if status is not None and status.phase in (Phase.PLANNING, Phase.VOTING) else ()
+    names = {hypothesis.facts.get(SUSPECTED_CHANGE) for hypothesis in reported}
+    return next((o for o in (*widened, *offers) if identify_change(o.change) in names), next(iter(widened), None))
+
+
+def _iter_offers(case: Case, findings: Sequence[Finding]) -> Iterator[Offer]:
+    outages, graph = find_outages(case), build_request_graph(case)
+    confident = [finding for finding in findings if finding.confidence >= CONFIDENCE_THRESHOLD]
+    targets = {w.ref for w in case.workloads if case.is_in_scope(w.ref, w.namespace)}
+    path = targets.union(*(transitive_callees(graph, ref) for ref in targets), *(outage.path for outage in outages))
+    path |= {ref for finding in confident[:1] for ref in (*finding.affected, *finding.depends_on)}
+    workloads = [case.by_ref[ref] for ref in sorted(path & case.by_ref.keys(), key=lambda r: (r not in targets, r))]
+    # A dependency whose old pods all still serve does not make its callers fail.
+    exposed = (workload for workload in workloads if workload.ref in targets or not workload.surges)
+    breakdowns = list(filter(None, (find_breakdown(case, workload, confident) for workload in exposed)))
+    latest = max((outage.onset[1] for outage in outages), default=case.now.timestamp())
+    for breakdown in breakdowns:
+        is_target = breakdown.workload.ref in targets
+        if is_target or (case.symptom_at or case.now) - breakdown.onset <= 2 * MAX_ALERT_DELAY:
+            suspects = score_breakdown(case, breakdown, findings)
+            yield from (
+                Offer(s, breakdown.workload, breakdown)
+                for s in suspects
+                if is_target or s.change.at.timestamp() <= latest
+            )
+    broken = {breakdown.workload.ref for breakdown in breakdowns}
+    for outage in outages:
+        yield from _iter_outage_offers(case, outage, findings, broken)
+    if not outages and (confident or case.is_alert_triggered):
+        yield from _iter_undated_offers(case, [w for w in workloads if w.ref not in broken], findings)
+
+
+def _iter_outage_offers(case: Case, outage: Outage, findings: Sequence[Finding], broken: set[str]) -> Iterator[Offer]:
+    for scored in score_changes(case, outage, findings):
+        change = scored.change
+        suspect = replace(scored, link=find_link(case, change, outage.path - broken, findings))
+        if broken & outage.path and suspect.standing is Standing.MEASURED:
+            suspect = replace(suspect, standing=Standing.PLAUSIBLE, reason="")
+        is_before = change.at.timestamp() <= outage.onset[1]
+        if is_before if suspect.link else _is_timing_enough(case, outage, suspect, findings, broken):
+            is_edited = change.main_edit.verb not in ("created", "deleted") and not change.main_edit.is_shared
+            yield Offer(suspect, (choose_workload(case, change) if is_edited else None) or outage.workload, outage)
+
+
+def _is_timing_enough(
+    case: Case, outage: Outage, suspect: Suspect, findings: Sequence[Finding], broken: set[str]
+) -> bool:
+    """Return True if the change fits the onset, and nothing else explains the failed requests."""
+    change, graph = suspect.change, build_request_graph(case)
+    if suspect.rival or suspect.counter_evidence or not outage.symptom.quantity.is_service_level:
+        return False
+    if failing := broken & outage.path:
+        dependants = change.workloads.union(*(transitive_callers(graph, ref) for ref in change.workloads))
+        if is_minor(change) or not failing <= dependants or change.kind is ChangeKind.ROUTE:
+            return False
+    if change.kind in LOGGED_EFFECTS and deepest_failure(case, (w for w in case.workloads if w.ref in outage.path)):
+        return False  # The logs would show this kind of change, and they show another error.
+    if suspect.standing is Standing.EARLIER:  # Open connections and caches can hide an edit or a deletion for minutes.
+        is_explained = any(finding.confidence >= CONFIDENCE_THRESHOLD for finding in findings)
+        return not (is_explained or is_minor(change) or change.main_edit.verb == "created")
+    return suspect.standing >= Standing.PLAUSIBLE
+
+
+def _iter_undated_offers(case: Case, workloads: Sequence[Workload], findings: Sequence[Finding]) -> Iterator[Offer]:
+    """Yield the changes before the alert that the failure itself points to."""
+    began = case.symptom_at or case.now
+    for change in (change for change in list_candidates(case) if began - RECENT_ROLLOUT <= change.at <= began):
+        for workload in workloads:
+            if link := find_link(case, change, {workload.ref}, findings):
+                yield Offer(Suspect(change, Standing.PLAUSIBLE, link=link), workload, None)
+                break
+
+
+def _is_users_change(case: Case, change: Change) -> bool:
+    """Return False for a restart, and for a change that this operator made or has since written over."""
+    written = set(map(str, change.objects))
+    fixes = (other for other in list_candidates(case) if other.is_own and other.at >= change.at)
+    is_verifying = case.incident is not None and case.incident.status.phase is Phase.VERIFYING
+    is_fixed = is_verifying and any(written.intersection(map(str, fix.objects)) for fix in fixes)
+    return not change.is_own and not is_fixed and change.kind is not ChangeKind.RESTART
+
+
+def _rank(case: Case, offer: Offer) -> tuple[object, ...]:
+    """Prefer a proven change, then one that the failure points to, a substantial one, the deepest and the latest."""
+    suspect, is_breakdown = offer.suspect, isinstance(offer.failure, Breakdown)
+    depth = -len(transitive_callees(build_request_graph(case), offer.workload.ref)) if is_breakdown else 0
+    is_local = is_breakdown and offer.workload.ref in offer.change.workloads
+    is_major = not is_minor(offer.change)
+    is_proven = is_major and suspect.standing is Standing.MEASURED
+    return is_proven, bool(suspect.link), suspect.standing, is_major, is_local, depth, offer.change.at
+
+
+def _widen(offer: Offer, offers: Sequence[Offer]) -> Offer:
+    """Add the other suspected edits of the same workloads. A minor edit stays if a substantial one is suspected."""
+    written = set(map(str, offer.change.objects))
+    others = [
+        other.change
+        for other in offers
+        if other.failure is offer.failure and other.change is not offer.change
+        if written.intersection(map(str, other.change.objects)) or (offer.suspect.link and other.suspect.link)
+        if other.suspect.standing >= offer.suspect.standing and (other.suspect.link or not offer.suspect.link)
+        if is_minor(offer.change) or not is_minor(other.change)
+    ]
+    if not others:
+        return offer
+    change, standing = merge_changes((offer.change, *others)), min(offer.suspect.standing, Standing.PLAUSIBLE)
+    return replace(offer, suspect=replace(offer.suspect, change=change, standing=standing))
+
+
+def build_offer_finding(case: Case, offer: Offer) -> Finding:
+    """Build the finding from which the revert is planned."""
+    suspect, failure, link = offer.suspect, offer.failure, offer.suspect.link
+    is_measured = suspect.standing is Standing.MEASURED and not suspect.counter_evidence
+    if is_measured or link:
+        confidence = estimate(Basis.OBSERVED, is_measured, timing=True, alternatives=not is_measured)
+    else:
+        confidence = estimate(Basis.CIRCUMSTANTIAL, "baseline", timing=True, alternatives=1)
+    doubt = "the change may be deliberate" if link else suspect.reason or "only the timing links them"
+    symptom = failure.describe() if failure is not None else f"{offer.workload.ref} began to fail"
+    summary = f"{symptom}, after {offer.change.description} at {offer.change.at:%H:%M}Z"
+    logged = deepest_failure(case, [offer.workload])
+    finding = build_change_finding(
+        case,
+        offer.change,
+        confidence=confidence,
+        summary=summary + (f"; {link}" if link else "" if is_measured else f", but {doubt}"),
+        evidence=filter(None, (failure and failure.cite(), logged and logged.citation)),
+        measured=is_measured,
+        doubt=doubt,
+        workload=offer.workload,
+    )
+    facts = {LAST_WORKING_STATE: "true"} | ({FAILURE_LINK: link} if link else {})
+    return replace(finding, facts=facts | dict(finding.facts), coincides=True)

@@ -1,0 +1,1 @@
+"""The place of the return to the last working state among the plans."""
