@@ -6,6 +6,7 @@ resources:
   - admission/agents-dry-run-only.yaml
   - admission/agents-own-annotations.yaml
   - admission/approver-permissions.yaml
+  - admission/change-queries.yaml
   - admission/decisions-of-people.yaml
   - admission/ended-incidents-only.yaml
   - admission/executor-not-here.yaml

@@ -195,3 +195,10 @@
   verbs: [patch]
   resources: [limitranges, networkpolicies.networking.k8s.io, resourcequotas]
   why: granted with E2E_REVERT_OBJECTS=1; tests/chart/test_revert_objects.py checks them on a real API server
+- identities: [agent-detection, agent-verification]
+  verbs: [create, delete, get, patch]
+  resources:
+    - changequeries.incidentcommander.io
+    - changequeries/status.incidentcommander.io
+    - subjectaccessreviews.authorization.k8s.io
+  why: scenarios read the journals directly; tests/functional/resources/test_change_queries.py covers queries

@@ -7,6 +7,7 @@ from typing import Any
 
 from generators.crds.schema import structural
 from incident_commander.api import kinds
+from incident_commander.api._change_query import CHANGE_QUERY, ChangeQuery
 from incident_commander.api.agent import Agent
 from incident_commander.api.diagnosis_rule import DiagnosisRule
 from incident_commander.api.incident import Incident
@@ -180,6 +181,13 @@ RESOURCES = (
             Column("Accepted", 'status.conditions[?(@.type=="Accepted")].status', "Whether the rule is valid."),
         ),
         wide=(Column("Message", 'status.conditions[?(@.type=="Accepted")].message', "Why the rule is invalid."),),
+    ),
+    Resource(
+        CHANGE_QUERY,
+        ChangeQuery,
+        "chq",
+        columns=(Column("Requester", "spec.requester.username", "Creator of the query."),),
+        wide=(Column("Since", "spec.since", "Start of the period."),),
     ),
     Resource(
         kinds.SERVICE_PROFILE,

@@ -71,7 +71,7 @@ export function useIncident({ namespace, name }: IncidentRef) {
   });
 }
 
-type Part = "timeline" | "evidence" | "votes" | "changes" | "similar" | "reasoning" | "playback" | "feedback";
+type Part = "timeline" | "evidence" | "votes" | "similar" | "reasoning" | "playback" | "feedback";
 type PartBody<P extends Part> =
   paths[`${typeof INCIDENT_ROUTE}/${P}`]["get"]["responses"][200]["content"]["application/json"];
 

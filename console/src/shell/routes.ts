@@ -1,4 +1,4 @@
-import { Activity, ChartColumn, ClipboardCheck, ScanSearch, type LucideIcon } from "lucide-react";
+import { Activity, ChartColumn, ClipboardCheck, History, ScanSearch, type LucideIcon } from "lucide-react";
 import { lazy, type ComponentType } from "react";
 
 interface PageRoute {
@@ -11,6 +11,7 @@ interface PageRoute {
 export const ROUTES: PageRoute[] = [
   { paths: ["/ops"], page: lazy(() => import("../ops/OpsPage")), nav: { label: "Operations", icon: Activity } },
   { paths: ["/incidents/:namespace/:name"], page: lazy(() => import("../incident/IncidentPage")) },
+  { paths: ["/changes"], page: lazy(() => import("../changes/ChangesPage")), nav: { label: "Changes", icon: History } },
   {
     paths: ["/transparency", "/transparency/:recording", "/transparency/:namespace/:name"],
     page: lazy(() => import("../transparency/TransparencyPage")),

@@ -18,6 +18,7 @@ ADMISSION_POLICIES = (
     "agents-dry-run-only",
     "agents-own-annotations",
     "approver-permissions",
+    "change-queries",
     "decisions-of-people",
     "ended-incidents-only",
     "executor-not-here",

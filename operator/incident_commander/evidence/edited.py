@@ -75,9 +75,15 @@ class ObjectChange:
         return Unavailable.NOT_RECORDED if is_first and self.change_type != "Created" else missing
 
     @property
+    def obstacle(self) -> str:
+        """A clause that explains why no user can revert the change, or an empty string."""
+        reason = self.unavailable
+        return "" if reason is None or reason is Unavailable.WITHHELD else reason.explanation
+
+    @property
     def revert_command(self) -> str:
         """The command that previews and reverts the change, or an empty string if no user could run it."""
-        if self.unavailable not in (None, Unavailable.WITHHELD):
+        if self.obstacle:
             return ""
         scope = ["-n", self.version.namespace] if self.version.namespace else []
         return shlex.join(["kubectl", "incident", "revert", self.id, *scope])

@@ -68,6 +68,7 @@ def select_visible_edits(edits: Sequence[ObjectChange], incident: Incident) -> l
         edit.restrict_to(namespace)
         for edit in edits
         if (edit.version.namespace == namespace if edit.version.namespace else edit.ref in related)
+        or edit.version.withheld
     ]
 
 

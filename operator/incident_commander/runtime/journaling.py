@@ -16,11 +16,13 @@ import structlog
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.adapters.kubernetes.following import WatchEventType
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander.api._change_query import CHANGE_QUERY
 from incident_commander.api.incident import Phase
 from incident_commander.api.kinds import INCIDENT, SECRET, Kind
 from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.role import Role
 from incident_commander.errors import ClusterError, Forbidden, NotFound
+from incident_commander.history.changes._queries.responder import Responder
 from incident_commander.history.changes._revision_recorder import SYNC_INTERVAL, RevisionRecorder
 from incident_commander.history.changes.journal import Journal, Key, key_of_object
 from incident_commander.history.changes.store import Store
@@ -33,6 +35,7 @@ WRITE_BURST = 30
 """The burst of writes allowed after a quiet period. Releases change many objects and cause most failures."""
 HEARTBEAT_INTERVAL = timedelta(minutes=5)
 _POLL_SECONDS = 1.0
+_QUERY_PAUSE_SECONDS = 0.25
 _RETRY_SECONDS = 5.0
 _REFUSED_SECONDS = 600.0
 """The retry interval for a kind that is not installed or is forbidden."""
@@ -63,6 +66,7 @@ class Journaling:
         self._journal = Journal()
         self._store = Store(cluster, namespace, writer)
         self._revisions = RevisionRecorder(cluster, self._store)
+        self._responder = Responder(cluster, clock.now, namespace, writer)
         self._dropped = 0
 
     async def run(self, stop: asyncio.Event) -> None:
@@ -85,9 +89,9 @@ class Journaling:
         self._revisions = RevisionRecorder(self._cluster, self._store)
         await self._store.alive(self._clock.now())
         self._update_metrics(0)
-        kinds: list[Kind | str] = [*WATCHED, INCIDENT, *self._resources]
+        kinds: list[Kind | str] = [*WATCHED, INCIDENT, CHANGE_QUERY, *self._resources]
         watches = {asyncio.create_task(self._watch_with_retry(kind)): kind for kind in kinds}
-        recording = asyncio.create_task(self._record_revisions())
+        workers = [asyncio.create_task(work) for work in (self._record_revisions(), self._respond_to_queries())]
         try:
             pending_since: datetime | None = None
             next_write_at = self._clock.now() - WRITE_BURST * SUSTAINED_WRITE_INTERVAL
@@ -115,9 +119,9 @@ class Journaling:
                 await self._flush_changes(self._clock.now())
                 await self._revisions.save()
         finally:
-            for task in (*watches, recording):
+            for task in (*watches, *workers):
                 task.cancel()
-            await asyncio.gather(*watches, recording, return_exceptions=True)
+            await asyncio.gather(*watches, *workers, return_exceptions=True)
 
     async def _record_revisions(self) -> None:
         """Run the recorder separately, so that a slow list of pods does not delay the journal's writes."""
@@ -127,6 +131,16 @@ class Journaling:
                 await self._revisions.sync(self._clock.now())
             except ClusterError as error:
                 _log.warning("Cannot store revision records; retrying", error=str(error))
+
+    async def _respond_to_queries(self) -> None:
+        """Handle one query at a time, and rest for as long as it took, so that queries cannot starve the votes."""
+        while True:
+            started = self._clock.now()
+            try:
+                await self._responder.step()
+            except (ClusterError, ValueError, OverflowError) as error:
+                _log.warning("Cannot respond to a ChangeQuery", error=str(error))
+            await asyncio.sleep(max(_QUERY_PAUSE_SECONDS, (self._clock.now() - started).total_seconds()))
 
     async def _flush_changes(self, now: datetime) -> None:
         """Append the pending changes to the stored journal, requeueing them if the write fails."""
@@ -155,7 +169,8 @@ class Journaling:
         while True:
             try:
                 kind = resource if isinstance(resource, Kind) else await self._cluster.kind_of(resource)
-                await (self._watch_escalations() if kind == INCIDENT else self._watch_kind(kind))
+                special = {INCIDENT: self._watch_escalations, CHANGE_QUERY: self._watch_queries}
+                await (special[kind]() if kind in special else self._watch_kind(kind))
             except (NotFound, Forbidden) as error:
                 if not warned and not (isinstance(error, NotFound) and isinstance(resource, Kind)):
                     _log.warning("Changes of this kind are not recorded", kind=str(resource), reason=str(error))
@@ -177,6 +192,11 @@ class Journaling:
             except ClusterError as error:
                 if not selector or error.status != HTTPStatus.BAD_REQUEST:
                     raise
+
+    async def _watch_queries(self) -> None:
+        async for event_type, queries in self._cluster.follow(CHANGE_QUERY, metadata_only=True):
+            for query in queries if event_type is not WatchEventType.DELETED else ():
+                self._responder.enqueue(query)
 
     async def _watch_kind(self, kind: Kind) -> None:
         listed: set[Key] = set()

@@ -9,6 +9,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Timestamp
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence.edited import ObjectChange
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.audience import redact_for_audience, select_related_edits
 from incident_commander.history.reports.curves import build_plots
 from incident_commander.history.reports.incident import list_markers
@@ -19,6 +20,7 @@ from incident_commander.ports import Recalled, Similar
 from incident_commander.views.base import View
 from incident_commander.views.document import PlotBlock, build_plot_block
 
+_MAX_CHANGES = 200
 _MAX_ITEMS = 20
 
 
@@ -51,10 +53,17 @@ class ChangeView(View):
     differences: list[str]
     is_related: bool
     """Whether the object is the target, its configuration, or part of the diagnosis."""
+    id: str = ""
+    revert_command: str = ""
+    """The command that previews the revert and asks for confirmation. Empty if there is an obstacle."""
+    obstacle: str = ""
+    """The reason that the change cannot be reverted."""
+    is_withheld: bool = False
+    """Whether this is a shared object whose content is not shown."""
 
 
 class ChangeList(View):
-    """The changes before an Incident, newest first."""
+    """The changes before an Incident or in a namespace, newest first."""
 
     items: list[ChangeView]
     gaps: list[str]
@@ -110,16 +119,30 @@ def build_changes(incident: Incident, edits: Sequence[ObjectChange], gaps: Seque
     related = {edit.ref for edit in select_related_edits(edits, incident)}
     selected = sorted(edits, key=lambda edit: edit.ref not in related)[:_MAX_ITEMS]
     items = [
-        ChangeView(
-            at=edit.version.at,
-            object=edit.ref,
-            description=edit.summary if edit.version.confirmed else f"{edit.summary} (recorded by only one journal)",
-            differences=_list_differences(edit),
-            is_related=edit.ref in related,
-        )
+        _build_change(edit, is_related=edit.ref in related)
         for edit in sorted(selected, key=lambda edit: edit.version.at, reverse=True)
     ]
     return redact_for_audience(ChangeList(items=items, gaps=[*gaps, *_note_omitted(edits, "changes")]), incident)
+
+
+def build_namespace_changes(edits: Sequence[ObjectChange], gaps: Sequence[str]) -> ChangeList:
+    """Build a namespace's redacted timeline."""
+    omitted = [f"showing the newest {_MAX_CHANGES} of {len(edits)} changes"] if len(edits) > _MAX_CHANGES else []
+    return redact(ChangeList(items=list(map(_build_change, edits[:_MAX_CHANGES])), gaps=[*gaps, *omitted]))
+
+
+def _build_change(edit: ObjectChange, *, is_related: bool = False) -> ChangeView:
+    return ChangeView(
+        at=edit.version.at,
+        object=edit.ref,
+        description=edit.summary if edit.version.confirmed else f"{edit.summary} (recorded by only one journal)",
+        differences=_list_differences(edit),
+        is_related=is_related,
+        id=edit.id,
+        revert_command=edit.revert_command,
+        obstacle=edit.obstacle,
+        is_withheld=bool(edit.version.withheld),
+    )
 
 
 def build_similar(incident: Incident, results: Recalled) -> SimilarList:

@@ -36,6 +36,12 @@ EXECUTOR_WRITES = (
     | {("delete", "pods"), ("create", "pods/eviction")}
 )
 EVENTS = {("create", "events")}
+QUERIES = f"changequeries.{GROUP}"
+QUERY_WRITES = {
+    ("delete", QUERIES),
+    ("patch", f"changequeries/status.{GROUP}"),
+    ("create", kinds.SUBJECT_ACCESS_REVIEW.resource),
+}
 
 MAY_WRITE: dict[str, set[tuple[str, str]]] = {
     "gateway": {
@@ -49,8 +55,9 @@ MAY_WRITE: dict[str, set[tuple[str, str]]] = {
     | {("patch", f"{plural}/status.{GROUP}") for plural in ("agents", "diagnosisrules", "incidents", *POLICIES)},
     "executor": EXECUTOR_WRITES | {("patch", STATUS)},
     **{agent: {("patch", INCIDENTS)} for agent in AGENTS},
+    "agent-detection": {("patch", INCIDENTS)} | QUERY_WRITES,
     # Whatever is not a dry-run, admission refuses.
-    "agent-verification": {("patch", INCIDENTS)} | EXECUTOR_WRITES,
+    "agent-verification": {("patch", INCIDENTS)} | QUERY_WRITES | EXECUTOR_WRITES,
 }
 """Everything that an identity may write in an ordinary namespace or in the cluster; whatever is not here is refused."""
 
@@ -151,7 +158,7 @@ class TestReading:
     ) -> None:
         client = installed_cluster.service_account(who)
         watched = {r for r in RESOURCES if client.may("watch", r, None)}
-        remembered = {kind.resource for kind in WATCHED} if who in JOURNALS else set()
+        remembered = {kind.resource for kind in WATCHED} | {QUERIES} if who in JOURNALS else set()
         assert watched == remembered | (set() if who == "gateway" else {INCIDENTS})
 
     @pytest.mark.parametrize("who", OURS)

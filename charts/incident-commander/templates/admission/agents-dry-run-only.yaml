@@ -25,6 +25,11 @@ spec:
       expression: >-
         !(request.resource.group == '' && request.resource.resource == 'configmaps' &&
         request.namespace == '{{ .Release.Namespace }}' && request.name.startsWith('incident-commander-changes-'))
+    # The policy change-queries covers responses.
+    - name: is-no-change-query
+      expression: >-
+        !(request.resource.group == 'incidentcommander.io' && request.resource.resource == 'changequeries' &&
+        request.operation in ['UPDATE', 'DELETE'])
     - name: is-not-a-review
       expression: "!(request.resource.group in ['authentication.k8s.io', 'authorization.k8s.io'])"
   validations:

@@ -20,6 +20,10 @@ rules:
   - apiGroups: [apps]
     resources: [daemonsets, deployments, statefulsets]
     verbs: [list, watch]
+  # Check which kinds the creator of a ChangeQuery may list.
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
   # Autoscalers.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
@@ -32,6 +36,14 @@ rules:
   - apiGroups: [gateway.networking.k8s.io]
     resources: [httproutes]
     verbs: [list, watch]
+  # Receive the queries of users who cannot read the whole journal, and delete them afterwards.
+  - apiGroups: [incidentcommander.io]
+    resources: [changequeries]
+    verbs: [delete, get, list, watch]
+  # Respond to them. The admission policy change-queries limits each agent to its own field.
+  - apiGroups: [incidentcommander.io]
+    resources: [changequeries/status]
+    verbs: [patch]
   # The network path from a client to a pod.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses, networkpolicies]
@@ -72,6 +84,20 @@ subjects:
     name: agent-{{ $role }}
     namespace: {{ $.Release.Namespace }}
   {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: incident-changes-viewer
+  labels:
+    {{- include "incident-commander.labels" . | nindent 4 }}
+    # Aggregated into the view role, and through it into edit and admin.
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  # A query changes nothing, and returns only content that its creator may list.
+  - apiGroups: [incidentcommander.io]
+    resources: [changequeries]
+    verbs: [create, get]
 ---
 # Every component that evaluates or executes a plan reads both journals.
 apiVersion: rbac.authorization.k8s.io/v1

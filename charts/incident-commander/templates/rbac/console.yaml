@@ -44,6 +44,14 @@ rules:
     resources: [{{ $resources }}]
     verbs: ["impersonate-on:user-info:get"]
   {{- end }}
+  # Read one namespace's changes.
+  - apiGroups: [incidentcommander.io]
+    resources: [changequeries]
+    verbs: ["impersonate-on:user-info:create", "impersonate-on:user-info:get"]
+  # A ChangeQuery names its creator.
+  - apiGroups: [authentication.k8s.io]
+    resources: [selfsubjectreviews]
+    verbs: ["impersonate-on:user-info:create"]
   # Show agents and policies, and check a certificate before an approval.
   - apiGroups: [incidentcommander.io]
     resources: [agents, remediationpolicies]

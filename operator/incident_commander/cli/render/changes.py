@@ -12,6 +12,7 @@ from rich.text import Text
 
 from incident_commander.cli.render.text import format_age, format_time_on_day, styled
 from incident_commander.evidence.edited import ObjectChange
+from incident_commander.ports.change_history import Unavailable
 
 _MAX_FIELDS = 12
 """Fields shown per change; -o json has all."""
@@ -33,6 +34,7 @@ class ChangesView:
                 styled(f"{format_time_on_day(edit.version.at, self.now):{width}}  {ago:>6} ago  ", "dim"),
                 styled(edit.ref, "bold"),
                 styled(f"  {_describe_edit(edit)}"),
+                styled(f"  ID {edit.id}", "dim"),
                 overflow="fold",
             )
             for line in _render_fields(edit):
@@ -55,6 +57,8 @@ def _describe_edit(edit: ObjectChange) -> str:
 def _render_fields(edit: ObjectChange) -> Iterator[Text]:
     if reason := edit.explain_missing_diff():
         yield styled(reason, "dim")
+    if edit.obstacle and edit.unavailable not in (Unavailable.UNCONFIRMED, Unavailable.SECRET):
+        yield styled(f"cannot be reverted: {edit.obstacle}", "dim")
     differences = edit.differences if edit.change_type != "Restarted" else []
     for difference in differences[:_MAX_FIELDS]:
         yield styled(str(difference))

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
+from datetime import datetime, timedelta
 from difflib import get_close_matches
 
 from incident_commander.api import kinds
@@ -16,11 +18,15 @@ from incident_commander.cli.work.session import CommandContext
 from incident_commander.cli.work.span import parse_duration_option
 from incident_commander.cli.work.targets import TARGETS
 from incident_commander.errors import Forbidden
-from incident_commander.evidence.edited import list_edits
+from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.guards.undone_changes import AttributedHistory
+from incident_commander.history.changes._queries.client import VIEWER_ROLE, Timeline, read_timeline
+from incident_commander.history.changes.store import get_key
 from incident_commander.history.changes.watched import WATCHED
 from incident_commander.ports import Version
+from incident_commander.ports.change_history import Unavailable
 
+_MAX_REVERT_AGE = timedelta(days=30)
 _SHORT_NAMES = {
     kinds.CONFIG_MAP: ("cm",),
     kinds.INGRESS: ("ing",),
@@ -39,17 +45,7 @@ async def print_changes(
     namespace = None if ctx.all_namespaces else ctx.namespace
     ctx.set_operation("read the change journal")
     start = ctx.now() - period
-    memory = AttributedHistory(ctx.cluster, ctx.now, operator_namespace)
-    try:
-        versions, notes = await memory.since(namespace, start), await memory.findings(start)
-    except Forbidden as error:
-        raise CommandError(
-            ctx.operation,
-            str(error),
-            f"request access: `kubectl create rolebinding NAME -n {operator_namespace} "
-            "--role=incident-commander-changes-reader --user=YOU`; this Role can read changes in all namespaces",
-            ExitCode.FORBIDDEN,
-        ) from error
+    versions, notes, _ = await _read_timeline(ctx, namespace, start, operator_namespace)
     if object_filter is not None:
         versions = _filter_versions(ctx, versions, object_filter)
     entries = list_edits(versions, start)
@@ -59,8 +55,62 @@ async def print_changes(
     ctx.out.print(
         ChangesView(entries, ctx.now()) if entries else styled(_describe_no_changes(ctx, object_filter, since))
     )
+    if any(edit.revert_command for edit in entries):
+        ctx.out.print()
+        ctx.print_command("Preview and revert a change", f"kubectl incident revert ID -n {namespace or 'NAMESPACE'}")
     for note in notes:
         ctx.out.print(styled(f"Note: {note}.", "dim"))
+
+
+async def read_confirmed_change(
+    ctx: CommandContext, change_id: str, operator_namespace: str
+) -> tuple[ObjectChange, Sequence[Version]]:
+    """Return a change on which both journals agree, and its object's versions, newest first.
+
+    The object is in the current namespace or cluster-scoped. Raises ``CommandError`` if either side is unavailable.
+    """
+    ctx.set_operation(f"revert change {change_id}")
+    advice = f"list the IDs with `kubectl incident changes {ctx.flag()} --since 1d`"
+    if not re.fullmatch("[0-9a-f]{12}", change_id):
+        raise CommandError(ctx.operation, "an ID consists of 12 hexadecimal digits", advice, ExitCode.USAGE)
+    start = ctx.now() - _MAX_REVERT_AGE
+    timeline = await _read_timeline(ctx, ctx.namespace, start, operator_namespace)
+    matches = [edit for edit in list_edits(timeline.versions, start) if edit.id == change_id]
+    if not matches:
+        problem = f"it is not among the changes that you can read in namespace {ctx.namespace}, or it was evicted"
+        raise ctx.build_error(problem, advice)
+    listed = matches[0]
+    variants = {(edit.version.digest, edit.before and edit.before.digest) for edit in matches if not edit.unavailable}
+    if len(variants) > 1 or any(edit.ref != listed.ref for edit in matches):
+        raise ctx.build_error("several different changes have this ID", "revert the change manually")
+    if listed.version.namespace not in (None, ctx.namespace) and listed.revert_command:
+        raise ctx.build_error(f"{listed.ref} is in another namespace", f"run `{listed.revert_command}`")
+    versions = await timeline.journal.versions(*get_key(listed.version))
+    change = next((edit for edit in list_edits(versions, start) if edit.id == change_id), None)
+    if change is not None and change.unavailable is None:
+        return change, versions
+    reason = (change or listed).unavailable or (versions[-1].gap if versions else None) or Unavailable.UNCONFIRMED
+    problem = f"{listed.ref}: {reason.explanation}"
+    if reason is Unavailable.WITHHELD:
+        raise CommandError(ctx.operation, problem, "send this command to a cluster administrator", ExitCode.FORBIDDEN)
+    retry = "retry in a minute if the object has just changed, or " if reason is Unavailable.UNCONFIRMED else ""
+    raise ctx.build_error(problem, f"{retry}restore it from your manifests or a backup")
+
+
+async def _read_timeline(
+    ctx: CommandContext, namespace: str | None, start: datetime, operator_namespace: str
+) -> Timeline:
+    journal = AttributedHistory(ctx.cluster, ctx.now, operator_namespace)
+    try:
+        return await read_timeline(journal, ctx.cluster, ctx.now, namespace, start)
+    except Forbidden as error:
+        advice = (
+            f"request access: `kubectl create rolebinding NAME -n {namespace} --clusterrole={VIEWER_ROLE} --user=YOU`"
+            if namespace
+            else f"choose one namespace with -n, or request access to all: `kubectl create rolebinding NAME "
+            f"-n {operator_namespace} --role=incident-commander-changes-reader --user=YOU`"
+        )
+        raise CommandError(ctx.operation, str(error), advice, ExitCode.FORBIDDEN) from error
 
 
 def _describe_no_changes(ctx: CommandContext, target: str | None, since: str) -> str:

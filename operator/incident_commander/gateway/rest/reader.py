@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from pydantic import ValidationError
 
@@ -16,12 +16,13 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.errors import ClusterError, Forbidden, IncidentCommanderError, MetricsUnavailable
 from incident_commander.evidence import queries
-from incident_commander.evidence.edited import ObjectChange
+from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.gateway.rest.models import StatisticsQuery
 from incident_commander.gateway.rest.problems import ApiError
 from incident_commander.guards.undone_changes import AttributedHistory
+from incident_commander.history.changes._queries.client import VIEWER_ROLE, Timeline, read_timeline
 from incident_commander.history.record import Record
 from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.history.records import format_month, months_until, read_records
@@ -29,12 +30,11 @@ from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.month_data import Month, MonthData, read_month
 from incident_commander.history.reports.surroundings import (
-    CHANGED_BEFORE,
     ReportContext,
-    read_preceding_changes,
+    get_change_scope,
     read_report_context,
+    select_preceding_changes,
 )
-from incident_commander.history.words.story import began_at
 from incident_commander.planning.policy import split_policy_names, strictest_consensus
 from incident_commander.ports import Cluster, Metrics, Query, Recalled, Series
 from incident_commander.views.evidence import (
@@ -43,6 +43,7 @@ from incident_commander.views.evidence import (
     SimilarList,
     build_changes,
     build_evidence,
+    build_namespace_changes,
     build_similar,
 )
 from incident_commander.views.signatures import VoteAudit, build_vote_audit
@@ -114,13 +115,25 @@ class Reader:
 
     async def read_changes(self, incident: Incident) -> ChangeList:
         """Return the changes in the hour before the Incident."""
-        journal = AttributedHistory(self.cluster, self.now, self.operator_namespace)
         gaps: list[str] = []
         edits: list[ObjectChange] = []
-        with record_gap(gaps, "changes", self._describe_role("changes-reader")):
-            edits = await read_preceding_changes(journal, incident)
-            gaps += await journal.findings((began_at(incident) or self.now()) - CHANGED_BEFORE)
+        with record_gap(gaps, "changes", f"ClusterRole {VIEWER_ROLE} or {self._describe_role('changes-reader')}"):
+            if scope := get_change_scope(incident):
+                versions, notes, _ = await self._read_timeline(*scope)
+                edits = select_preceding_changes(versions, incident)
+                gaps += notes
         return build_changes(incident, edits, gaps)
+
+    async def read_namespace_changes(self, namespace: str, period: timedelta) -> ChangeList:
+        """Return a namespace's timeline. Raises ``ClusterError`` or ``ApiError``."""
+        since = self.now() - period
+        with require_role(f"ClusterRole {VIEWER_ROLE} in namespace {namespace}"):
+            versions, notes, _ = await self._read_timeline(namespace, since)
+        return build_namespace_changes(list_edits(versions, since), notes)
+
+    async def _read_timeline(self, namespace: str | None, since: datetime) -> Timeline:
+        journal = AttributedHistory(self.cluster, self.now, self.operator_namespace)
+        return await read_timeline(journal, self.cluster, self.now, namespace, since)
 
     async def read_similar(self, incident: Incident) -> SimilarList:
         """Return similar past Incidents of the same namespace."""

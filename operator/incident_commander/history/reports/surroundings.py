@@ -34,7 +34,7 @@ from incident_commander.history.audience import select_visible_edits
 from incident_commander.history.reports.causal_series import find_causal_resource
 from incident_commander.history.service_signals import query_unsmoothed
 from incident_commander.history.words.story import began_at, opened_at
-from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object, Query, Series
+from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object, Query, Series, Version
 
 CHANGED_BEFORE = timedelta(hours=1)
 _PLOT_LEAD, _PLOT_TRAIL = timedelta(minutes=30), timedelta(minutes=10)
@@ -201,14 +201,24 @@ def _iter_metric_citations(incident: Incident) -> Iterator[Citation]:
 
 async def read_preceding_changes(history: ChangeHistory, incident: Incident) -> list[ObjectChange]:
     """Return journaled edits from the hour before the first alert, the target's first. Raises ``ClusterError``."""
-    began, opened = began_at(incident), opened_at(incident)
-    if began is None or opened is None:
+    scope = get_change_scope(incident)
+    return select_preceding_changes(await history.since(*scope), incident) if scope else []
+
+
+def get_change_scope(incident: Incident) -> tuple[str | None, datetime] | None:
+    """Return the namespace and the earliest time of the changes that are shown with an Incident."""
+    began, ref = began_at(incident), incident.spec.target_ref
+    namespace = ref.namespace if ref is not None else incident.metadata.namespace
+    return (namespace, began - CHANGED_BEFORE) if began is not None else None
+
+
+def select_preceding_changes(versions: Sequence[Version], incident: Incident) -> list[ObjectChange]:
+    """Return the edits before the Incident that its readers may see, the target's first."""
+    scope, opened = get_change_scope(incident), opened_at(incident)
+    if scope is None or opened is None:
         return []
-    ref = incident.spec.target_ref
-    since = began - CHANGED_BEFORE
-    versions = await history.since(ref.namespace if ref is not None else incident.metadata.namespace, since)
-    before = [edit for edit in list_edits(versions, since) if edit.version.at <= opened]
-    return sorted(select_visible_edits(before, incident), key=lambda edit: edit.ref != str(ref))
+    before = [edit for edit in list_edits(versions, scope[1]) if edit.version.at <= opened]
+    return sorted(select_visible_edits(before, incident), key=lambda edit: edit.ref != str(incident.spec.target_ref))
 
 
 async def _read_target(cluster: Cluster | None, incident: Incident) -> Object | None:

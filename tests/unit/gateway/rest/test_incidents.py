@@ -10,6 +10,7 @@ from unittest.mock import AsyncMock
 from structlog.testing import capture_logs
 
 from incident_commander.api import kinds
+from incident_commander.api._change_query import CHANGE_QUERY
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.errors import Forbidden, Unavailable
 from incident_commander.evidence.promql import Matcher, parse_selectors
@@ -118,6 +119,7 @@ async def test_missing_roles_become_gaps_or_name_the_role() -> None:
     client = connect(Identity(cluster := store(incident())))
     for kind in (kinds.AGENT, kinds.CONFIG_MAP, kinds.REMEDIATION_POLICY):
         cluster.refuse |= {(verb, kind.resource): Forbidden("forbidden") for verb in ("get", "list")}
+    cluster.refuse["create", CHANGE_QUERY.resource] = Forbidden("forbidden")
     assert (await fetch(client, f"{PATH}/votes"))["result"] == "Incomplete"
     for view, role in (("votes", "incident-verifier"), ("changes", "changes-reader"), ("similar", "records-reader")):
         assert role in (await fetch(client, f"{PATH}/{view}"))["gaps"][0]

@@ -1,9 +1,11 @@
 """From watch events, through both journals, to the changes on a workload's path."""
 
 import copy
+import json
 import random
 from dataclasses import replace
 from datetime import timedelta
+from pathlib import Path
 
 import pytest
 
@@ -211,6 +213,25 @@ async def test_burst_of_large_objects_fits_into_the_config_maps():
     await shop.stores[0].append([version(f"v{n}", rng.randbytes(30_000).hex()) for n in range(25)], NOON)
     parts = await stores.read_parts(shop.cluster, HERE, WRITERS[0])
     assert max(sum(map(len, part.packs.values())) for part in parts) <= stores.PART_BYTES
+
+
+async def test_journals_of_the_previous_release_open_whole_and_continue():
+    shop = Recorder()
+    for stored in json.loads(Path(__file__).with_name("released-journals.json").read_text()):
+        await shop.cluster.create(kinds.CONFIG_MAP, HERE, stored)
+    await shop.restart(0, 1)
+    shop.put(kinds.CONFIG_MAP, "web", data(size=2), after=600)
+    edits = list_edits(await (await shop.flush()).since("shop", NOON))
+    assert [(edit.summary.split()[0], edit.unavailable, [d.after for d in edit.differences]) for edit in edits] == [
+        ("re-created", None, ["2"]),
+        ("created", None, []),
+        ("created", Unavailable.OVERSIZED, []),
+        ("re-created", None, ["web:3"]),
+        ("deleted", None, []),
+        ("changed", None, ["web:2"]),
+        ("created", None, []),
+    ]
+    assert list_edits(await shop.read(kinds.DEPLOYMENT)) == edits[3:]
 
 
 def install():

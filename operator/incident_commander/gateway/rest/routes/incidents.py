@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from typing import Annotated
 
-from fastapi import APIRouter, Query, Response
+from fastapi import APIRouter, Path, Query, Response
 
 from incident_commander.gateway.rest.deciding import list_decisions
 from incident_commander.gateway.rest.dependencies import BackendDep, CallerDep, IncidentDep, ReaderDep
 from incident_commander.gateway.rest.downloads import DOWNLOAD_RESPONSES, build_download
 from incident_commander.gateway.rest.listing import build_page
 from incident_commander.gateway.rest.models import (
+    NAMESPACE_PATTERN,
     IncidentList,
     IncidentQuery,
     IncidentResponse,
@@ -64,6 +66,16 @@ async def get_votes(incident: IncidentDep, reader: ReaderDep) -> VoteAudit:
 async def get_changes(incident: IncidentDep, reader: ReaderDep) -> ChangeList:
     """Return the changes that preceded the Incident."""
     return await reader.read_changes(incident)
+
+
+@router.get("/namespaces/{namespace}/changes")
+async def list_namespace_changes(
+    namespace: Annotated[str, Path(pattern=NAMESPACE_PATTERN)],
+    reader: ReaderDep,
+    hours: Annotated[int, Query(ge=1, le=168)] = 2,
+) -> ChangeList:
+    """Return the recent changes in a namespace and in the shared objects that it depends on."""
+    return await reader.read_namespace_changes(namespace, timedelta(hours=hours))
 
 
 @router.get("/incidents/{namespace}/{name}/similar")

@@ -1,0 +1,52 @@
+# Made by `make manifests` of charts/incident-commander/templates/admission/change-queries.yaml: edit that one.
+# A ChangeQuery names its real creator and never changes, and each journal's agent writes only its own response. A user
+# therefore cannot borrow permissions, and neither a user nor one agent can forge a version that both journals confirm.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: change-queries.incidentcommander.io
+  labels:
+    app.kubernetes.io/part-of: incident-commander
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [incidentcommander.io]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+        resources: [changequeries, changequeries/status]
+  validations:
+    - expression: >-
+        request.operation != 'CREATE' || (
+        object.spec.requester.username == request.userInfo.username &&
+        object.spec.requester.?uid.orValue('') == request.userInfo.?uid.orValue('') &&
+        object.spec.requester.?groups.orValue([]).all(g, g in request.userInfo.groups) &&
+        object.spec.requester.?extra.orValue({}) == request.userInfo.?extra.orValue({}))
+      reason: Forbidden
+      message: spec.requester must be your own identity, as `kubectl auth whoami` shows it
+    - expression: request.operation != 'CREATE' || (!has(object.metadata.finalizers) && !has(object.metadata.ownerReferences))
+      reason: Forbidden
+      message: a ChangeQuery may have no finalizers and no ownerReferences
+    - expression: request.operation == 'CREATE' || object.spec == oldObject.spec
+      reason: Forbidden
+      message: the spec of a ChangeQuery cannot be changed; create another one
+    - expression: >-
+        request.operation == 'CREATE' || object.?status.?detection == oldObject.?status.?detection ||
+        request.userInfo.username == 'system:serviceaccount:incident-commander:agent-detection'
+      reason: Forbidden
+      message: only the detection agent may write status.detection
+    - expression: >-
+        request.operation == 'CREATE' || object.?status.?verification == oldObject.?status.?verification ||
+        request.userInfo.username == 'system:serviceaccount:incident-commander:agent-verification'
+      reason: Forbidden
+      message: only the verification agent may write status.verification
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: change-queries.incidentcommander.io
+  labels:
+    app.kubernetes.io/part-of: incident-commander
+spec:
+  policyName: change-queries.incidentcommander.io
+  validationActions: [Deny]

@@ -1,0 +1,104 @@
+"""Read a timeline with a user's own credentials."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from datetime import datetime
+from typing import NamedTuple
+
+from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
+
+from incident_commander.api._change_query import CHANGE_QUERY, JournalResponse
+from incident_commander.api.kinds import SELF_SUBJECT_REVIEW
+from incident_commander.api.meta import format_time
+from incident_commander.api.role import Role
+from incident_commander.errors import Conflict, Forbidden, NotFound, Unavailable
+from incident_commander.evidence.kube import fields
+from incident_commander.history.changes._queries.encryption import decrypt
+from incident_commander.history.changes._queries.gather import read_namespace
+from incident_commander.history.changes.memory import Memory
+from incident_commander.history.changes.store import Part
+from incident_commander.history.changes.watched import WRITERS
+from incident_commander.ports import Cluster, Version
+
+VIEWER_ROLE = "incident-changes-viewer"
+_POLL_SECONDS = (0.3,) * 6 + (1.0,) * 8
+
+
+class Timeline(NamedTuple):
+    """The versions that a user may see, newest first."""
+
+    versions: Sequence[Version]
+    notes: Sequence[str]
+    journal: Memory
+    """Confirms an object's versions."""
+
+
+class _Responses(Memory):
+    """The two journals, as far as their agents disclosed them."""
+
+    parts: Mapping[Role, Part]
+
+    async def _read(self, writer: Role) -> list[Part]:
+        return [self.parts[writer]] if writer in self.parts else []
+
+
+async def read_timeline(
+    journal: Memory, cluster: Cluster, now: Callable[[], datetime], namespace: str | None, since: datetime
+) -> Timeline:
+    """Read the timeline of a namespace, or of all. Raises ``ClusterError``.
+
+    Only a user without access to the journals themselves creates a query.
+    """
+    if namespace is None:
+        return Timeline(await journal.since(None, since), await journal.findings(since), journal)
+    responses = _Responses(cluster, now, namespace)
+    try:
+        evidence = await read_namespace(journal, cluster, namespace, since, now())
+        return Timeline(evidence.versions, await journal.findings(since), journal)
+    except Forbidden as refusal:
+        try:
+            responses.parts = await _query(cluster, namespace, since)
+        except NotFound:  # The operator predates ChangeQueries.
+            raise refusal from None
+    silent = [
+        f"{w.value}: the agent did not respond, so changes cannot be confirmed"
+        for w in WRITERS
+        if w not in responses.parts
+    ]
+    notes = [
+        *(silent or await responses.findings(since)),
+        "kinds that you may not list are omitted or shown without content",
+    ]
+    return Timeline(await responses.since(None, since), notes, responses)
+
+
+async def _query(cluster: Cluster, namespace: str, since: datetime) -> dict[Role, Part]:
+    """Create a query, and return the responses that arrive in time."""
+    key = X25519PrivateKey.generate()
+    review = await cluster.create(SELF_SUBJECT_REVIEW, None, SELF_SUBJECT_REVIEW.body())
+    spec = {
+        "requester": fields.mapping(review, "status", "userInfo"),
+        "since": format_time(since),
+        "publicKey": key.public_key().public_bytes_raw().hex(),
+    }
+    created = await cluster.create(
+        CHANGE_QUERY, namespace, CHANGE_QUERY.body(metadata={"generateName": "query-"}, spec=spec)
+    )
+    parts: dict[Role, Part] = {}
+    for seconds in _POLL_SECONDS:
+        await asyncio.sleep(seconds)
+        query = await cluster.get(CHANGE_QUERY, namespace, fields.name(created))
+        if query["metadata"]["uid"] != created["metadata"]["uid"]:
+            raise Conflict(f"ChangeQuery {namespace}/{fields.name(created)} was replaced by another client")
+        for writer in WRITERS:
+            with suppress(ValueError):
+                response = JournalResponse.model_validate(fields.mapping(query, "status", writer.value))
+                parts[writer] = Part({"0": decrypt(response.versions, key)}, response.until, response.complete_since)
+        if len(parts) == len(WRITERS):
+            break
+    if not parts:
+        raise Unavailable("the detection and verification agents did not respond; check that they are running")
+    return parts

@@ -1,0 +1,33 @@
+"""Read a namespace's versions, those of its dependencies elsewhere, and the objects that link the two."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from datetime import datetime
+
+from incident_commander.api import kinds
+from incident_commander.errors import Forbidden, NotFound
+from incident_commander.evidence._workloads.dependents import WORKLOAD_KINDS, list_foreign_dependencies
+from incident_commander.evidence.evidence import Evidence
+from incident_commander.evidence.kube.topology import Topology
+from incident_commander.evidence.trim import trim
+from incident_commander.history.changes.memory import Memory
+from incident_commander.ports import Cluster, Object
+from incident_commander.ports.cluster import iter_pages
+
+_LINKING_KINDS = (*WORKLOAD_KINDS, kinds.SERVICE, kinds.CONFIG_MAP, kinds.ROLE_BINDING)
+
+
+async def read_namespace(journal: Memory, cluster: Cluster, namespace: str, since: datetime, now: datetime) -> Evidence:
+    """Return the versions with all their content. No pods are read, and forbidden kinds are skipped."""
+    own = await journal.since(namespace, since)
+    objects: dict[str, list[Object]] = {}
+    for kind in _LINKING_KINDS:
+        with suppress(Forbidden, NotFound):
+            pages = iter_pages(cluster, kind, namespace=namespace, size=100)
+            objects[kind.resource] = [trim(kind, obj, ()) async for page in pages for obj in page]
+    with suppress(Forbidden, NotFound):
+        objects[kinds.NAMESPACE.resource] = [await cluster.get(kinds.NAMESPACE, None, namespace)]
+    foreign = await journal.read_matching(since, list_foreign_dependencies(Topology(objects), namespace).__contains__)
+    versions = sorted((*own, *foreign), key=lambda version: version.at, reverse=True)
+    return Evidence(None, now, objects, namespace=namespace, versions=tuple(versions))
