@@ -7,6 +7,7 @@ from datetime import datetime
 from typing import NamedTuple
 
 from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.symptoms._timeline import list_pod_edits
 from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, find_config_edit, find_secret_edit
 from incident_agents.diagnosis.symptoms.failure_rate import fails_since
 from incident_agents.diagnosis.symptoms.impact import unready_since
@@ -15,7 +16,6 @@ from incident_agents.diagnosis.topology.calls import build_call_graph, transitiv
 from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
-from incident_commander.evidence._workloads.revisions import date_last_update
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import Edit
 from incident_commander.evidence.kube.mounts import read_by
@@ -43,7 +43,7 @@ class ChangedCallee(NamedTuple):
 def changed_callees(case: Case) -> Iterator[ChangedCallee]:
     """Yield the ready dependencies that changed just before an unchanged caller began to fail."""
     changes = {
-        workload.ref: change for workload in case.workloads if (change := _find_last_change(workload)) is not None
+        workload.ref: change for workload in case.workloads if (change := _find_last_change(case, workload)) is not None
     }
     for caller in case.workloads if changes else ():
         caller_change = changes.get(caller.ref)
@@ -110,11 +110,12 @@ def find_suspect_dependencies(case: Case) -> Iterator[str]:
         yield from (callee.ref for callee in unchanged_callees(case, caller))
 
 
-def _find_last_change(workload: Workload) -> Change | None:
+def _find_last_change(case: Case, workload: Workload) -> Change | None:
     """Return the workload's last configuration edit or release. A plain restart is not a change."""
     if (edit := find_config_edit(workload)) is not None:
         return Change(edit.at, edit)
-    since, secret = date_last_update(workload.history.releases), find_secret_edit(workload)
+    releases = (edit.revision.since for edit in list_pod_edits(case, workload) if edit.revision is not None)
+    since, secret = max(filter(None, releases), default=None), find_secret_edit(workload)
     if secret is not None and (since is None or since < secret[1].at):
         return Change(secret[1].at, secret=secret)
     return Change(since) if since is not None else None

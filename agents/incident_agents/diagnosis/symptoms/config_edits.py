@@ -14,7 +14,7 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence._workloads.writes import MAX_JOURNAL_DELAY, list_writes
 from incident_commander.evidence.helm_upgrade import find_upgraded_release
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.authors import CREATION_WINDOW, Edit, get_tool_name, last_alteration
+from incident_commander.evidence.kube.authors import Edit, get_tool_name, last_alteration
 from incident_commander.evidence.kube.mounts import read_by
 from incident_commander.evidence.kube.revisions import ends_with_restart, has_same_template
 from incident_commander.evidence.trim import applied_data
@@ -117,8 +117,8 @@ def _iter_app_containers(pod: Object) -> Iterator[pods.Container]:
 def _iter_edits(workload: Workload) -> Iterator[ConfigEdit]:
     """Yield each field manager's last edit of the workload's ConfigMaps, except this operator's own.
 
-    A write just after creation is an edit only if the data differs from the last ``kubectl apply`` and another field
-    manager made it. The journal clears a write only once it is confirmed and has had time to store any other
+    A creation is an edit only if it replaced other data, or if another field manager departed from the last
+    ``kubectl apply``. The journal clears a write only once it is confirmed and has had time to store any other
     write of the same second.
     """
     template = ("spec",) if workload.kind == "Pod" else ("spec", "template", "spec")
@@ -138,7 +138,7 @@ def _iter_edits(workload: Workload) -> Iterator[ConfigEdit]:
             if write.entry_index is not None and write.alters_behaviour is not False and write.at >= created_at
         }
         for index, write in sorted(latest.items()):
-            is_edit = write.at - created_at > CREATION_WINDOW or (keys and write.author != _APPLY_MANAGER)
+            is_edit = write.verb in ("edited", "re-created") or (keys and write.author != _APPLY_MANAGER)
             if is_edit and write.author != FIELD_MANAGER_EXECUTOR:
                 yield ConfigEdit(config_map, write.author, write.at, index, keys, at_start)
 

@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from incident_agents.diagnosis.engine import build_case
+from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.evidence._workloads.changes import list_all_changes, list_changes
@@ -283,6 +285,25 @@ async def test_later_creation_is_a_change_and_the_installation_is_not(kind, body
     shop.put(kind, "extra", body)
     (change,) = list_all_changes(await shop.gather())
     assert (change.main_edit.verb, WEB in change.workloads) == ("created", True)
+
+
+@pytest.mark.parametrize(("size", "is_edit"), [(1, False), (2, True)])
+async def test_diagnosis_and_timeline_agree_on_a_replaced_config_map(size, is_edit):
+    shop, reader = Recorder(), workload("web")
+    pod = reader["spec"]["template"]["spec"]
+    pod["volumes"] = [{"name": "config", "configMap": {"name": "web"}}]
+    pod["containers"][0]["volumeMounts"] = [{"name": "config", "mountPath": "/config"}]
+    shop.put(kinds.DEPLOYMENT, "web", reader)
+    shop.put(kinds.CONFIG_MAP, "web", data(size=1))
+    shop.delete(kinds.CONFIG_MAP, "web", after=600)
+    shop.put(kinds.CONFIG_MAP, "web", data(size=size))
+    shop.now += timedelta(minutes=1)
+    evidence = await shop.gather()
+    assert (
+        bool(list_changes(evidence))
+        is bool(find_config_edit(build_case(evidence, None, shop.now).by_ref[WEB]))
+        is is_edit
+    )
 
 
 async def test_replaced_workload_is_one_change():
