@@ -42,7 +42,8 @@ def run(*, say: Callable[[str], None], hours: float = 2.0) -> dict[str, Any]:
     return found
 
 
-async def _measure(hours: float) -> dict[str, Any]:
+async def _measure(hours: float, load: float = 1.0) -> dict[str, Any]:
+    """Run for ``hours`` of simulated time, at ``load`` times the usual rate of changes."""
     etcd = Etcd()
     cluster: Any = ConfigMaps(etcd)
     journal, store = Journal(), Store(cluster, OPERATOR_NAMESPACE, Role.DETECTION)
@@ -56,7 +57,7 @@ async def _measure(hours: float) -> dict[str, Any]:
     longest = 0.0
     while now < EPOCH + timedelta(hours=hours):
         now += FLUSH
-        for _ in range(OBJECTS * FLUSH // EVERY):
+        for _ in range(int(load * OBJECTS) * FLUSH // EVERY):
             number, turn = changes % OBJECTS, changes // OBJECTS + 1
             journal.record_object(*_build_object(number, turn, now), now)
             changes += 1
@@ -66,8 +67,12 @@ async def _measure(hours: float) -> dict[str, Any]:
     seconds = time.process_time() - began
     resident = resident_mib(os.getpid()) - before
     read = time.process_time()
-    await Memory(cluster, lambda: now, OPERATOR_NAMESPACE).since("team-7", now - timedelta(days=1))
+    reader = Memory(cluster, lambda: now, OPERATOR_NAMESPACE)
+    await reader.since("team-7", now - timedelta(days=1))
     read = time.process_time() - read
+    lookup = time.process_time()
+    await reader.versions(CONFIG_MAP, "team-7", "service-7")
+    lookup = time.process_time() - lookup
     remembered = await Memory(cluster, lambda: now, OPERATOR_NAMESPACE).since(None, now - timedelta(days=1))
     return {
         "changes": changes,
@@ -80,6 +85,7 @@ async def _measure(hours: float) -> dict[str, Any]:
         "objects_with_what_they_were": _count_restorable(remembered),
         "complete_minutes": round((now - (store.complete_since or EPOCH)).total_seconds() / 60),
         "read_cpu_seconds": round(read, 2),
+        "lookup_cpu_seconds": round(lookup, 3),
     }
 
 
@@ -105,4 +111,4 @@ def _build_object(number: int, turn: int, now: datetime) -> tuple[Kind, Object]:
 
 
 if __name__ == "__main__":
-    print(json.dumps(asyncio.run(_measure(float(sys.argv[1])))))
+    print(json.dumps(asyncio.run(_measure(*map(float, sys.argv[1:])))))

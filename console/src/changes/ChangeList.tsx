@@ -10,31 +10,33 @@ import "./changes.css";
 export function ChangeList({ items }: { items: Schemas["ChangeView"][] }) {
   return (
     <ul className="divided changes">
-      {items.map(({ id, at, object, description, differences, isRelated, isWithheld, revertCommand, obstacle }, index) => (
-        <li key={`${id}-${index}`} className="change">
-          <p className="small">
-            {formatTime(at)}{" "}
-            <span className="muted">
-              <Ago at={at} />
-            </span>
-          </p>
-          <div>
-            <p className="row">
-              <strong>{object}</strong>
-              <span className="muted">{description}</span>
-              {isRelated && <Badge tone="warn">Related</Badge>}
-              {isWithheld && <Badge>Shared</Badge>}
+      {items.map(
+        ({ id, at, object, description, differences, isRelated, isWithheld, revertCommand, obstacle }, index) => (
+          <li key={`${id}-${index}`} className="change">
+            <p className="small">
+              {formatTime(at)}{" "}
+              <span className="muted">
+                <Ago at={at} />
+              </span>
             </p>
-            {isWithheld ? (
-              <p className="muted small">The content is not shown. The object's administrators can see the change.</p>
-            ) : (
-              differences.length > 0 && <pre>{differences.join("\n")}</pre>
-            )}
-          </div>
-          {revertCommand && <Command text={revertCommand} label={`Copy the revert command for ${object}`} />}
-          {obstacle && <p className="muted small">Cannot be reverted. {capitalize(obstacle)}.</p>}
-        </li>
-      ))}
+            <div>
+              <p className="row">
+                <strong>{object}</strong>
+                <span className="muted">{description}</span>
+                {isRelated && <Badge tone="warn">Related</Badge>}
+                {isWithheld && <Badge>Shared</Badge>}
+              </p>
+              {isWithheld ? (
+                <p className="muted small">The content is not shown. The object's administrators can see the change.</p>
+              ) : (
+                differences.length > 0 && <pre>{differences.join("\n")}</pre>
+              )}
+            </div>
+            {revertCommand && <Command text={revertCommand} label={`Copy the revert command for ${object}`} />}
+            {obstacle && <p className="muted small">Cannot be reverted. {capitalize(obstacle)}.</p>}
+          </li>
+        ),
+      )}
     </ul>
   );
 }

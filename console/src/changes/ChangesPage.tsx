@@ -53,7 +53,11 @@ export default function ChangesPage() {
           <Async query={query}>
             {({ items, gaps }) => (
               <>
-                {items.length > 0 ? <ChangeList items={items} /> : <Empty icon={History} title="No changes recorded in this period" />}
+                {items.length > 0 ? (
+                  <ChangeList items={items} />
+                ) : (
+                  <Empty icon={History} title="No changes recorded in this period" />
+                )}
                 <Gaps gaps={gaps} />
               </>
             )}

@@ -11,7 +11,8 @@ export function ChangesCard({ incident: { namespace, name } }: { incident: Incid
   // Polled instead of refreshed with each update of the Incident, because a read can occupy two agents.
   const query = useQuery({
     queryKey: ["changes", namespace, name],
-    queryFn: () => unwrap(api.GET("/api/v1/incidents/{namespace}/{name}/changes", { params: { path: { namespace, name } } })),
+    queryFn: () =>
+      unwrap(api.GET("/api/v1/incidents/{namespace}/{name}/changes", { params: { path: { namespace, name } } })),
     refetchInterval: REFRESH_INTERVAL_MS,
   });
   return (

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Iterator
 
@@ -33,7 +32,7 @@ def list_redacted_fields(content: object) -> list[str]:
 
 def list_changed_redactions(kind: Kind, before: Object, after: Object) -> tuple[str, ...]:
     """Given two unredacted manifests, return the JSON pointers into ``after`` whose hidden text differs."""
-    redactor = Redactor(os.urandom(16))
+    redactor = Redactor(b"compare")  # The tags never leave this function, so the key need not be secret.
     old, new = (_index_hidden_text(obj, redact_object(kind, obj, redactor)) for obj in (before, after))
     return tuple(
         sorted(pointer for pointer, path, _ in _iter_strings(after) if path in new and new[path] != old.get(path))
