@@ -99,7 +99,10 @@ async def test_tenant_reads_only_what_they_may_list(installed_cluster: Installed
 def test_admission_binds_the_requester_and_each_response(
     installed_cluster: Installed, installed_namespace: str
 ) -> None:
-    installed_cluster.allow("ann", "cluster-admin", installed_namespace)
+    rule = {"apiGroups": [CHANGE_QUERY.group], "resources": ["*"], "verbs": ["*"]}
+    everything = {"metadata": {"name": installed_namespace}, "rules": [rule]}
+    installed_cluster.plane.request("POST", kinds.CLUSTER_ROLE.path(None), everything)
+    installed_cluster.allow("ann", installed_namespace, installed_namespace)
     ann, path = installed_cluster.user("ann"), CHANGE_QUERY.path(installed_namespace)
 
     def create(**requester):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from collections.abc import Sequence
 from datetime import datetime, timedelta
@@ -102,7 +103,7 @@ async def _read_timeline(
 ) -> Timeline:
     journal = AttributedHistory(ctx.cluster, ctx.now, operator_namespace)
     try:
-        return await read_timeline(journal, ctx.cluster, ctx.now, namespace, start)
+        return await read_timeline(journal, ctx.cluster, ctx.now, namespace, start, sleep=asyncio.sleep)
     except Forbidden as error:
         advice = (
             f"request access: `kubectl create rolebinding NAME -n {namespace} --clusterrole={VIEWER_ROLE} --user=YOU`"

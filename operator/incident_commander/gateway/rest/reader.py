@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -133,7 +134,7 @@ class Reader:
 
     async def _read_timeline(self, namespace: str | None, since: datetime) -> Timeline:
         journal = AttributedHistory(self.cluster, self.now, self.operator_namespace)
-        return await read_timeline(journal, self.cluster, self.now, namespace, since)
+        return await read_timeline(journal, self.cluster, self.now, namespace, since, sleep=asyncio.sleep)
 
     async def read_similar(self, incident: Incident) -> SimilarList:
         """Return similar past Incidents of the same namespace."""

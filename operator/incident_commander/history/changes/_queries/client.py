@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
 from typing import NamedTuple
@@ -25,6 +24,7 @@ from incident_commander.ports import Cluster, Version
 
 VIEWER_ROLE = "incident-changes-viewer"
 _POLL_SECONDS = (0.3,) * 6 + (1.0,) * 8
+_Sleep = Callable[[float], Awaitable[None]]
 
 
 class Timeline(NamedTuple):
@@ -46,7 +46,13 @@ class _Responses(Memory):
 
 
 async def read_timeline(
-    journal: Memory, cluster: Cluster, now: Callable[[], datetime], namespace: str | None, since: datetime
+    journal: Memory,
+    cluster: Cluster,
+    now: Callable[[], datetime],
+    namespace: str | None,
+    since: datetime,
+    *,
+    sleep: _Sleep,
 ) -> Timeline:
     """Read the timeline of a namespace, or of all. Raises ``ClusterError``.
 
@@ -60,7 +66,7 @@ async def read_timeline(
         return Timeline(evidence.versions, await journal.findings(since), journal)
     except Forbidden as refusal:
         try:
-            responses.parts = await _query(cluster, namespace, since)
+            responses.parts = await _query(cluster, namespace, since, sleep)
         except NotFound:  # The operator predates ChangeQueries.
             raise refusal from None
     silent = [
@@ -75,7 +81,7 @@ async def read_timeline(
     return Timeline(await responses.since(None, since), notes, responses)
 
 
-async def _query(cluster: Cluster, namespace: str, since: datetime) -> dict[Role, Part]:
+async def _query(cluster: Cluster, namespace: str, since: datetime, sleep: _Sleep) -> dict[Role, Part]:
     """Create a query, and return the responses that arrive in time."""
     key = X25519PrivateKey.generate()
     review = await cluster.create(SELF_SUBJECT_REVIEW, None, SELF_SUBJECT_REVIEW.body())
@@ -89,7 +95,7 @@ async def _query(cluster: Cluster, namespace: str, since: datetime) -> dict[Role
     )
     parts: dict[Role, Part] = {}
     for seconds in _POLL_SECONDS:
-        await asyncio.sleep(seconds)
+        await sleep(seconds)
         query = await cluster.get(CHANGE_QUERY, namespace, fields.name(created))
         if query["metadata"]["uid"] != created["metadata"]["uid"]:
             raise Conflict(f"ChangeQuery {namespace}/{fields.name(created)} was replaced by another client")

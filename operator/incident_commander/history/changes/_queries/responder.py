@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
@@ -85,9 +84,8 @@ class Responder:
         spec = ChangeQuerySpec.model_validate(query.get("spec"))
         parts = self._journal.parts = await read_parts(self._cluster, self._namespace, self._writer)
         evidence = await read_namespace(self._journal, self._cluster, namespace, spec.since, self._now())
-        scopes = list({(version.kind, version.namespace) for version in evidence.versions})
-        verdicts = await asyncio.gather(*(self._may_list(spec.requester, *scope) for scope in scopes))
-        readable = {scope for scope, is_allowed in zip(scopes, verdicts, strict=True) if is_allowed}
+        scopes = {(version.kind, version.namespace) for version in evidence.versions}
+        readable = {scope for scope in scopes if await self._may_list(spec.requester, *scope)}
         versions, count = list(_iter_visible(evidence, spec.since, readable)), _MAX_VERSIONS
         while len(packed := pack(versions[:count][::-1])) > MAX_RESPONSE_BYTES:
             count = min(count, len(versions)) // 2
