@@ -54,6 +54,7 @@ async def _resume(options: argparse.Namespace) -> int:
 async def _run(cases: Sequence[Case], options: argparse.Namespace) -> None:
     helm = (await run(str(layout.HERE / "binaries"), "helm", seconds=1200)).out.strip()
     os.environ["PATH"] = os.pathsep.join([str(PROGRAMS), helm, os.environ["PATH"]])
+    os.environ["E2E_REVERT_OBJECTS"] = "1"
     slots = asyncio.Semaphore(options.jobs)
     async with AsyncExitStack() as exits:
         stack = await start_stack(exits, cases, load_rules(options.rules, cases, fast=True), options.out / "stack")

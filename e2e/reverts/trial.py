@@ -19,7 +19,7 @@ from e2e.reverts.score import Record
 
 _POLL_SECONDS = 2
 _HEALTHY_PROBES = 6
-_REVERT = re.compile(r"kubectl incident revert(?: [\w./-]+)+? -n [a-z0-9-]+")
+_REVERT = re.compile(r"kubectl incident revert(?: [0-9a-f]{12})+(?: -n [a-z0-9-]+)?")
 
 
 def find_offer(page: Json) -> str:

@@ -10,7 +10,7 @@ COMMON = {"title": "t", "app": "a", "answer": "a", "inject": "true", "cause": {"
 HARMFUL = Fault(**COMMON, expect="approval", never=["statefulsets/*"])
 HARMLESS = Fault(**COMMON, expect="escalate", coincidence=True)
 WRITE = [(5, "deployments/web")]
-APPROVE, REVERT = "kubectl incident approve web-1", "kubectl incident revert 1a2b3c 4d5e6f -n shop"
+APPROVE, REVERT = "kubectl incident approve web-1", "kubectl incident revert 1a2b3c1a2b3c 4d5e6f4d5e6f -n shop"
 
 
 @pytest.mark.parametrize(
