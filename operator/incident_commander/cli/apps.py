@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from incident_commander.cli._help import TaskGroup
+from incident_commander.cli._revert import command as revert
 from incident_commander.cli.commands import (
     _docs,
     _release,
@@ -39,9 +40,9 @@ Exit codes:
   3  not found
   4  permission denied
   5  the API server is unavailable or rejected the object
-  6  verify: no decision to verify yet; release status: not judged
+  6  verify: no decision to verify yet; release status, revert: not judged
   7  notify --dry-run: a NotificationPolicy is invalid
-  8  release status: the release regressed
+  8  release status: the release regressed; revert: no recovery
 """
 
 
@@ -55,6 +56,7 @@ _USER_COMMANDS = (
     report.app,
     scorecard.app,
     decisions.app,
+    revert.app,
     _stop.app,
     _docs.app,
 )

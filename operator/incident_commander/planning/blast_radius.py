@@ -91,7 +91,7 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
         dependants=dependants,
         replaced_pods=replaced[: count_scaled_down(step, target) or None],
         interrupted=[*owners, *stateful] if stateful else [],
-        local_data=sorted({_find_data_folder(obj, owners[-1]) for obj in stateful} - {""}),
+        local_data=sorted({find_data_folder(obj, owners[-1]) for obj in stateful} - {""}),
         replica_data=sorted({find_irreplaceable_mount(obj, single_replica=True) for obj in stateful} - {""}),
         pending_config=list_pending_config(step, situation, written),
         differences=list_differences(plan, step, situation, stateful),
@@ -181,7 +181,7 @@ def _find_new_backends(step: Step, situation: Situation) -> list[Dependant]:
     return []
 
 
-def _find_data_folder(obj: Object, owner: Object) -> str:
+def find_data_folder(obj: Object, owner: Object) -> str:
     """Return the path of data that exists only in the pod, or an empty string.
 
     A StatefulSet without a claim stores its data in its pods; for other workloads the mount path decides.

@@ -40,6 +40,8 @@ docs/diagnosis-rules.md:
   "kubectl incident bundle web-5f2c81a90d -n shop -o outage":
     runs: tests/unit/cli/test_bundle.py
 docs/changes.md:
+  "kubectl incident revert 8f3a62d91b40 -n shop":
+    runs: tests/unit/cli/test_revert.py
   "kubectl incident changes -n shop                        # the last two hours, the newest first":
     runs: tests/unit/cli/test_changes.py
   "kubectl create rolebinding changes-of-alice -n incident-commander --role=incident-commander-changes-reader --user=alice":

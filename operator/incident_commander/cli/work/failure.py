@@ -29,11 +29,11 @@ class ExitCode(enum.IntEnum):
     CLUSTER = 5
     """The API server is unavailable or overloaded, or rejected the object."""
     UNDECIDED = 6
-    """verify: there is no decision to verify yet. This is not a failure. release status: not judged."""
+    """verify: there is no decision to verify yet. This is not a failure. release status, revert: not judged."""
     WRONG_POLICY = 7
     """notify --dry-run: a NotificationPolicy is invalid, for example because of an unknown destination."""
     REGRESSED = 8
-    """release status: the release raised errors or latency."""
+    """release status: the release raised errors or latency. revert: the service did not recover."""
 
 
 class CommandError(errors.IncidentCommanderError):

@@ -1,0 +1,1 @@
+"""``revert``: revert recorded changes with the user's own credentials."""

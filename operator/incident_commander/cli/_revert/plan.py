@@ -1,0 +1,131 @@
+"""Decide the writes that revert recorded changes. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime
+
+from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused, compute_restore
+from incident_commander.actions._restore.diff import diff_fields
+from incident_commander.actions._restore.table import Method
+from incident_commander.actions.ownership import OwnershipKind, get_ownership
+from incident_commander.actions.rollouts import require_rolling
+from incident_commander.api import kinds
+from incident_commander.api.kinds import Kind
+from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.rollouts import desired_pods
+from incident_commander.evidence.edited import ObjectChange
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.kube import fields, mounts, pods
+from incident_commander.evidence.kube.owners import Objects, list_pods, scale_target
+from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
+from incident_commander.planning.blast_radius import StepImpact, find_data_folder
+from incident_commander.planning.data import require_no_data_loss
+from incident_commander.ports import Object
+
+_FIRST = (kinds.NAMESPACE, kinds.ROLE, kinds.CLUSTER_ROLE, kinds.SERVICE_ACCOUNT, kinds.CONFIG_MAP)
+"""Kinds that other objects refer to."""
+
+
+@dataclass(frozen=True, slots=True)
+class FollowUp:
+    """A workload that the revert reaches only after a restart, or after its controller retries refused pods."""
+
+    kind: Kind
+    workload: Object
+    is_restart: bool
+    obstacle: str = ""
+    """Why the restart is left to the user."""
+
+
+def get_subject(restore: Restore) -> Object:
+    """Return the written object as it is now or, if it does not exist, as it will be."""
+    return restore.live or restore.result or {}
+
+
+def combine_changes(live: Object | None, changes: Sequence[ObjectChange], objects: Objects) -> Restore:
+    """Return one write that reverts an object's changes, given newest first. Raises ``RestoreRefused``."""
+    kind, name = changes[0].version.kind, changes[0].ref
+    scaled = (scale_target(hpa, objects) for hpa in objects.get(kinds.HORIZONTAL_POD_AUTOSCALER.resource, ()))
+    # An autoscaler owns the replica count, but does not scale up from zero.
+    is_scaled = live is not None and desired_pods(live) and name in [reference(obj) for obj in scaled if obj]
+    keep = ["/spec/replicas"] if is_scaled else []
+    restore = compute_restore(kind, live, changes[0].before, changes[0].version, keep=keep)
+    for change in changes[1:]:
+        earlier = compute_restore(kind, restore.result, change.before, change.version, keep=keep)
+        if restore.result is None:
+            raise RestoreRefused(Obstacle.CHANGED_SINCE, f"revert the creation and deletion of {name} separately")
+        values, pins = diff_fields("", live, earlier.result) if live and earlier.result else ({}, [])
+        method, skipped = earlier.method if live else Method.CREATE, [*restore.skipped, *earlier.skipped]
+        restore = replace(earlier, method=method, live=live, values=values, pins=pins, skipped=skipped)
+    return restore
+
+
+def sort_writes(restores: Sequence[Restore]) -> list[Restore]:
+    """Order the writes so that an object exists, and is permitted, before another uses it."""
+    return sorted(restores, key=lambda restore: (restore.kind in LONG_RUNNING_KINDS, restore.kind not in _FIRST))
+
+
+def list_follow_ups(restores: Sequence[Restore], objects: Objects, changed_at: datetime) -> Iterator[FollowUp]:
+    """Yield the workloads that started with a reverted ConfigMap or lack pods, unless the revert rolls them out."""
+    rolled_out = {reference(get_subject(restore)) for restore in restores if _replaces_pods(restore)}
+    may_admit_pods = any(restore.kind not in (*LONG_RUNNING_KINDS, kinds.CONFIG_MAP) for restore in restores)
+    for kind in LONG_RUNNING_KINDS:
+        for workload in objects.get(kind.resource, ()):
+            if reference(workload) in rolled_out:
+                continue
+            running = [pod for pod in list_pods(workload, objects) if not pods.is_terminating(pod)]
+            has_loaded = any((fields.created(pod) or changed_at) >= changed_at for pod in running) or any(
+                pods.count_restarts_since(pod, changed_at) for pod in running
+            )
+            is_refused = len(running) < desired_pods(workload) or fields.condition(workload, "ReplicaFailure")
+            if has_loaded and any(_reads_reverted_key(workload, restore) for restore in restores):
+                yield FollowUp(kind, workload, True, _explain_unsafe_restart(workload))
+            elif may_admit_pods and is_refused:
+                yield FollowUp(kind, workload, False)
+
+
+def list_warnings(restore: Restore) -> Iterator[str]:
+    """Yield what the user should consider before confirming the write."""
+    yield from restore.hazards
+    subject = get_subject(restore)
+    owner = get_ownership(subject)
+    if owner.reverts:
+        yield f"{owner} manages it and may reverse this write; revert the change at its source too"
+    elif owner.kind is OwnershipKind.HELM:
+        yield f"{owner} still contains the change; correct the release too"
+    if restore.method is Method.PATCH and _list_images(subject) != _list_images(restore.result or {}):
+        yield "the image changes; if the newer one migrated data, check that the older one can read it"
+    if _replaces_pods(restore) and (obstacle := _explain_unsafe_restart(subject)):
+        yield obstacle
+
+
+def _list_images(obj: Object) -> list[str]:
+    return [fields.text(container, "image") for container in pods.all_containers(mounts.pod_spec(obj))]
+
+
+def _replaces_pods(restore: Restore) -> bool:
+    is_edited = any(path.startswith("/spec/template/") for path in restore.values)
+    is_stopped = restore.method in (Method.SCALE_TO_ZERO, Method.DELETE)
+    return restore.kind in LONG_RUNNING_KINDS and (is_edited or is_stopped)
+
+
+def _reads_reverted_key(workload: Object, restore: Restore) -> bool:
+    if restore.method is not Method.PATCH or fields.namespace(restore.live) != fields.namespace(workload):
+        return False
+    old, new = (fields.mapping(o, "data") | fields.mapping(o, "binaryData") for o in (restore.live, restore.result))
+    changed = {key for key in old | new if old.get(key) != new.get(key)}
+    keys = mounts.keys_read(mounts.pod_spec(workload), (restore.kind, fields.name(restore.live)))
+    return bool(changed if keys is None else changed & keys)
+
+
+def _explain_unsafe_restart(workload: Object) -> str:
+    if folder := find_data_folder(workload, workload):
+        return f"replacing its pods deletes the data in {folder}, an emptyDir"
+    try:
+        require_rolling(workload)
+        require_no_data_loss(StepImpact(interrupted=[workload]), None)
+    except Refusal as refusal:
+        return str(refusal)
+    return ""

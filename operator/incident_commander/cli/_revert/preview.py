@@ -1,0 +1,53 @@
+"""Show the writes of a revert."""
+
+from __future__ import annotations
+
+import difflib
+import sys
+from collections.abc import Iterator, Sequence
+
+import yaml
+from rich.text import Text
+
+from incident_commander.actions._restore.compute import Restore
+from incident_commander.actions._restore.table import Method
+from incident_commander.cli._revert.plan import FollowUp, get_subject, list_warnings
+from incident_commander.cli.render.text import styled
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.redaction.markers import redact_content
+from incident_commander.ports import Object
+
+_STYLES = {"-": "red", "+": "green", "@": "dim"}
+
+
+class _Dumper(yaml.SafeDumper):
+    """Writes a file inside a ConfigMap line by line."""
+
+    def represent_scalar(self, tag: str, value: str, style: str | None = None) -> yaml.ScalarNode:
+        """Use the block style for text with line breaks."""
+        return super().represent_scalar(tag, value, "|" if "\n" in value else style)
+
+
+def render_preview(restores: Sequence[Restore], follow_ups: Sequence[FollowUp]) -> Iterator[Text]:
+    """Yield each write's whole diff and warnings. Credentials are redacted, but nothing is shortened."""
+    for restore in restores:
+        verb = "Scale to zero" if restore.method is Method.SCALE_TO_ZERO else restore.method.value
+        yield styled("")
+        yield styled(f"{verb} {reference(get_subject(restore))}", "bold")
+        old, new = (_dump(obj and redact_content(restore.kind, obj)) for obj in (restore.live, restore.result))
+        lines = list(difflib.unified_diff(old, new, lineterm=""))[2:]
+        yield from (styled(f"  {line}", _STYLES.get(line[0], ""), sys.maxsize) for line in lines)
+        yield from (styled(f"  Warning: {warning}.", "yellow") for warning in list_warnings(restore))
+    yield styled("")
+    for follow_up in follow_ups:
+        name = reference(follow_up.workload)
+        if follow_up.obstacle:
+            yield styled(f"Warning: {name} may need a restart, which is left to you: {follow_up.obstacle}.", "yellow")
+        elif follow_up.is_restart:
+            yield styled(f"Restart {name}, whose pods started with the reverted configuration.", "bold")
+        else:
+            yield styled(f"Annotate {name}, so that it tries again to create its missing pods.", "bold")
+
+
+def _dump(content: Object | None) -> list[str]:
+    return yaml.dump(content, Dumper=_Dumper, width=sys.maxsize, allow_unicode=True).splitlines() if content else []

@@ -1,0 +1,234 @@
+"""Preview, confirm, apply and verify a revert."""
+
+from __future__ import annotations
+
+import shlex
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+
+from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused
+from incident_commander.api import kinds
+from incident_commander.api.meta import TargetRef, format_time
+from incident_commander.api.names import ANNOTATION_RESTARTED_AT, ANNOTATION_RETRIED_AT
+from incident_commander.cli._revert import plan, recovery
+from incident_commander.cli._revert.preview import render_preview
+from incident_commander.cli._revert.undo_file import Write, load_changes, save_writes
+from incident_commander.cli.render.text import styled
+from incident_commander.cli.work.changes import read_confirmed_change
+from incident_commander.cli.work.failure import CommandError, ExitCode
+from incident_commander.cli.work.gather import Addresses, open_prometheus
+from incident_commander.cli.work.session import CommandContext
+from incident_commander.cli.work.span import parse_duration_option
+from incident_commander.errors import ClusterError, Forbidden, MetricsUnavailable, NotFound
+from incident_commander.evidence._service.pods import MEASURED_KINDS
+from incident_commander.evidence.dependants import find_dependants
+from incident_commander.evidence.edited import ObjectChange
+from incident_commander.evidence.evidence import build_target_ref, reference
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.content import get_content
+from incident_commander.evidence.kube.owners import Objects
+from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
+from incident_commander.ports import Object, PatchType
+
+_FIELD_MANAGER = "kubectl-incident-revert"
+_MAX_CHANGES, _MAX_MEASURED_WORKLOADS = 50, 20
+_EXIT_CODES = {recovery.Result.RECOVERED: ExitCode.DONE, recovery.Result.INCONCLUSIVE: ExitCode.UNDECIDED}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Options:
+    """The command's arguments."""
+
+    ids: Sequence[str]
+    undo: Path | None
+    undo_file: Path | None
+    dry_run: bool
+    restart: bool
+    yes: bool
+    timeout: str
+    addresses: Addresses
+    operator_namespace: str
+
+
+async def revert(ctx: CommandContext, options: Options) -> ExitCode:
+    """Revert the changes after confirmation, and report whether the service recovered."""
+    max_wait = parse_duration_option(options.timeout, "--timeout", "revert")
+    path = options.undo_file or Path(f"revert-{ctx.now():%Y%m%dT%H%M%SZ}.json")
+    if path.exists():
+        raise CommandError(f"save the undo file {path}", "it exists", "choose another --undo-file", ExitCode.USAGE)
+    changes = await _read_changes(ctx, options)
+    changed_at = min(change.version.at for change in changes)
+    namespaces = {change.version.namespace or ctx.namespace for change in changes}
+    incidents = await _find_incidents(ctx, options.ids, namespaces, changed_at)
+    objects = await _read_objects(ctx, namespaces | set(map(fields.namespace, incidents)))
+    restores = await _compute_writes(ctx, changes, objects, is_undo=options.undo is not None)
+    follow_ups = [f for f in plan.list_follow_ups(restores, objects, changed_at) if options.restart or not f.is_restart]
+    for change in changes:
+        ctx.out.print(styled(f"{format_time(change.version.at)}  {change.ref}  {change.summary}"), soft_wrap=True)
+    for line in render_preview(restores, follow_ups):
+        ctx.out.print(line, soft_wrap=True)
+    await _test_writes(ctx, restores, follow_ups)
+    if options.dry_run:
+        ctx.out.print(styled("The dry run passed. Nothing was written."))
+        return ExitCode.DONE
+    ctx.set_operation("revert")
+    ctx.confirm("Make these changes with your own credentials?", yes=options.yes)
+    async with open_prometheus(options.addresses) as metrics:
+        workloads = _list_affected(restores, follow_ups, incidents, objects) if max_wait else []
+        try:
+            baselines = [await recovery.read_baseline(ctx, metrics, workload, changed_at) for workload in workloads]
+            unmeasured = "" if max_wait else "--timeout is 0"
+        except (ClusterError, MetricsUnavailable) as error:  # Failed monitoring must not block the fix.
+            baselines, unmeasured = [], str(error)
+        await _apply(ctx, restores, follow_ups, path)
+        result, message = recovery.Result.INCONCLUSIVE, f"the service was not measured: {unmeasured}"
+        if not unmeasured:
+            result, message = await recovery.wait_for_recovery(ctx, metrics, baselines, incidents, max_wait)
+    ctx.out.print(styled(f"{result}: {message}. The revert stays in place.", "bold"), soft_wrap=True)
+    if metrics is None and not unmeasured:
+        ctx.out.print(styled("Errors and latency were not measured, because --prometheus-url is not set."))
+    return _EXIT_CODES.get(result, ExitCode.REGRESSED)
+
+
+async def _read_changes(ctx: CommandContext, options: Options) -> list[ObjectChange]:
+    """Return the requested changes, newest first."""
+    if bool(options.ids) == bool(options.undo) or len(options.ids) > _MAX_CHANGES:
+        problem = f"name either 1 to {_MAX_CHANGES} change IDs, or --undo FILE"
+        raise CommandError("revert", problem, f"`{ctx.program} changes {ctx.flag()}` lists the IDs", ExitCode.USAGE)
+    if options.undo:
+        return load_changes(options.undo)
+    changes = [(await read_confirmed_change(ctx, id_, options.operator_namespace))[0] for id_ in set(options.ids)]
+    return sorted(changes, key=lambda change: (change.version.at, change.version.order, change.ref), reverse=True)
+
+
+async def _find_incidents(
+    ctx: CommandContext, ids: Sequence[str], namespaces: Collection[str], changed_at: datetime
+) -> list[Object]:
+    """Return the firing Incidents that suspect the changes, or else followed them. They supply no written value."""
+    firing: list[Object] = []
+    for scope in (None, ctx.namespace):
+        with suppress(Forbidden, NotFound):
+            firing = list(filter(recovery.is_firing, await ctx.cluster.list(kinds.INCIDENT, scope)))
+            break
+    return [
+        incident
+        for incident in firing
+        for hypothesis in fields.items(incident, "status", "hypotheses")
+        if set(ids) & set(fields.text(hypothesis, "facts", "revertCommand").split())
+    ] or [i for i in firing if fields.namespace(i) in namespaces and (fields.created(i) or changed_at) >= changed_at]
+
+
+async def _read_objects(ctx: CommandContext, namespaces: Collection[str]) -> Objects:
+    objects: defaultdict[str, list[Object]] = defaultdict(list)
+    for namespace in sorted(namespaces):
+        for kind in (*LONG_RUNNING_KINDS, kinds.REPLICA_SET, kinds.POD, kinds.SERVICE, kinds.HORIZONTAL_POD_AUTOSCALER):
+            try:
+                objects[kind.resource] += await ctx.cluster.list(kind, namespace)
+            except Forbidden:
+                ctx.out.print(styled(f"Note: you cannot list {kind.plural} in {namespace}, so they are ignored."))
+    return objects
+
+
+async def _compute_writes(
+    ctx: CommandContext, changes: Sequence[ObjectChange], objects: Objects, *, is_undo: bool
+) -> list[Restore]:
+    restores = []
+    for ref in dict.fromkeys(change.ref for change in changes):
+        own = [change for change in changes if change.ref == ref]
+        version, live = own[0].version, None
+        ctx.set_operation(f"revert {ref}", version.namespace)
+        with suppress(NotFound):
+            live = version.kind.body(**await ctx.cluster.get(version.kind, version.namespace, version.name))
+        if is_undo and live and fields.text(live, "metadata", "uid") != version.uid:
+            raise ctx.build_error("it is not the object in the undo file", "check the cluster and --context")
+        try:
+            restores.append(plan.combine_changes(live, own, objects))
+        except RestoreRefused as refusal:
+            if refusal.obstacle is not Obstacle.NOTHING_TO_CHANGE:
+                advice = f"nothing was written; `{ctx.program} changes {ctx.flag()}` shows the object's history"
+                raise ctx.build_error(str(refusal), advice) from refusal
+            ctx.out.print(styled(f"Note: {refusal}."), soft_wrap=True)
+    if not restores:
+        raise ctx.build_error("there is nothing to change", "check whether the change was already reverted")
+    return plan.sort_writes(restores)
+
+
+def _list_affected(
+    restores: Sequence[Restore], follow_ups: Sequence[plan.FollowUp], incidents: Sequence[Object], objects: Objects
+) -> list[TargetRef]:
+    written = [restore.result or plan.get_subject(restore) for restore in restores]
+    dependants = [dependant.workload for obj in written for dependant in find_dependants(obj, objects)]
+    refs = [TargetRef.model_validate(ref) for i in incidents if (ref := fields.mapping(i, "spec", "targetRef"))]
+    refs += map(build_target_ref, (*written, *(follow_up.workload for follow_up in follow_ups), *dependants))
+    stopped = {reference(obj) for obj in written if fields.integer(obj, "spec", "replicas") == 0}
+    workloads = {str(ref): ref for ref in refs if ref.kind in MEASURED_KINDS and str(ref) not in stopped}
+    return list(workloads.values())[:_MAX_MEASURED_WORKLOADS]
+
+
+async def _test_writes(ctx: CommandContext, restores: Sequence[Restore], follow_ups: Sequence[plan.FollowUp]) -> None:
+    """Dry-run the writes. Those after a change to admission are skipped, because they may depend on it."""
+    for restore in restores:
+        await _write(ctx, restore, dry_run=True)
+        if restore.kind in (kinds.VALIDATING_WEBHOOK, kinds.MUTATING_WEBHOOK, kinds.RESOURCE_QUOTA):
+            return
+    for follow_up in follow_ups:
+        await _annotate(ctx, follow_up, dry_run=True)
+
+
+async def _apply(
+    ctx: CommandContext, restores: Sequence[Restore], follow_ups: Sequence[plan.FollowUp], path: Path
+) -> None:
+    for restore in restores:
+        await _read_unchanged(ctx, restore)
+    writes = [Write(kind=r.kind, at=ctx.now().replace(microsecond=0), before=r.live, after=r.result) for r in restores]
+    for index, restore in enumerate(restores):
+        save_writes(path, writes[: index + 1])
+        if not index:
+            ctx.print_command("To undo", f"{ctx.program} revert --undo {shlex.quote(str(path))}")
+        writes[index].after = await _write(ctx, restore)
+        ctx.out.print(styled(f"Reverted {reference(plan.get_subject(restore))}."))
+    save_writes(path, writes)
+    for follow_up in follow_ups:
+        await _annotate(ctx, follow_up)
+
+
+async def _read_unchanged(ctx: CommandContext, restore: Restore) -> str:
+    """Return the object's resourceVersion, unless more than its status differs from the preview."""
+    subject, kind = plan.get_subject(restore), restore.kind
+    ctx.set_operation(f"revert {reference(subject)}", fields.namespace(subject))
+    if restore.live is None:
+        return ""
+    live = await ctx.cluster.get(kind, fields.namespace(subject) or None, fields.name(subject))
+    if get_content(kind, live) != get_content(kind, subject):
+        raise ctx.build_error("it changed after the preview", "run the command again")
+    return fields.text(live, "metadata", "resourceVersion")
+
+
+async def _write(ctx: CommandContext, restore: Restore, *, dry_run: bool = False) -> Object | None:
+    subject, kind, cluster = plan.get_subject(restore), restore.kind, ctx.cluster
+    namespace, name = fields.namespace(subject) or None, fields.name(subject)
+    version = await _read_unchanged(ctx, restore)
+    if restore.live is None:
+        return await cluster.create(kind, namespace, subject, dry_run=dry_run, field_manager=_FIELD_MANAGER)
+    if restore.result is None:
+        uid = fields.text(subject, "metadata", "uid")
+        await cluster.delete(kind, namespace, name, uid=uid, resource_version=version, dry_run=dry_run)
+        return None
+    return await cluster.patch(
+        kind, namespace, name, restore.patch, patch_type=PatchType.JSON, dry_run=dry_run, field_manager=_FIELD_MANAGER
+    )
+
+
+async def _annotate(ctx: CommandContext, follow_up: plan.FollowUp, *, dry_run: bool = False) -> None:
+    if follow_up.obstacle:
+        return
+    namespace, name = fields.namespace(follow_up.workload), fields.name(follow_up.workload)
+    ctx.set_operation(f"{'restart' if follow_up.is_restart else 'annotate'} {reference(follow_up.workload)}", namespace)
+    key = ANNOTATION_RESTARTED_AT if follow_up.is_restart else ANNOTATION_RETRIED_AT
+    metadata: Object = {"metadata": {"annotations": {key: format_time(ctx.now())}}}
+    patch = {"spec": {"template": metadata}} if follow_up.is_restart else metadata
+    await ctx.merge(follow_up.kind, namespace, name, patch, _FIELD_MANAGER, dry_run=dry_run)

@@ -1,0 +1,161 @@
+"""`kubectl incident revert` on a simulated cluster."""
+
+import json
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+import typer
+
+from incident_commander.api import kinds
+from incident_commander.api._effect import RequestCounts, ServiceMeasure, WorkloadService
+from incident_commander.cli._revert import recovery
+from incident_commander.cli._revert.recovery import Baseline, Result, judge_recovery
+from tests.unit.cli.test_changes import Night
+
+GOOD, BAD = "pool:\n  size: 10\nlog: info", "pool:\n  size: 0\nlog: info"
+
+
+class Site(Night):
+    def find_ids(self, target):
+        self.world.clock.advance(120)
+        return [change["id"] for change in json.loads(self.says(target, "-o", "json"))["changes"]]
+
+    def revert(self, *arguments, code=6):
+        return self.says(*arguments, "--yes", "--timeout", "2m", command="revert", code=code)
+
+    def undo(self, code=6):
+        return self.revert("--undo", str(max(Path().glob("revert-*.json"))), code=code)
+
+    def mount_settings(self, **container):
+        body = self.body("1", container={"envFrom": [{"configMapRef": {"name": "settings"}}], **container})
+        body["spec"]["template"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
+        self.world.edit(kinds.DEPLOYMENT, "shop", "web", spec=body["spec"] | {"replicas": 1})
+        self.world.clock.advance(60)
+
+    @property
+    def settings(self):
+        return self.world.api.get(kinds.CONFIG_MAP, "shop", "settings")["data"]["app.yaml"]
+
+
+@pytest.fixture
+def site(monkeypatch, tmp_path):
+    site = Site()
+
+    async def sleep(seconds):
+        site.world.clock.advance(seconds)
+
+    monkeypatch.setattr(recovery, "asyncio", SimpleNamespace(sleep=sleep))
+    monkeypatch.chdir(tmp_path)
+    return site
+
+
+def test_a_failing_release_is_reverted_and_its_undo_is_reported_as_worse(site):
+    site.release("missing")
+    output = site.revert(site.find_ids("deploy/web")[0], code=0)
+    assert "migrated data" in output
+    assert "Recovered: Deployment/web has 3 of 3 pods serving" in output
+    assert next(Path().iterdir()).stat().st_mode & 0o077 == 0
+    assert "Worse: Deployment/web" in site.undo(code=8)
+
+
+def test_the_wrong_revert_is_not_called_a_recovery(site):
+    site.mount_settings()
+    site.edit(BAD)
+    site.release("missing")
+    assert "Not recovered" in site.revert(site.find_ids("cm")[0], code=8)
+
+
+def test_a_later_edit_of_another_line_is_kept(site):
+    site.edit(BAD)
+    site.edit(BAD + "\ncolour: blue")
+    output = site.revert(site.find_ids("cm")[1])
+    assert "-      size: 0\n  +      size: 10" in output
+    assert site.settings == GOOD + "\ncolour: blue"
+
+
+def test_a_field_that_changed_since_needs_both_changes(site):
+    site.edit(BAD)
+    site.edit(BAD.replace("0", "1"))
+    later, earlier, *_ = site.find_ids("cm")
+    assert "changed again" in site.revert(earlier, code=1)
+    site.revert(earlier, later)
+    assert site.settings == GOOD
+
+
+@pytest.mark.parametrize(
+    ("arguments", "code"), [([], 1), (["--dry-run"], 0), (["--yes", "--undo-file", "missing/undo.json"], 2)]
+)
+def test_a_write_needs_confirmation_and_an_undo_file(site, arguments, code):
+    site.edit(BAD)
+    output = site.says(site.find_ids("cm")[0], *arguments, command="revert", code=code)
+    assert site.settings == BAD
+    assert "+      size: 10" in output
+    assert not list(Path().iterdir())
+
+
+def test_an_edit_during_the_prompt_stops_the_revert(site, monkeypatch):
+    site.edit(BAD)
+    monkeypatch.setattr(typer, "confirm", lambda *_, **__: site.edit("hotfix") or True)
+    assert "changed after the preview" in site.says(site.find_ids("cm")[0], command="revert", code=1)
+    assert site.settings == "hotfix"
+
+
+def test_a_deleted_workload_is_created_again(site):
+    site.world.api.delete(kinds.DEPLOYMENT, "shop", "web")
+    assert "may have been deliberate" in site.revert(site.find_ids("deploy")[0], code=0)
+    assert len(site.pods) == 3
+    site.undo()
+    assert not site.pods
+
+
+def test_a_created_object_is_deleted_without_showing_or_losing_its_credential(site):
+    data = {"url": "postgres://app:Zk3vR8pQ2xLw@db/shop"}
+    site.world.api.create(kinds.CONFIG_MAP, "shop", {"metadata": {"name": "extra"}, "data": data})
+    assert "Zk3vR8pQ2xLw" not in site.revert(*site.find_ids("cm/extra")) + site.undo()
+    assert site.world.api.get(kinds.CONFIG_MAP, "shop", "extra")["data"] == data
+
+
+@pytest.mark.parametrize(
+    ("has_loaded", "container", "arguments", "is_restarted"),
+    [
+        (True, {}, [], True),
+        (False, {}, [], False),
+        (True, {}, ["--no-restart"], False),
+        (True, {"volumeMounts": [{"name": "data", "mountPath": "/var/lib/postgresql/data"}]}, [], False),
+    ],
+)
+def test_readers_that_loaded_the_edit_are_restarted(site, has_loaded, container, arguments, is_restarted):
+    site.mount_settings(**container)
+    site.edit(BAD)
+    if has_loaded:
+        site.release("2")
+    change = site.find_ids("cm")[0]
+    site.revert(change, *arguments)
+    assert ("restartedAt" in str(site.deployment["spec"]["template"])) is is_restarted
+
+
+@pytest.mark.parametrize("arguments", [[], ["web"], ["--undo", "other.json"], ["0" * 12, "--undo-file", "other.json"]])
+def test_invalid_arguments(site, arguments):
+    Path("other.json").write_text("{}")
+    site.revert(*arguments, code=2)
+
+
+def measure(failures, requests=1000):
+    counts = RequestCounts(source="proxy", seconds=60, requests=requests, failures=failures)
+    return ServiceMeasure(target=WorkloadService(name="Deployment/web", requests=[counts]))
+
+
+@pytest.mark.parametrize(
+    ("now", "result"),
+    [
+        (measure(0), Result.RECOVERED),
+        (measure(150), Result.NOT_RECOVERED),
+        (measure(1000), Result.WORSE),
+        (measure(0, requests=0), Result.INCONCLUSIVE),
+    ],
+)
+def test_requests_decide_while_the_alert_still_fires(now, result):
+    incident = {"metadata": {"name": "web-1"}, "spec": {"alerts": [{"status": "firing"}]}}
+    assert recovery.is_firing(incident)
+    assert judge_recovery([(Baseline(None, measure(0), measure(500)), now)], [incident])[0] is result
