@@ -59,8 +59,9 @@ def test_each_entry_is_checked_in_every_position(scene, granted):
 
 def test_another_user_cannot_inherit_the_list_but_can_reject(scene, granted):
     decide(scene, "ann", permissions=[granted])
-    assert "you lack a permission" in refusal(decide, scene, "bob")
-    decide(scene, "bob", decision="Reject")
+    next_plan = "sha256:" + "2" * 64
+    assert "you lack a permission" in refusal(decide, scene, "bob", planDigest=next_plan)
+    decide(scene, "bob", decision="Reject", planDigest=next_plan)
     assert "you lack a permission" in refusal(decide, scene, "bob")
 
 
