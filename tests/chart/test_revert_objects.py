@@ -15,8 +15,15 @@ from incident_commander.adapters.clock import SystemClock
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.names import ANNOTATION_MADE_BY, FIELD_MANAGER_EXECUTOR, LABEL_MANAGED, OPERATOR_NAMESPACE
+from incident_commander.api.names import (
+    ANNOTATION_MADE_BY,
+    ANNOTATION_RETRIED_AT,
+    FIELD_MANAGER_EXECUTOR,
+    LABEL_MANAGED,
+    OPERATOR_NAMESPACE,
+)
 from incident_commander.api.plan import ActionName
+from incident_commander.errors import Conflict
 from incident_commander.evidence.situation import read_situation
 from incident_commander.executor.record import _build_intent
 from incident_commander.executor.write import already_written, write
@@ -24,7 +31,7 @@ from incident_commander.settings import PREFIX, Settings
 from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane
 from tests.functional.installed import MERGE_PATCH, Installed, install, wait
-from tests.unit.actions.recorded import STORIES, History, get_settings, service
+from tests.unit.actions.recorded import STORIES, History, get_settings, service, workload
 
 VARIABLE = f"{PREFIX}REVERT_OBJECTS"
 MARKED = {"name": "new", "annotations": {ANNOTATION_MADE_BY: "1"}}
@@ -102,6 +109,20 @@ async def test_the_executor_writes_recognises_and_undoes_every_restore(cluster):
             await restore_and_undo(*clients, kind, states, story.split()[0])
 
 
+@pytest.mark.apiserver
+def test_the_retry_annotation_reaches_the_replica_set(cluster):
+    request, metadata = cluster.plane.request, {"annotations": {ANNOTATION_RETRIED_AT: "now"}}
+
+    def list_replica_sets():
+        return request("GET", kinds.REPLICA_SET.path("other"))["items"]
+
+    request("POST", kinds.DEPLOYMENT.path("other"), workload() | {"metadata": {"name": "late"}})
+    wait("there is no ReplicaSet", list_replica_sets)
+    request("PATCH", kinds.DEPLOYMENT.path("other", "late"), {"metadata": metadata}, MERGE_PATCH)
+    wait("the ReplicaSet was not updated", lambda: ANNOTATION_RETRIED_AT in str(list_replica_sets()))
+    assert len(list_replica_sets()) == 1
+
+
 async def restore_and_undo(admin, executor, verifier, kind, states, name):
     history, clock = History(), SystemClock()
     span = await history.play(admin, clock, kind, states, name=name)
@@ -111,14 +132,22 @@ async def restore_and_undo(admin, executor, verifier, kind, states, name):
     step = CATALOGUE[ActionName.REVERT_CHANGE].plan(
         situation, {"versions": str(span)}, bounds=Bounds(), issued_at=clock.now(), step_name="s"
     )
-    await send(verifier, build_apply_request(step, broken or {}), dry_run=True, field_manager="v", history=history)
+
+    async def attempt(request):
+        """Retry as the executor does, because controllers keep updating the status."""
+        for _ in range(20):
+            with contextlib.suppress(Conflict):
+                return await request(await fetch_object(admin, get_address(ref)) or {})
+        pytest.fail(f"every write to {ref} conflicted")
+
+    options = {"field_manager": FIELD_MANAGER_EXECUTOR, "history": history}
+    await attempt(lambda live: send(verifier, build_apply_request(step, live), dry_run=True, **options))
     assert await already_written(executor, step) is None, ref
-    assert (await write(executor, step, situation.target, dry_run=False, history=history)).warning == ""
+    assert (await attempt(lambda live: write(executor, step, live, dry_run=False, history=history))).warning == ""
     assert (await already_written(executor, step))["outcome"] == "Applied", ref
     fixed, record = await fetch_object(admin, get_address(ref)), _build_intent(step, clock.now())
     if states[0]:
         assert get_settings(fixed) == get_settings(history.recorded[-1].content), ref
-    undo = build_undo_request(record, fixed)
-    await send(executor, undo, dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR, history=history)
+    await attempt(lambda live: send(executor, build_undo_request(record, live), dry_run=False, **options))
     undone = await fetch_object(admin, get_address(ref))
     assert (get_settings(undone), is_undone(record, undone)[0]) == (get_settings(broken), "Undone"), ref
