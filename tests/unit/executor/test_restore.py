@@ -196,6 +196,25 @@ async def test_a_file_with_a_password_is_restored_without_storing_it(password, i
     assert bool(explain_doubt(plan.steps[0], *site.situations.values())) is is_doubtful
 
 
+def with_claim(state):
+    state["spec"]["template"]["spec"]["volumes"] = [{"name": "d", "persistentVolumeClaim": {"claimName": "d"}}]
+    return state
+
+
+@pytest.mark.parametrize(
+    ("story", "doubt"),
+    [
+        ((kinds.DEPLOYMENT, [with_claim(workload(replicas=n)) for n in (1, 2)]), "PersistentVolumeClaims"),
+        (STORIES["replaced Ingress"], "Service/web, which does not exist"),
+        ((kinds.SERVICE, [{"spec": service(1)["spec"] | {"selector": {"app": "old"}}}, service(1)]), "no ready pod"),
+    ],
+)
+async def test_a_restore_that_may_not_work_as_before_is_doubted(story, doubt):
+    site = Restoring(story)
+    plan = await site.prepare()
+    assert doubt in explain_doubt(plan.steps[0], *site.situations.values())
+
+
 async def test_a_retry_updates_the_workload_and_replaces_no_pod():
     site = Restoring(STORIES["created Deployment"])
     site.parameters = {"retry": "true"}

@@ -25,6 +25,7 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.owners import selects
+from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.evidence.redaction.markers import has_marker, redact_content
 from incident_commander.ports import Version
 
@@ -93,6 +94,8 @@ def explain_doubt(step: Step, situation: Situation) -> str:
     result, name = restore.result or {}, step.target.short_ref
     if restore.skipped:
         return f"{name} is restored without {format_paths(restore.skipped)}"
+    if _REPLICAS in restore.values and has_claims(situation.target):
+        return f"{name} uses PersistentVolumeClaims, and its data may depend on the number of replicas"
     missing = {f"{kind.kind}/{source}" for kind, source in get_sources(dict(result))} & set(situation.missing_objects)
     if restore.kind in (kinds.INGRESS, kinds.HTTP_ROUTE):
         existing = set(map(fields.name, situation.related.get(kinds.SERVICE.resource, ())))

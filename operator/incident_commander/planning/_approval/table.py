@@ -140,7 +140,8 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     ),
     WriteRule(
         "IncompleteRestore",
-        "A changed value is redacted, or the restored object refers to a backend or configuration that is missing.",
+        "A changed value is redacted, the restored object refers to a missing backend or configuration, or a "
+        "workload with volume claims is scaled.",
         lambda w: explain_doubt(w.step, w.situation),
     ),
     WriteRule(
