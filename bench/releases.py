@@ -223,8 +223,11 @@ def _list_alarms(case: Case, analysis: Analysis) -> dict[str, float | None]:
 def report_healthy(noise: Noise, seeds: range, step: int) -> None:
     """Print the verdicts of healthy releases and each rule's false alarms."""
     verdicts, alarms, within, total_within = Counter[str](), Counter[str](), Counter[str](), 0
+    outside: dict[str, list[bool]] = {}
     for seed in seeds:
         case = simulate(seed, noise, step=step)
+        for view, result in case.judge_from_outside():
+            outside.setdefault(view, []).append(result.verdict is Verdict.REGRESSED)
         analysis = case.judge()
         verdicts[f"{analysis.verdict} ({analysis.reason})"] += 1
         total_within += case.meets_thresholds
@@ -237,6 +240,8 @@ def report_healthy(noise: Noise, seeds: range, step: int) -> None:
     for rule, count in alarms.items():
         subset = f"{within[rule]} of the {total_within} usually within half of Flagger's thresholds"
         print(f"  {rule:22} {count} false alarms ({count / len(seeds):.2%}); {subset}")
+    for view, results in sorted(outside.items()):
+        print(f"  {view:22} {sum(results)} false alarms in {len(results)} releases")
 
 
 def report_faulty(noise: Noise, seeds: range, step: int) -> None:

@@ -64,7 +64,7 @@ async def analyse_release(metrics: Metrics, evidence: Evidence, release: Release
     upstream = evidence.objects.get(_CALLERS) or graph.list_callers(workload)
     callers = [await _read_caller(metrics, evidence, caller, release) for caller in upstream[:_MAX_CALLERS]]
     analysis = judge_release(release, sources, now, (), callers, flaw)
-    if analysis.verdict is not Verdict.REGRESSED or _CALLERS in evidence.objects:
+    if (analysis.verdict is not Verdict.REGRESSED and not analysis.caller) or _CALLERS in evidence.objects:
         return analysis
 
     async def read_dependencies(callees: Iterable[Object]) -> list[Dependency]:

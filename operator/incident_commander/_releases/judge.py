@@ -56,6 +56,8 @@ _MAX_QUIET_ERROR_RATIO = 0.05
 """A series with more errors than this before the release can reach any level by itself."""
 _MIN_INDIRECT_SECONDS, _MIN_INDIRECT_ERROR_RATIO, _MIN_INDIRECT_SLOWDOWN = 120, 0.15, 3
 """Each caller and probe adds its own bursts and drift, so only a longer and larger degradation counts there."""
+_OVERRULING_LEVEL = 0.9
+"""The error ratio at which a caller or probe outweighs the workload's own counters."""
 _MAX_DIP_RATIO = 0.1
 _SMOOTHED_REQUESTS = 1024
 _MAX_UNNOTICED_ERROR_RATIO = 0.05
@@ -82,7 +84,7 @@ def judge_release(
 ) -> Analysis:
     """Return the first verdict that was reached by ``now``, or why there is none yet.
 
-    ``flaw`` says why the sources could miss a failure, which rules out a pass. Callers can only show a regression.
+    ``flaw`` says why the sources could miss a failure, which rules out a pass. Callers never show a pass.
     """
     deadline = find_deadline(release)
     end = min(now, deadline)
@@ -201,6 +203,8 @@ class _Comparison:
             level = self.new.sample(norm.signal, start, end).level
             cause = controls.find_other_cause(norm.signal, level, at - (end - start) * self.traffic.step, at)
             cause = cause or self._find_added_work(norm.signal, start, end) or self._find_lost_work(norm, start, end)
+            if not cause and norm.signal in self._counted and not self._fails_nearly_all(end):
+                cause = Reason.INCONCLUSIVE, "the workload's own metrics do not confirm that"
             if cause is None:
                 return analysis
             message = f"{analysis.message}, but {cause[1]}"
@@ -225,15 +229,20 @@ class _Comparison:
             if norm.signal is Signal.ERRORS and (start := self._find_outage(norm, end)) is not None:
                 yield norm, start
 
+    def _fails_nearly_all(self, end: int) -> bool:
+        return self.new.sample(Signal.ERRORS, end - (3 if self.traffic.is_probe else 1), end).level >= _OVERRULING_LEVEL
+
     def _is_large(self, norm: Norm, start: int, end: int) -> bool:
         """Return True if a regression at a caller or probe is enough to blame the release."""
         level, seconds = self.new.sample(norm.signal, start, end).level, (end - start) * self.traffic.step
-        is_contradicted = norm.signal in self._counted
         if norm.signal is Signal.LATENCY:
             is_slow = level >= _MIN_INDIRECT_SLOWDOWN * norm.usual.level
-            return is_slow and not is_contradicted and seconds >= _SUSTAINED_SECONDS
-        needed = _SUSTAINED_SECONDS if is_contradicted else _MIN_INDIRECT_SECONDS
-        return norm.calm_level <= _MAX_QUIET_ERROR_RATIO and level >= _MIN_INDIRECT_ERROR_RATIO and seconds >= needed
+            return is_slow and seconds >= _SUSTAINED_SECONDS
+        return (
+            norm.calm_level <= _MAX_QUIET_ERROR_RATIO
+            and level >= _MIN_INDIRECT_ERROR_RATIO
+            and seconds >= _MIN_INDIRECT_SECONDS
+        )
 
     def _find_outage(self, norm: Norm, end: int) -> int | None:
         """Return the first interval of an outage that began with the release and still lasts."""
@@ -451,15 +460,15 @@ class _Witness:
         self._controls = _Controls(release, [*own, *self._comparisons], [*dependencies, *caller.dependencies])
 
     def look(self, at: float) -> Analysis | None:
-        """Return the caller's regression. The workload's own metrics go first, because they locate the fault."""
+        """Return the caller's degradation. The workload's own metrics go first, because they locate the fault."""
         name = self._caller.name
         if at >= self._caller.changed_at or any(own.may_decide_soon(at) or own.refuses_more(at) for own in self._own):
             return None
-        for comparison in self._comparisons:
-            analysis = comparison.find_regression(at, self._controls)
-            if analysis and analysis.verdict is Verdict.REGRESSED:
-                return replace(analysis, caller=name, message=f"at its caller {name}, {analysis.message}")
-        return None
+        results = filter(None, (comparison.find_regression(at, self._controls) for comparison in self._comparisons))
+        analysis = min(results, key=_rank, default=None)
+        if analysis is None or (analysis.verdict is Verdict.PENDING and analysis.reason is not Reason.INCONCLUSIVE):
+            return None  # Another cause explains it.
+        return replace(analysis, caller=name, message=f"at its caller {name}, {analysis.message}")
 
 
 class _Controls:

@@ -237,7 +237,10 @@ def test_three_failed_probes_overrule_healthy_counters():
 
 def test_a_caller_shows_a_regression_unless_it_has_another_cause():
     caller = Caller("Deployment/web", [FAILING])
-    assert judge(callers=[caller]).caller == judge(proxy(), callers=[caller]).caller == "Deployment/web"
+    down = replace(caller, traffic=[proxy(errors=during(0))])
+    results = [judge(callers=[caller]), judge(proxy(), callers=[caller]), judge(proxy(), callers=[down])]
+    assert [analysis.verdict for analysis in results] == ["Regressed", "NotJudged", "Regressed"]
+    assert {analysis.caller for analysis in results} == {"Deployment/web"}
     assert not judge(FAILING, callers=[Caller("web", [proxy(errors=during(0))])]).caller
     for other in ({"changed_at": at(10).timestamp()}, {"dependencies": [Dependency("db", [FAILING])]}):
         assert judge(proxy(), callers=[replace(caller, **other)]).verdict == "Good"
