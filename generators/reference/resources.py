@@ -13,7 +13,7 @@ import yaml
 Schema = Mapping[str, Any]
 
 _GUIDES = {
-    "ChangeQuery": "[Change journal](../changes.md#permissions)",
+    "ChangeQuery": "See the [change journal](../changes.md#permissions) for its use.",
     "Agent": "Agents are the [six processes](../architecture.md#agents) that diagnose Incidents and vote on fixes. "
     "[Consensus](../consensus.md#quarantine) explains suspicion, quarantine and each offence.",
     "DiagnosisRule": "See [diagnosis rules](../diagnosis-rules.md) for examples.",

@@ -27,9 +27,9 @@ export function ChangeList({ items }: { items: Schemas["ChangeView"][] }) {
                 {isWithheld && <Badge>Shared</Badge>}
               </p>
               {isWithheld ? (
-                <p className="muted small">The content is not shown. The object's administrators can see the change.</p>
+                <p className="muted small">The content is not shown. An administrator can preview and revert it.</p>
               ) : (
-                differences.length > 0 && <pre>{differences.join("\n")}</pre>
+                differences.map((line, index) => <pre key={index}>{line}</pre>)
               )}
             </div>
             {revertCommand && <Command text={revertCommand} label={`Copy the revert command for ${object}`} />}

@@ -29,7 +29,14 @@ export default function ChangesPage() {
     <>
       <PageHeader title="Changes" subtitle="What changed in a namespace, and in the shared objects that it depends on.">
         <form className="row" action={(form) => select("namespace", (form.get("namespace") as string).trim())}>
-          <input name="namespace" aria-label="Namespace" placeholder="Go to namespace" list="namespaces" required />
+          <input
+            name="namespace"
+            aria-label="Namespace"
+            placeholder="Go to namespace"
+            list="namespaces"
+            size={16}
+            required
+          />
           <datalist id="namespaces">
             {known.map((name) => (
               <option key={name} value={name} />

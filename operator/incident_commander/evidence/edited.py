@@ -77,6 +77,8 @@ class ObjectChange:
     @property
     def obstacle(self) -> str:
         """A clause that explains why no user can revert the change, or an empty string."""
+        if self.version.kind in (kinds.NAMESPACE, kinds.NODE) and self.change_type in ("Created", "Deleted"):
+            return f"a revert never creates or deletes a {self.version.kind.kind}"
         reason = self.unavailable
         return "" if reason is None or reason is Unavailable.WITHHELD else reason.explanation
 

@@ -57,7 +57,7 @@ def _describe_edit(edit: ObjectChange) -> str:
 def _render_fields(edit: ObjectChange) -> Iterator[Text]:
     if reason := edit.explain_missing_diff():
         yield styled(reason, "dim")
-    if edit.obstacle and edit.unavailable not in (Unavailable.UNCONFIRMED, Unavailable.SECRET):
+    if edit.obstacle and edit.unavailable not in (None, Unavailable.UNCONFIRMED, Unavailable.SECRET):
         yield styled(f"cannot be reverted: {edit.obstacle}", "dim")
     differences = edit.differences if edit.change_type != "Restarted" else []
     for difference in differences[:_MAX_FIELDS]:

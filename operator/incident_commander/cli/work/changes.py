@@ -89,6 +89,8 @@ async def read_confirmed_change(
     versions = await timeline.journal.versions(*get_key(listed.version))
     change = next((edit for edit in list_edits(versions, start) if edit.id == change_id), None)
     if change is not None and change.unavailable is None:
+        if change.obstacle:
+            raise ctx.build_error(change.obstacle, "use kubectl if you intend that")
         return change, versions
     reason = (change or listed).unavailable or (versions[-1].gap if versions else None) or Unavailable.UNCONFIRMED
     problem = f"{listed.ref}: {reason.explanation}"

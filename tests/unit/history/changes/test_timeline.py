@@ -255,6 +255,11 @@ def install():
     return shop
 
 
+async def test_no_command_deletes_a_namespace():
+    (creation,) = list_edits(await install().read(kinds.NAMESPACE, "shop", None))
+    assert creation.revert_command == ""
+
+
 def webhook(resource="pods", **settings):
     return {"webhooks": [{"name": "private", "rules": [{"operations": ["*"], "resources": [resource]}], **settings}]}
 
