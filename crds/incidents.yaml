@@ -561,10 +561,12 @@ spec:
                       description: Its target, cause and plan.
                       type: string
                       maxLength: 1024
-                    revertCommand:
-                      description: The command that reverts the change which it suspects.
-                      type: string
-                      maxLength: 256
+                    revertCommands:
+                      description: The commands that revert the change which it suspects.
+                      type: array
+                      maxItems: 3
+                      x-kubernetes-list-type: atomic
+                      items: {type: string, maxLength: 256}
                 rootUid:
                   description: >-
                     UID of the Incident of a dependency that failed at the same time. It reveals no name from another namespace.

@@ -17,13 +17,14 @@ from incident_rehearsal.world import World
 class Teams:
     """Each team has a Deployment ``api``, whose release ``bad`` fails most requests."""
 
-    def __init__(self, alerting=None, **upstreams):
+    def __init__(self, alerting=None, has_known_metrics=True, **upstreams):
         self.world, self.pager, self.errors, self.apis = World(1), Pager(), {}, {}
         self.system = RehearsedSystem(
             self.world, policies=[build_policy(Mode.AUTO)], destinations={"pager": self.pager}
         )
         self.world.add_node("node-1", cpu="32", memory="64Gi")
-        Traffic(self.world, RequestMonitoring(for_seconds=60, is_proxy=True).with_known_names())
+        monitoring = RequestMonitoring(for_seconds=60, is_proxy=True)
+        Traffic(self.world, monitoring.with_known_names() if has_known_metrics else monitoring)
         for team, host in upstreams.items():
             self.world.add_namespace(team, managed=True)
             env = {"UPSTREAM_URL": f"http://{host}"} if host else {}
@@ -69,6 +70,9 @@ class Teams:
             id="vendor",
         ),
         pytest.param({"shop": "", "bank": ""}, {"shop": 0.4, "bank": 0.4}, id="no known link"),
+        pytest.param(
+            {"shop": "", "bank": "", "has_known_metrics": False}, {"shop": 0.4, "bank": 0.4}, id="own metrics"
+        ),
     ],
 )
 async def test_a_release_stays_if_another_namespace_fails_at_the_same_time(setup, errors):

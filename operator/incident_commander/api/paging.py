@@ -3,9 +3,14 @@
 from __future__ import annotations
 
 import enum
+from typing import Annotated
+
+from pydantic import Field
 
 from incident_commander.api.meta import Model, ShortText, Text, Timestamp
 from incident_commander.api.statement import Severity
+
+MAX_REVERT_COMMANDS = 3
 
 
 class PageState(enum.StrEnum):
@@ -50,5 +55,5 @@ class RelatedIncident(Model):
     """Name of the Incident."""
     message: Text
     """Its target, cause and plan."""
-    revert_command: ShortText = ""
-    """The command that reverts the change which it suspects."""
+    revert_commands: Annotated[list[ShortText], Field(max_length=MAX_REVERT_COMMANDS)] = []
+    """The commands that revert the change which it suspects."""

@@ -17,7 +17,7 @@ from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis, Severity
-from incident_commander.coordinator._paging.peers import DegradedPeer, PeerSearch, read_degraded_peers
+from incident_commander.coordinator._paging.peers import DegradedPeer, PeerMeasurement, PeerSearch, read_degraded_peers
 from incident_commander.coordinator.peer_calls import PeerCalls
 from incident_commander.coordinator.unready_workloads import read_failed_workloads
 from incident_commander.evidence._service.pods import MEASURED_KINDS
@@ -92,6 +92,10 @@ class Correlation:
     own: Failure
     others: Sequence[Failure]
     undiagnosed: int
+    has_unmeasured: bool = False
+    """Whether a likely peer has no known request metrics, so that only its own Incident can show its failure."""
+    has_unmeasured_alert: bool = False
+    """Whether such a peer has an Incident that is still being diagnosed."""
 
 
 def get_planning_reason(incident: Incident) -> str:
@@ -146,7 +150,7 @@ class FailureIndex:
 
     def __init__(self, cluster: Cluster, clock: Clock, audience: Audience, metrics: Metrics | None = None) -> None:
         self._metrics = metrics
-        self._measured: LoadingCache[tuple[str, ...], list[DegradedPeer]] = LoadingCache(
+        self._measured: LoadingCache[tuple[str, ...], PeerMeasurement] = LoadingCache(
             clock, _MAX_SEARCHES, lambda _: _SEARCH_SECONDS
         )
         self._cluster = cluster
@@ -169,11 +173,11 @@ class FailureIndex:
         others = [other for other in failures if other.workload != own.workload and other.incident != own.incident]
         deadline = incident.status.deadline
         is_due = is_waiting(incident) and deadline is not None and self._clock.now() >= deadline
+        measured = PeerMeasurement()
         if is_due or (own.follows_change and deadline is not None):
-            known = {
-                other.workload for other in others if abs(other.started_at - own.started_at) <= MAX_ONSET_DIFFERENCE
-            }
-            others += [p for p in await self._measure_peers(own, undiagnosed, diagnosed) if p.workload not in known]
+            measured = await self._measure_peers(own, undiagnosed, diagnosed)
+        known = {other.workload for other in others if abs(other.started_at - own.started_at) <= MAX_ONSET_DIFFERENCE}
+        others += [_build_peer(found, own.started_at) for found in measured.degraded if found.workload not in known]
         if own.mode != FailureMode.ALERT_ONLY and is_due:
             # Alert rules differ in their delays, so peers may have no diagnosed Incident yet.
             others += [
@@ -192,24 +196,26 @@ class FailureIndex:
             for other in others
             if other.workload not in callers and _may_share_cause(own, other, other.workload in dependencies)
         ]
-        return Correlation(own, peers, len(undiagnosed.keys() - {incident.key}))
+        return Correlation(
+            own,
+            peers,
+            len(undiagnosed.keys() - {incident.key}),
+            has_unmeasured=bool(measured.unmeasured),
+            has_unmeasured_alert=not measured.unmeasured.isdisjoint(undiagnosed.values()),
+        )
 
     async def _measure_peers(
         self, own: Failure, undiagnosed: Mapping[str, str], diagnosed: Collection[str]
-    ) -> list[Failure]:
+    ) -> PeerMeasurement:
         """Return the workloads of other namespaces whose requests got worse together with this one's."""
         if self._metrics is None:
-            return []
+            return PeerMeasurement()
         hosts = own.endpoints | await self._calls.list_hosts(own.workload)
         remote = frozenset(host for host in hosts if parse_service_host(host, own.namespace)[0] != own.namespace)
         alerting = {workload for key, workload in undiagnosed.items() if not key.startswith(f"{own.namespace}/")}
         search = PeerSearch(own.namespace, own.started_at, remote, alerting, diagnosed)
         read = partial(read_degraded_peers, self._cluster, self._metrics, search, self._clock.now())
-        peer = Failure("", "", own.started_at, FailureMode.ALERT_ONLY, frozenset(), Severity.INFO, frozenset())
-        return [
-            replace(peer, workload=found.workload, endpoints=found.hosts, follows_change=found.was_released)
-            for found in await self._measured.get((own.incident, *sorted(alerting)), read)
-        ]
+        return await self._measured.get((own.incident, *sorted(alerting)), read)
 
     async def _list_failures(self) -> tuple[list[Failure], dict[str, str], set[str]]:
         """Return the failures that may share a cause, each undiagnosed Incident's target, and the other targets."""
@@ -257,6 +263,11 @@ class FailureIndex:
             endpoints=frozenset(address.host for address in addresses),
             waiting_since=planned.last_transition_time if planned is not None and is_waiting(incident) else None,
         )
+
+
+def _build_peer(found: DegradedPeer, started_at: datetime) -> Failure:
+    peer = Failure("", found.workload, started_at, FailureMode.ALERT_ONLY, found.hosts, Severity.INFO, frozenset())
+    return replace(peer, follows_change=found.was_released)
 
 
 def _may_share_cause(own: Failure, other: Failure, is_dependency: bool) -> bool:

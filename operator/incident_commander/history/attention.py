@@ -8,6 +8,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome, TimelineEntry
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.api.outcomes import OUTCOMES
+from incident_commander.api.paging import MAX_REVERT_COMMANDS
 from incident_commander.api.plan import ACTION_TRAITS
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
@@ -54,18 +55,19 @@ def find_waiting_page(incident: Incident) -> TimelineEntry | None:
     return None
 
 
-def get_revert_command(incident: Incident) -> str:
-    """Return the command that reverts the likely harmful change, unless the operator has already tried that."""
+def list_revert_commands(incident: Incident) -> list[str]:
+    """Return the commands that revert the likely harmful change, unless the operator has already tried that."""
     status = incident.status
     if (
         status.plan
         and status.plan.cause is Cause.HARMFUL_CHANGE
         and any(map(select_written_steps, status.current_attempts))
     ):
-        return ""
-    commands = (h.facts.get("revertCommand") for h in status.hypotheses if h.confidence >= MIN_CONFIDENCE)
-    command = next(filter(None, commands), status.related.revert_command if status.related else "")
-    return command if _REVERT_COMMAND.fullmatch(command) else ""
+        return []
+    offers = (h.facts for h in status.hypotheses if h.confidence >= MIN_CONFIDENCE and "revertCommand" in h.facts)
+    own = [value for name, value in sorted(next(offers, {}).items()) if name.startswith("revertCommand")]
+    commands = own or (status.related.revert_commands if status.related else [])
+    return list(filter(_REVERT_COMMAND.fullmatch, commands))[:MAX_REVERT_COMMANDS]
 
 
 def list_follow_ups(incident: Incident) -> list[str]:

@@ -56,8 +56,8 @@ class Notice:
     """The installation's ``clusterLabels``, such as ``cluster=east``."""
     new_failure: bool = False
     """True if the Incident's open page is about an earlier failure, so that its acknowledgement must not apply."""
-    revert_command: str = ""
-    """The command with which a user reverts the suspected change. It must not be truncated."""
+    revert_commands: tuple[str, ...] = ()
+    """The commands with which a user reverts the suspected change. They must not be truncated."""
 
 
 class Destination(Protocol):

@@ -125,7 +125,7 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     if message.partition(" ")[0].isalpha():  # Capitalise a word, but not an object name.
         message = message[:1].upper() + message[1:]
     next_step = sanitise_line(notice.wanted) or _describe_deadline(notice)
-    command_lines = tuple(list_commands(notice)[: 1 + bool(notice.revert_command) if buttons else None])
+    command_lines = tuple(list_commands(notice)[: 1 + len(notice.revert_commands) if buttons else None])
     facts = {
         "Plan": [notice.plan],
         "Blast radius": [notice.blast_radius],
@@ -164,7 +164,7 @@ def list_commands(notice: Notice) -> list[str]:
     )
     report = ("Report",) if notice.phase in _FINISHED_PHASES else ()
     show, *others = (f"kubectl incident {decision.lower()} {arguments}" for decision in ("Show", *decisions, *report))
-    return [show, *filter(None, [notice.revert_command]), *others]
+    return [show, *notice.revert_commands, *others]
 
 
 def sanitise_line(text: str, max_length: int = MAX_LINE_LENGTH) -> str:

@@ -30,6 +30,8 @@ _DETECTION_DELAY = timedelta(minutes=1)
 """The detector observes a failure for up to this long before its alert starts."""
 MIN_WORKING_TIME = timedelta(minutes=2)
 """Enough for a diagnosis and a vote, so that a late alert or a second plan does not page just before its fix."""
+_QUICK_UNDO_TIME = timedelta(seconds=10)
+"""A harmful fix that is undone within this time pages once, with the result."""
 _ROOT_LEAD = timedelta(seconds=20)
 """Lets a root Incident page before its effects, which then need not."""
 
@@ -58,7 +60,9 @@ def get_page_deadline(incident: Incident) -> datetime | None:
             due, handled_in = max(due, entry.at + (PAGE_DEADLINE if was_paged else MIN_WORKING_TIME)), None
     if handled_in not in (None, Phase.VERIFYING):
         return None  # Reopened quietly, so its page is still open.
-    due = opened if describe_harmful_fix(incident) else due + _ROOT_LEAD * bool(status.cascade or status.root_uid)
+    due += _ROOT_LEAD * bool(status.cascade or status.root_uid)
+    if describe_harmful_fix(incident):
+        due = max((entry.at for entry in status.timeline if entry.phase), default=opened) + _QUICK_UNDO_TIME
     return max(due, incident.current_snooze.until) if incident.current_snooze else due
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
@@ -57,12 +57,18 @@ class DegradedPeer:
     was_released: bool
 
 
-async def read_degraded_peers(
-    cluster: Cluster, metrics: Metrics, search: PeerSearch, now: datetime
-) -> list[DegradedPeer]:
+@dataclass(frozen=True, slots=True)
+class PeerMeasurement:
+    """The likely peers that got worse, and those that have no known request metrics."""
+
+    degraded: Sequence[DegradedPeer] = ()
+    unmeasured: frozenset[str] = frozenset()
+
+
+async def read_degraded_peers(cluster: Cluster, metrics: Metrics, search: PeerSearch, now: datetime) -> PeerMeasurement:
     """Measure the most likely peers. Raises ``ClusterError``."""
     if not search.hosts and not search.alerting:
-        return []
+        return PeerMeasurement()
     candidates: list[tuple[int, TargetRef, frozenset[str]]] = []
     for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET):
         async for page in iter_pages(cluster, kind):
@@ -73,11 +79,13 @@ async def read_degraded_peers(
     best, onset = sorted(candidates, key=lambda candidate: candidate[0])[:_MAX_MEASURED], search.started_at
     start = onset - _MARGIN - _BASELINE
     histories = await asyncio.gather(*(try_read_service(cluster, metrics, ref, start, now) for _, ref, _ in best))
-    return [
+    degraded = [
         DegradedPeer(str(ref), hosts, _was_released(history, onset))
         for (_, ref, hosts), history in zip(best, histories, strict=True)
         if history is not None and _got_worse(history, onset)
     ]
+    measured = {str(history.target.pods.workload) for history in histories if history and history.target.series}
+    return PeerMeasurement(degraded, frozenset(str(ref) for _, ref, _ in candidates) - measured)
 
 
 def _got_worse(history: ServiceHistory, onset: datetime) -> bool:

@@ -20,7 +20,7 @@ from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator.phases.outcome import escalate
 from incident_commander.coordinator.transition import Draft, Transition
-from incident_commander.history.attention import get_revert_command
+from incident_commander.history.attention import list_revert_commands
 from incident_commander.history.reports.verdicts import get_onset, is_manual
 from incident_commander.history.words.plans import describe_step
 
@@ -101,4 +101,6 @@ def _summarise(other: Incident, now: datetime) -> RelatedIncident:
         f"See Incident {other.metadata.name}",
     )
     message = " ".join(f"{sentence.rstrip('.')}." for sentence in sentences if sentence)
-    return RelatedIncident(name=other.metadata.name, message=message[:1024], revert_command=get_revert_command(other))
+    return RelatedIncident(
+        name=other.metadata.name, message=message[:1024], revert_commands=list_revert_commands(other)
+    )

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from datetime import timedelta
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
@@ -70,7 +71,7 @@ def continue_correlation(view: View) -> Transition | None:
         if not view.overdue and _is_worth_waiting(view, correlation):
             return draft.build(view.until_deadline(_CORRELATION_POLL_SECONDS))
         if not is_shared(failure, _exclude_explained(view, peers), reverts=_top_plan_is_revert(view)):
-            return None
+            return draft.build(_CORRELATION_POLL_SECONDS) if _is_peer_diagnosis_due(view, correlation) else None
         plan = next(iter(view.proposal.plans), None) if view.proposal is not None else None
         if not covering and plan is not None and plan.only_asks and is_acceptable(plan, view.incident):
             return escalate_as_planned(draft, plan, "")
@@ -89,6 +90,13 @@ def continue_correlation(view: View) -> Transition | None:
         draft.condition(ConditionType.PLANNED, None, Reason.SHARED_CAUSE_GROUPED, message)
         draft.record(Reason.SHARED_CAUSE_GROUPED, message, warning=True)
     return draft.build(_GROUP_POLL_SECONDS)
+
+
+def _is_peer_diagnosis_due(view: View, correlation: Correlation) -> bool:
+    """Return True if a revert must wait longer, because an Incident without a cause uses its whole timeout."""
+    extension = timedelta(seconds=view.settings.diagnosis_seconds + 2 * _CORRELATION_POLL_SECONDS)
+    has_time = view.now < (view.incident.status.deadline or view.now) + extension
+    return correlation.own.follows_change and correlation.has_unmeasured_alert and has_time
 
 
 def is_shared(failure: Failure, peers: Sequence[Failure], *, reverts: bool) -> bool:
@@ -129,7 +137,9 @@ def _find_peers(correlation: Correlation) -> list[Failure]:
 def _is_worth_waiting(view: View, correlation: Correlation) -> bool:
     """Return True if planning should wait for other Incidents that may reveal a shared cause."""
     if correlation.own.follows_change and correlation.own.mode == FailureMode.ALERT_ONLY:
-        return bool(_find_peers(correlation))  # They were measured, so their alerts need not be awaited.
+        # The alerts of measured workloads need not be awaited.
+        may_be_hidden = correlation.has_unmeasured and any("." in host for host in correlation.own.endpoints)
+        return bool(_find_peers(correlation)) or correlation.has_unmeasured_alert or may_be_hidden
     plans = view.proposal.plans[:1] if view.proposal is not None else []
     # Failing probes without a known reason look the same whether the process hangs or a dependency is down.
     is_unexplained = any(plan.cause is Cause.APP_NOT_ANSWERING and not plan.only_asks for plan in plans)
