@@ -58,7 +58,7 @@ def extend_simulator(monkeypatch):
 class Site:
     """edge calls web, which calls api. Only web has alerts on its requests."""
 
-    def __init__(self, *, reverts_objects=True, pod=None, container=None, **policy):
+    def __init__(self, *, reverts_objects=True, pod=None, container=None, address=None, **policy):
         world = self.world = World(1)
         policy["verification"] = {"windowSeconds": 240}
         policies = [build_policy(Mode.AUTO, revert_harmful_edits=True, release_grace_seconds=0, **policy)]
@@ -71,7 +71,7 @@ class Site:
         self.api.deploy()
         if pod or container:
             self.release(pod, **container or {})
-        address = {"API_URL": "http://api"}
+        address = address or {"API_URL": "http://api"}
         Service(world, "shop", "web", lambda _: Behaviour(upstreams=("api",)), ("1",), 1, env=address).deploy()
         Service(world, "shop", "edge", lambda _: Behaviour(requests_per_second={"web": 10}), ("1",), 1).deploy()
 
@@ -155,7 +155,7 @@ class Site:
 
 
 def list_writes(status):
-    return [f"{step.action} {step.target.short_ref}" for step in status.plan.steps]
+    return [f"{step.action} {step.target.short_ref}" for step in status.plan.steps if not step.replaces_stuck_pod]
 
 
 def describe(status):
@@ -250,6 +250,20 @@ async def test_deleted_object_is_created_again(kind):
     site = Site()
     await site.run(lambda s: s.delete(kind), Site.lose_pods)
     await site.approve(f"RevertChange {kind.kind}/api")
+
+
+async def test_deleted_service_is_found_although_its_address_is_inside_the_callers_image():
+    site = Site(address={"API_TIMEOUT": "3s"})
+    await site.run(lambda s: s.delete(kinds.SERVICE))
+    await site.approve("RevertChange Service/api")
+
+
+async def test_command_is_given_for_a_service_whose_only_workload_was_deleted():
+    spec = {"severity": "Critical", "targetRef": kinds.SERVICE.body(namespace="shop", name="web")}
+    status = await Site().run(
+        lambda s: s.delete(kinds.DEPLOYMENT, "web"), lambda s: s.create(kinds.INCIDENT, "down", spec=spec)
+    )
+    assert_command(status, "Deployment/web was deleted")
 
 
 async def test_service_edit_is_reverted_and_a_later_label_is_kept():

@@ -16,11 +16,12 @@ from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound
 from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._symptoms.gather import measure_symptoms
+from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.recovery import Course
 from incident_commander.evidence._symptoms.regressions import measure_regressions
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenant
 from incident_commander.evidence.situation import read_situation
-from incident_commander.planning._change_steps import MEASURED_HARM
+from incident_commander.planning._change_steps import LAST_WORKING_STATE, MEASURED_HARM
 from incident_commander.ports import Cluster, Metrics, Object
 from incident_commander.verification._effect import adds_capacity
 from incident_commander.verification._service.harm import (
@@ -113,7 +114,8 @@ async def observe_symptoms(
         times = await _read_times(cluster, plan, attempt, is_overtaken)
         if verdict := judge_symptoms(symptoms, plan.verification, times, now):
             return verdict
-    if any(h.cause is plan.cause and h.facts.get(MEASURED_HARM) for h in incident.status.hypotheses):
+    proven = (h for h in incident.status.hypotheses if h.cause is plan.cause and h.facts.get(MEASURED_HARM))
+    if any(LAST_WORKING_STATE not in h.facts or any(c.path == SYMPTOM_QUERY for c in h.evidence) for h in proven):
         message = f"the series that showed the harm does not confirm a recovery: {problem}"
         return SymptomVerdict(build_check(Course.UNKNOWN, message))
     return None

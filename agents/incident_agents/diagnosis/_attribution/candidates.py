@@ -7,11 +7,18 @@ from dataclasses import replace
 from datetime import timedelta
 
 from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, list_mutated_pods
-from incident_agents.diagnosis._attribution.effects import is_inert, list_differences
+from incident_agents.diagnosis._attribution.effects import is_inert, iter_routes, list_differences
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api import kinds
+from incident_commander.evidence._symptoms.calls import iter_implied_calls
+from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit, list_all_changes
+from incident_commander.evidence._workloads.dependents import build_stub
+from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.mounts import pod_spec
 from incident_commander.planning._change_steps import MIN_BULK_WORKLOADS
 
 _LOOKBACK = timedelta(hours=24)
@@ -25,7 +32,10 @@ def list_candidates(case: Case) -> list[Change]:
     """Return the changes without their inert edits, oldest first."""
     changes: list[Change] = []
     for change in list_all_changes(case.evidence, _LOOKBACK):
-        edits = [_date_effect(case, edit) for edit in change.edits if not is_inert(case, edit)]
+        completed = (
+            replace(edit, callers=edit.callers.union(_iter_implied_callers(case, edit))) for edit in change.edits
+        )
+        edits = [_date_effect(case, edit) for edit in completed if not is_inert(case, edit)]
         # A quota or role is suspected on its own evidence, even if one Helm upgrade also changed the workloads.
         parts = group_by(edits, lambda edit: edit if edit.kind in _DORMANT_KINDS else None)
         changes += (Change(tuple(part)) for part in parts.values())
@@ -62,6 +72,28 @@ def _identify_setting(edit: ObjectEdit) -> tuple[str, ...]:
         return ()
     values = (value for d in differences for value in (d.after if isinstance(d.after, list) else [d.after or d.key]))
     return (edit.object.namespace or "", edit.author, *sorted(set(map(str, values))))
+
+
+def _iter_implied_callers(case: Case, edit: ObjectEdit) -> Iterator[str]:
+    """Yield the callers that have no address in their settings. The edit may have cut them out of the call graph."""
+    local = [workload for workload in case.workloads if workload.namespace == edit.object.namespace]
+    last = edit.recorded.before if edit.recorded is not None else None
+    if edit.kind is ChangeKind.ROUTE:
+        yield from (workload.ref for workload in local if _serves_routes(workload))
+    elif last and (edit.kind is ChangeKind.SERVICE or (edit.kind, edit.verb) == (ChangeKind.WORKLOAD, "deleted")):
+        stub = build_stub(last)
+        selecting = (service for service in case.services(last.namespace or "") if selects_template(service, stub))
+        services = (stub,) if edit.kind is ChangeKind.SERVICE else tuple(selecting)
+        evidence = replace(case.evidence, objects={**case.evidence.objects, kinds.SERVICE.resource: services})
+        yield from (call.source for call in iter_implied_calls(evidence) if call.source not in edit.workloads)
+        if any(list_backend_names(route).intersection(map(fields.name, services)) for route in iter_routes(case)):
+            yield from (workload.ref for workload in local if _serves_routes(workload))
+
+
+def _serves_routes(workload: Workload) -> bool:
+    """Return True if the workload's image or arguments suggest an ingress controller."""
+    arguments = fields.get_strings(pod_spec(workload.object), "containers", 0, "args")
+    return any("ingress" in text.lower() for text in (workload.image, *arguments))
 
 
 def _date_effect(case: Case, edit: ObjectEdit) -> ObjectEdit:

@@ -42,7 +42,11 @@ def advise_revert(change: Change, revert: Revert, commands: Sequence[str], *, me
         action = "The restart changed no setting; look for a moved image tag, a changed Secret or lost state"
         return Remedy(action, command=_format_kubectl("logs", main.object))
     condition = "" if measured else " if no other cause is found"
-    recorded = Remedy(f"Revert the change{condition}", command=" && ".join(commands), target=str(main.object))
+    recorded = Remedy(
+        f"Revert the change to {main.object.short_ref}{condition}",
+        command=" && ".join(commands),
+        target=str(main.object),
+    )
     has_command = bool(commands) and len(recorded) <= MAX_FACT_LENGTH
     if has_command and not revert.is_last_edit:
         return recorded

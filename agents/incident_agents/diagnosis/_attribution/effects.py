@@ -61,8 +61,9 @@ def is_inert(case: Case, edit: ObjectEdit) -> bool:
         return False
     if edit.kind is ChangeKind.QUOTA:
         return is_minor(Change((edit,)))
-    is_routing = edit.kind in (ChangeKind.SERVICE, ChangeKind.ROUTE)
-    return is_routing and all(_DESCRIPTIVE.match(difference.path) for difference in entry.differences)
+    if edit.kind in (ChangeKind.SERVICE, ChangeKind.ROUTE):
+        return all(_DESCRIPTIVE.match(difference.path) for difference in entry.differences)
+    return edit.verb == "re-created" and all(d.path.startswith("metadata") for d in entry.differences)
 
 
 def _is_unused_addition(case: Case, edit: ObjectEdit) -> bool:
@@ -77,7 +78,7 @@ def _is_unused_addition(case: Case, edit: ObjectEdit) -> bool:
             messages = (fields.text(event, "message") for event in case.events(str(edit.object), "SuccessfulRescale"))
             return not any("below target" in text or "above Spec.MaxReplicas" in text for text in messages)
         case ChangeKind.ROUTE if created is not None:
-            others = (route for route in _iter_routes(case) if reference(route) != str(edit.object))
+            others = (route for route in iter_routes(case) if reference(route) != str(edit.object))
             hosts = _list_hosts(created)
             is_specific = all(host and "*" not in host for host in hosts)
             return is_specific and all(hosts.isdisjoint(_list_hosts(route)) for route in others)
@@ -86,13 +87,14 @@ def _is_unused_addition(case: Case, edit: ObjectEdit) -> bool:
 
 def _is_spare_service(case: Case, edit: ObjectEdit) -> bool:
     """Return True if no setting or route names a deleted Service, and its pods have another."""
-    if edit.callers or any(edit.object.name in list_backend_names(route) for route in _iter_routes(case)):
+    if edit.callers or any(edit.object.name in list_backend_names(route) for route in iter_routes(case)):
         return False
     backends = (case.by_ref[ref] for ref in edit.workloads & case.by_ref.keys())
     return all(any(selects_template(service, w.object) for service in case.services(w.namespace)) for w in backends)
 
 
-def _iter_routes(case: Case) -> Iterator[Object]:
+def iter_routes(case: Case) -> Iterator[Object]:
+    """Yield the Ingresses and HTTPRoutes."""
     return (route for kind in (kinds.INGRESS, kinds.HTTP_ROUTE) for route in case.evidence.list_objects(kind))
 
 

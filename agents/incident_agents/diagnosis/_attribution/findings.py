@@ -31,6 +31,7 @@ def build_change_finding(
     evidence: Iterable[Citation],
     measured: bool,
     doubt: str = "",
+    is_linked: bool = False,
     workload: Workload | None = None,
 ) -> Finding:
     """Build the HarmfulChange finding. Unless the harm was ``measured``, its plan needs approval."""
@@ -55,7 +56,7 @@ def build_change_finding(
         "changedBy": change.author,
         "remedy": ROLL_FORWARD_REMEDY
         if "migrated" in migrations
-        else advise_revert(change, revert, commands, measured=measured),
+        else advise_revert(change, revert, commands, measured=measured or is_linked),
     }
     return replace(
         finding,

@@ -32,8 +32,11 @@ def find_link(case: Case, change: Change, refs: Set[str], findings: Sequence[Fin
         for ref in sorted((edit.workloads | edit.callers) & refs & case.by_ref.keys()):
             if link := next(_iter_links(case, edit, case.by_ref[ref], confident), ""):
                 return link
-        is_workload = str(edit.object) in case.by_ref  # Any failure of its pods is found there.
-        for finding in () if is_workload else confident:
+        is_workload = (
+            str(edit.object) in case.by_ref and edit.verb != "created"
+        )  # Any failure of its pods is found there.
+        reached = edit.workloads | edit.callers
+        for finding in (f for f in confident if not is_workload and refs & (reached | f.affected)):
             if str(finding.object) == str(edit.object) and not finding.cause.record.inferred:
                 return f"{finding.cause} was found in {edit.object.short_ref}"
     return ""
@@ -51,6 +54,7 @@ def _iter_links(case: Case, edit: ObjectEdit, workload: Workload, findings: Sequ
         edit.verb == "deleted"
         and (case.symptom_at or case.now) - edit.at <= 2 * MAX_ALERT_DELAY
         and edit.is_current
+        and edit.kind is not ChangeKind.ROUTE
         and workload.ref in edit.callers
         and not (failing and workload.surges)
     ):

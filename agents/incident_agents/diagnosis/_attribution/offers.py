@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from incident_agents.diagnosis._attribution.breakdowns import Breakdown, find_breakdown, score_breakdown
 from incident_agents.diagnosis._attribution.candidates import list_candidates, merge_changes
-from incident_agents.diagnosis._attribution.effects import is_minor
+from incident_agents.diagnosis._attribution.effects import is_minor, list_differences
 from incident_agents.diagnosis._attribution.findings import build_change_finding, choose_workload, identify_change
 from incident_agents.diagnosis._attribution.links import LOGGED_EFFECTS, find_link
 from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph, find_outages
@@ -23,6 +23,9 @@ from incident_agents.diagnosis.topology.calls import transitive_callees, transit
 from incident_agents.diagnosis.workload import RECENT_ROLLOUT, Workload
 from incident_commander.api.incident import Phase
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
+from incident_commander.evidence._workloads.dependents import build_stub
+from incident_commander.evidence._workloads.ownership import selects_template
+from incident_commander.evidence.evidence import reference
 from incident_commander.planning._change_steps import FAILURE_LINK, LAST_WORKING_STATE, SUSPECTED_CHANGE
 
 
@@ -31,7 +34,8 @@ class Offer:
     """A change that the evidence does not refute, and the failure that it would explain."""
 
     suspect: Suspect
-    workload: Workload
+    workload: Workload | None
+    """None if the failing workload was deleted."""
     failure: Outage | Breakdown | None
     """None if neither a series nor a pod dates the failure."""
 
@@ -67,16 +71,14 @@ def _iter_offers(case: Case, findings: Sequence[Finding]) -> Iterator[Offer]:
     exposed = (workload for workload in workloads if workload.ref in targets or not workload.surges)
     breakdowns = list(filter(None, (find_breakdown(case, workload, confident) for workload in exposed)))
     latest = max((outage.onset[1] for outage in outages), default=case.now.timestamp())
+    broken = set()
     for breakdown in breakdowns:
         is_target = breakdown.workload.ref in targets
         if is_target or (case.symptom_at or case.now) - breakdown.onset <= 2 * MAX_ALERT_DELAY:
-            suspects = score_breakdown(case, breakdown, findings)
-            yield from (
-                Offer(s, breakdown.workload, breakdown)
-                for s in suspects
-                if is_target or s.change.at.timestamp() <= latest
-            )
-    broken = {breakdown.workload.ref for breakdown in breakdowns}
+            broken.add(breakdown.workload.ref)
+            for suspect in score_breakdown(case, breakdown, findings):
+                if is_target or suspect.change.at.timestamp() <= latest:
+                    yield Offer(suspect, breakdown.workload, breakdown)
     for outage in outages:
         yield from _iter_outage_offers(case, outage, findings, broken)
     if not outages and (confident or case.is_alert_triggered):
@@ -91,7 +93,11 @@ def _iter_outage_offers(case: Case, outage: Outage, findings: Sequence[Finding],
             suspect = replace(suspect, standing=Standing.PLAUSIBLE, reason="")
         is_before = change.at.timestamp() <= outage.onset[1]
         if is_before if suspect.link else _is_timing_enough(case, outage, suspect, findings, broken):
-            is_edited = change.main_edit.verb not in ("created", "deleted") and not change.main_edit.is_shared
+            is_edited = (
+                change.main_edit.verb not in ("created", "deleted")
+                and not change.callers
+                and not change.main_edit.is_shared
+            )
             yield Offer(suspect, (choose_workload(case, change) if is_edited else None) or outage.workload, outage)
 
 
@@ -100,7 +106,12 @@ def _is_timing_enough(
 ) -> bool:
     """Return True if the change fits the onset, and nothing else explains the failed requests."""
     change, graph = suspect.change, build_request_graph(case)
-    if suspect.rival or suspect.counter_evidence or not outage.symptom.quantity.is_service_level:
+    rival = suspect.rival
+    if rival and rival.cause.record.brought_by and rival.affected & change.workloads and not is_minor(change):
+        # A wrong setting looks like a fault of the dependency that it is about.
+        keys = {difference.key for edit in change.edits for difference in list_differences(edit)}
+        rival = rival if not keys or "image" in keys else None
+    if rival or suspect.counter_evidence or not outage.symptom.quantity.is_service_level:
         return False
     if failing := broken & outage.path:
         dependants = change.workloads.union(*(transitive_callers(graph, ref) for ref in change.workloads))
@@ -117,15 +128,25 @@ def _is_timing_enough(
 def _iter_undated_offers(case: Case, workloads: Sequence[Workload], findings: Sequence[Finding]) -> Iterator[Offer]:
     """Yield the changes before the alert that the failure itself points to."""
     began = case.symptom_at or case.now
+    affected = case.target_refs.union(*(f.affected for f in findings if f.confidence >= CONFIDENCE_THRESHOLD))
     for change in (change for change in list_candidates(case) if began - RECENT_ROLLOUT <= change.at <= began):
-        for workload in workloads:
+        if not workloads and _removes_target(case, change):
+            yield Offer(Suspect(change, Standing.PLAUSIBLE, link="the alert is about what was deleted"), None, None)
+        for workload in (w for w in workloads if case.is_alert_triggered or w.ref in affected):
             if link := find_link(case, change, {workload.ref}, findings):
                 yield Offer(Suspect(change, Standing.PLAUSIBLE, link=link), workload, None)
                 break
 
 
+def _removes_target(case: Case, change: Change) -> bool:
+    """Return True if the change deleted the Incident's target, or the workload behind it."""
+    deleted = (e.recorded.before for e in change.edits if e.verb == "deleted" and e.is_current and e.recorded)
+    stubs = map(build_stub, filter(None, deleted))
+    return any(reference(stub) in case.target_refs or selects_template(case.target or {}, stub) for stub in stubs)
+
+
 def _is_users_change(case: Case, change: Change) -> bool:
-    """Return False for a restart, and for a change that this operator made or has since written over."""
+    """Return False for a restart, for this operator's change, and for one whose fix is being verified."""
     written = set(map(str, change.objects))
     fixes = (other for other in list_candidates(case) if other.is_own and other.at >= change.at)
     is_verifying = case.incident is not None and case.incident.status.phase is Phase.VERIFYING
@@ -135,9 +156,9 @@ def _is_users_change(case: Case, change: Change) -> bool:
 
 def _rank(case: Case, offer: Offer) -> tuple[object, ...]:
     """Prefer a proven change, then one that the failure points to, a substantial one, the deepest and the latest."""
-    suspect, is_breakdown = offer.suspect, isinstance(offer.failure, Breakdown)
-    depth = -len(transitive_callees(build_request_graph(case), offer.workload.ref)) if is_breakdown else 0
-    is_local = is_breakdown and offer.workload.ref in offer.change.workloads
+    suspect, ref = offer.suspect, offer.failure.workload.ref if isinstance(offer.failure, Breakdown) else ""
+    depth = -len(transitive_callees(build_request_graph(case), ref)) if ref else 0
+    is_local = ref in offer.change.workloads
     is_major = not is_minor(offer.change)
     is_proven = is_major and suspect.standing is Standing.MEASURED
     return is_proven, bool(suspect.link), suspect.standing, is_major, is_local, depth, offer.change.at
@@ -163,15 +184,20 @@ def _widen(offer: Offer, offers: Sequence[Offer]) -> Offer:
 def build_offer_finding(case: Case, offer: Offer) -> Finding:
     """Build the finding from which the revert is planned."""
     suspect, failure, link = offer.suspect, offer.failure, offer.suspect.link
-    is_measured = suspect.standing is Standing.MEASURED and not suspect.counter_evidence
+    is_measured = suspect.standing is Standing.MEASURED and not suspect.counter_evidence and not is_minor(offer.change)
     if is_measured or link:
         confidence = estimate(Basis.OBSERVED, is_measured, timing=True, alternatives=not is_measured)
     else:
         confidence = estimate(Basis.CIRCUMSTANTIAL, "baseline", timing=True, alternatives=1)
-    doubt = "the change may be deliberate" if link else suspect.reason or "only the timing links them"
-    symptom = failure.describe() if failure is not None else f"{offer.workload.ref} began to fail"
+    doubt = (
+        "its harm was not measured"
+        if link
+        else (suspect.standing < Standing.MEASURED and suspect.reason) or "only the timing links them"
+    )
+    subject = offer.workload.ref if offer.workload is not None else case.evidence.target
+    symptom = failure.describe() if failure is not None else f"{subject} is affected"
     summary = f"{symptom}, after {offer.change.description} at {offer.change.at:%H:%M}Z"
-    logged = deepest_failure(case, [offer.workload])
+    logged = deepest_failure(case, filter(None, [offer.workload]))
     finding = build_change_finding(
         case,
         offer.change,
@@ -180,6 +206,7 @@ def build_offer_finding(case: Case, offer: Offer) -> Finding:
         evidence=filter(None, (failure and failure.cite(), logged and logged.citation)),
         measured=is_measured,
         doubt=doubt,
+        is_linked=bool(link),
         workload=offer.workload,
     )
     facts = {LAST_WORKING_STATE: "true"} | ({FAILURE_LINK: link} if link else {})

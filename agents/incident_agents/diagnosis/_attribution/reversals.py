@@ -133,7 +133,8 @@ def _select_entries(
     if current.digest == (before.digest if before else ""):
         return [], refusal
     if edits[0].is_shared:
-        return recorded, None
+        altering = [journal[index] for index in indexes if journal[index].change_type != "Restarted"]
+        return altering, None if altering else refusal
     for newest in range(indexes[0], -1, -1):
         try:
             compute_restore(current.kind, _build_object(current), before, journal[newest].version)

@@ -40,8 +40,8 @@ _MAX_DELAY_SECONDS = 600
 """A change that took effect longer than this before the onset is no suspect."""
 _PROPAGATION_SECONDS = 30
 """For a Service, route or replica count: DNS caches, proxies' reloads and open connections."""
-_MAX_LOG_SKEW = timedelta(seconds=10)
-_LOADED_BY_PODS = (ChangeKind.RELEASE, ChangeKind.CONFIG)
+_MAX_LOG_SKEW = timedelta(seconds=5)
+_LOADED_BY_PODS = (ChangeKind.RELEASE, ChangeKind.CONFIG, ChangeKind.WORKLOAD)
 _ONLY_NEW_PODS = "only the new pods are affected"
 _WAS_HEALTHY = "the service was healthy for a while after that"
 
@@ -204,10 +204,7 @@ def _score(case: Case, outage: Outage, change: Change, findings: Sequence[Findin
         return Suspect(change, Standing.REFUTED, reason)
     rival = next((finding for finding in findings if _is_rival(case, outage, change, finding)), None)
     earliest, latest = outage.onset
-    is_loaded_by_pods = change.kind in _LOADED_BY_PODS or (change.kind, change.main_edit.verb) == (
-        ChangeKind.WORKLOAD,
-        "re-created",
-    )
+    is_loaded_by_pods = change.kind in _LOADED_BY_PODS and change.main_edit.verb != "deleted"
     earliest -= 0 if is_loaded_by_pods else _PROPAGATION_SECONDS
     coincides = any(start.timestamp() <= latest and earliest <= end.timestamp() for start, end in change.effective)
     against = next(_iter_counter_evidence(case, outage, change, coincides=coincides), "") if is_loaded_by_pods else ""

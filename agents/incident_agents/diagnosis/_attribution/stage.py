@@ -62,7 +62,7 @@ def attribute(case: Case, ranked: Sequence[Finding]) -> tuple[list[Finding], Fin
             findings = [best, *(_subordinate(finding, best, outage) for finding in findings)]
     findings = [_withhold_rollback(f) if _is_template_cleared(case, f, offer) else f for f in findings]
     offered = build_offer_finding(case, offer) if offer and is_separate else None
-    if offered and findings and _is_redundant(case, offered, findings[0]):
+    if offer and offered and findings and _is_redundant(case, offer, offered, findings[0]):
         offered = None
     if not any(finding.confidence >= CONFIDENCE_THRESHOLD for finding in findings):
         offered = offered or find_reload(case)
@@ -85,7 +85,7 @@ def _is_sole_explanation(case: Case, offer: Offer) -> bool:
     suspect, outage = offer.suspect, offer.failure
     if not isinstance(outage, Outage) or not outage.symptom.quantity.is_service_level or is_bulk_edit(offer.change):
         return False
-    is_doubted = suspect.link and (suspect.rival or suspect.counter_evidence or suspect.standing < Standing.PLAUSIBLE)
+    is_doubted = suspect.rival or suspect.counter_evidence or (suspect.link and suspect.standing < Standing.PLAUSIBLE)
     return not is_doubted and _is_revertible(case, suspect) and plan_revert(case, offer.change, None).is_last_edit
 
 
@@ -98,15 +98,18 @@ def _is_template_cleared(case: Case, finding: Finding, offer: Offer | None) -> b
     return any(has_lowered_limit(workload, pod) for pod in case.list_unhealthy_pods(workload))
 
 
-def _is_redundant(case: Case, offered: Finding, top: Finding) -> bool:
-    """Return True for a plain rollback that the named cause already leads to, or that a report need not repeat."""
+def _is_redundant(case: Case, offer: Offer, offered: Finding, top: Finding) -> bool:
+    """Return True for a rollback that the named cause already leads to, or advice that a report would only repeat."""
+    if case.incident is None and top.confidence >= CONFIDENCE_THRESHOLD:
+        revert = plan_revert(case, offer.change, None)
+        return revert.is_last_edit or not revert.entries
     workload = case.by_ref.get(str(top.object))
     if workload is None or top.confidence < CONFIDENCE_THRESHOLD or "editedObjects" in offered.facts:
         return False
     name, _, revision = offered.facts.get("releasedWorkloads", "").rpartition("/")
     is_covered = top.cause.record.startup_only and workload.kind == "Deployment" and not has_claims(workload.object)
     is_planned = is_covered and top.facts.get("servedRevision") == revision
-    return name == workload.short_ref and (is_planned or case.incident is None)
+    return name == workload.short_ref and is_planned
 
 
 def _rank_below(offered: Finding, findings: Sequence[Finding]) -> Finding:
@@ -155,7 +158,8 @@ def _is_healthy(case: Case, ref: str) -> bool:
 
 
 def _explain(case: Case, outage: Outage, suspects: Sequence[Suspect], ranked: Sequence[Finding]) -> Finding | None:
-    suspect = next((suspect for suspect in suspects if _is_revertible(case, suspect)), None)
+    revertible = (suspect for suspect in suspects if _is_revertible(case, suspect))
+    suspect = next((s for s in revertible if plan_revert(case, s.change, None).is_last_edit), None)
     finding = _build_finding(case, outage, suspect, ranked) if suspect else None
     if suspect is None or suspect.standing < Standing.PLAUSIBLE:
         explained = {str(f.object) for f in ranked if f.confidence >= CONFIDENCE_THRESHOLD and f.cause.record.resource}
@@ -209,7 +213,7 @@ def _suspect_restart(case: Case, outage: Outage) -> Finding | None:
 def _suspect_unlinked_change(case: Case, outage: Outage) -> Finding | None:
     """Name a change off the known request path with its command, at a confidence that yields no plan."""
     for suspect in list_unlinked_suspects(case, outage):
-        if _is_revertible(case, suspect):
+        if _is_revertible(case, suspect) and plan_revert(case, suspect.change, None).is_needed:
             finding = _build_finding(case, outage, suspect, ()).shorten()
             return replace(finding, confidence=MAX_REMARK_CONFIDENCE, analyser=_ANALYSER)
     return None
@@ -231,9 +235,7 @@ def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequenc
     ]
     confident = [f for f in ranked if f.confidence >= CONFIDENCE_THRESHOLD and not f.coincides]
     is_weak = suspect.standing is Standing.EARLIER or not outage.symptom.quantity.is_service_level
-    if not plan_revert(case, change, None).is_last_edit:
-        confidence, is_measured = MAX_REMARK_CONFIDENCE, False  # It was not good enough to be offered.
-    elif is_measured:
+    if is_measured:
         confidence = estimate(Basis.OBSERVED, "baseline", suspect.reason, timing=True)
     elif suspect.rival or (is_weak and confident):
         confidence = min(MAX_REMARK_CONFIDENCE, 100 - confident[0].confidence)
@@ -242,9 +244,7 @@ def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequenc
     else:
         confidence = estimate(Basis.CIRCUMSTANTIAL, "baseline", timing=not is_weak, alternatives=1)
     summary = f"{outage.describe()}, {'when' if is_measured else 'possibly because'} {_describe_change(suspect)}"
-    summary += (
-        "" if is_measured else f", but {suspect.counter_evidence or suspect.reason or 'only the timing links them'}"
-    )
+    summary += "" if is_measured else f", but {suspect.counter_evidence or suspect.reason}"
     notes = [describe_affected_pods(outage, changed[0]), describe_affected_group(outage)]
     evidence = [outage.cite()]
     observed = (f for f in confident if not f.cause.record.inferred)
