@@ -67,6 +67,8 @@ def iter_samples():
         values['calls_total{namespace="bank",job="web",code="500"}'] = 100 * age
         for code, count in ((200, 5 * age - bad), (404, bad)):
             values[f'pages_total{{k8s_namespace_name="shop",code="{code}"}}'] = count
+            values[f'page_seconds_bucket{{namespace="shop",code="{code}",le="1"}}'] = count
+            values[f'page_seconds_count{{namespace="shop",code="{code}"}}'] = count
         values['attempt_errors_total{namespace="shop"}'] = 40 * bad
         for cluster, count in (("east", bad), ("west", 0)):
             values[f'sync_errors_total{{namespace="shop",cluster="{cluster}"}}'] = count
@@ -139,6 +141,11 @@ async def test_an_unreadable_expression_is_a_gap(prometheus_url, linked):
         (RULES["Plain"][0], "ErrorRatio", False),
         (RULES["Pushed"][0], "ErrorRatio", True),
         ('sum(rate(pages_total{code="200"}[5m])) / sum(rate(pages_total[5m])) < 0.9', "ErrorRatio", True),
+        (
+            'sum(rate(page_seconds_bucket{code="200",le="1"}[5m])) / sum(rate(page_seconds_count[5m])) < 0.9',
+            "SlowRatio",
+            True,
+        ),
         ('probe_success{job="p401"} == 0', "Availability", True),
         ('probe_success{job="p503"} == 0', "Availability", False),
         ("sum(rate(attempt_errors_total[5m])) / sum(rate(calls_total[5m])) > 0.1", "Gauge", False),

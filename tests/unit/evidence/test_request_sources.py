@@ -10,6 +10,7 @@ from incident_commander.api import kinds
 from incident_commander.errors import QueryRefused
 from incident_commander.evidence._requests.counts import read_counts
 from incident_commander.evidence._requests.discovery import format_discovery, read_objects
+from incident_commander.evidence._requests.flaws import find_profile_flaw
 from incident_commander.evidence._requests.sources import list_candidates
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.evidence import build_target_ref
@@ -141,3 +142,10 @@ async def test_points_that_the_store_copied_are_not_counted():
     metrics = AsyncMock(**{"query_range.return_value": results})
     intervals = await read_counts(metrics, list_candidates(deployment(), [])[0], NOW - timedelta(minutes=1), NOW)
     assert [(interval.end, interval.failures) for interval in intervals] == [(15, 0), (30, 9)]
+
+
+def test_requests_that_select_only_successes_do_not_vouch_for_a_failure_selector():
+    declared = profile()
+    declared["spec"]["requestMetrics"]["requests"] = 'orders_total{result="ok"}'
+    source = list_candidates(deployment(), [declared])[0]
+    assert "failures matches no series" in find_profile_flaw(source, [{"__name__": "orders_total", "result": "ok"}])

@@ -39,7 +39,9 @@ def find_profile_flaw(source: Source, results: Sequence[Labels]) -> str:
     series = [s for s in results if s.get(METRIC_NAME) == get_metric(failures)]
     # An error series often does not exist before the first error.
     unmatched = [matcher for matcher in failures if not any(map(matcher.matches, series))]
-    if not series or not all(_is_no_failure(m.label, s) for m in unmatched for s in series):
+    filtered = {matcher.label for matcher in source.requests if matcher.operator in ("=", "=~")}
+    is_hidden = any(matcher.label in filtered for matcher in unmatched)  # The other outcomes were not read.
+    if not series or is_hidden or not all(_is_no_failure(m.label, s) for m in unmatched for s in series):
         return describe_unmatched(source, "failures", failures)
     if source.latency and all(s.get(METRIC_NAME) != get_metric(source.latency) for s in results):
         return describe_unmatched(source, "durationSeconds", source.latency)

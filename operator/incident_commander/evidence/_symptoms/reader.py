@@ -119,7 +119,7 @@ class SymptomReader:
             results = own(await self.query(Selector(tuple(named))))
             codes = [v for s in results for at, v in s.points if at >= step.first_bad_at and not 200 <= v < 400]
             return 2 * sum(400 <= code < 500 for code in codes) > len(codes)
-        if symptom.quantity is not Quantity.ERROR_RATIO:
+        if symptom.quantity not in (Quantity.ERROR_RATIO, Quantity.SLOW_RATIO):
             return False
         if is_client_error_metric(symptom.metric):
             return True
