@@ -308,7 +308,7 @@ def test_a_random_or_fading_step_has_a_caveat(ratios, rate, caveat):
     assert [caveat in text for text in iter_caveats(symptom, symptom.step)] == [True] * bool(caveat)
 
 
-@pytest.mark.parametrize(("code", "is_automatic"), [("403", False), ("404", True)])
+@pytest.mark.parametrize(("code", "is_automatic"), [("403", False), ("404", False), ("500", True)])
 async def test_a_release_that_denies_requests_needs_approval(code, is_automatic):
     class ClientErrors(RequestMonitoring):
         def build_rules(self):
