@@ -63,7 +63,7 @@ def verify(view: View) -> Transition:
         return _handle_external_change(view, draft, verification, plan, observation)
     verification = _track_healthy_since(verification, observation, view.now)
     before = verification.before or observation.service_before
-    if before is not None and before.target.requests:  # Pods alone are not worth a write: the attempt has them.
+    if before is not None and any(workload.requests for workload in before.workloads):  # The attempt has the pods.
         verification = verification.model_copy(update={"before": before})
     helped = verification.well_since is not None and view.now - verification.well_since >= _MIN_HEALTHY_TIME
     verdict = decide_verdict(plan.verification, observation, started_at=started, now=view.now, helped=helped)
@@ -73,7 +73,7 @@ def verify(view: View) -> Transition:
         _track_recovery(draft, plan, verification, observation)
         settled = view.now >= started + timedelta(seconds=plan.verification.settle_seconds)
         return _record_progress(draft, verification, observation, settled).build(verdict.again_seconds)
-    verification = verification.model_copy(update={"before": before, "after": observation.service})
+    verification = verification.model_copy(update={"after": observation.service if verification.before else None})
     return _conclude(view, verification, plan, verdict, helped)
 
 
