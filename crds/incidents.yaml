@@ -763,7 +763,7 @@ spec:
                       facts:
                         description: Parameters that runbooks may refer to as ${facts.NAME}.
                         type: object
-                        maxProperties: 36
+                        maxProperties: 40
                         additionalProperties: {type: string, maxLength: 256}
                       analyser:
                         description: Name of the analyser that produced the hypothesis.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
@@ -31,6 +32,7 @@ _MAX_PROBE_DELAY = timedelta(minutes=2)
 """How long a running pod may stay ready after it stopped working."""
 _MAX_JOURNAL_SKEW = timedelta(seconds=5)
 _LOADED_AT_START = (ChangeKind.RELEASE, ChangeKind.WORKLOAD, ChangeKind.CONFIG, ChangeKind.SECRET)
+_RESTRICTED = re.compile(r"\.(?:replicas|resources|securityContext|host[A-Z]|priorityClassName|serviceAccount)")
 _FIELD_BY_CAUSE = {
     Cause.IMAGE_NOT_FOUND: ".image",
     Cause.BAD_COMMAND: ".command",
@@ -98,15 +100,40 @@ def score_breakdown(case: Case, breakdown: Breakdown, findings: Sequence[Finding
                 link or not any(_iter_objections(case, breakdown, change, findings))
             ):
                 suspects.append(Suspect(change, Standing.PLAUSIBLE, link=link))
-    # While old pods serve, a release or scale-up has to fit the restrictions and objects that it found.
-    own = (s.change for s in suspects if workload.ref in map(str, s.change.objects))
-    requested = [change.at for change in own if change.kind is ChangeKind.SCALING or not is_minor(change)]
-    if requested and workload.ready and not any(has_lowered_limit(workload, pod) for pod in breakdown.failing):
-        suspects = [suspect for suspect in suspects if not suspect.link or suspect.change.at >= requested[0]]
+    if request := next((s.change for s in suspects if _has_to_fit(breakdown, s.change)), None):
+        suspects = [suspect for suspect in suspects if not suspect.link or suspect.change.at >= request.at]
     suspects = [s for s in suspects if s.change.kind is not ChangeKind.SCALING or not is_minor(s.change)]
     if len(suspects) == 1 and _is_proven(breakdown, suspects[0].change, findings):
         return [replace(suspects[0], standing=Standing.MEASURED, reason="the kubelet reports the changed field")]
     return suspects
+
+
+def _has_to_fit(breakdown: Breakdown, change: Change) -> bool:
+    """Return True for a release or scale-up that is at fault, rather than the earlier restriction that it ran into."""
+    workload = breakdown.workload
+    if workload.ref not in map(str, change.objects) or any(has_lowered_limit(workload, p) for p in breakdown.failing):
+        return False
+    asks_for_more = any(_RESTRICTED.search(d.path) for edit in change.edits for d in list_differences(edit))
+    return asks_for_more or (bool(workload.ready) and not is_minor(change))
+
+
+def _has_worked_with(breakdown: Breakdown, change: Change, *, is_linked: bool) -> bool:
+    """Return True if a pod that was created after the change has served, or no pod served before it."""
+    workload, served = breakdown.workload, breakdown.workload.served
+    working = [pod for pod in workload.ready if pod not in breakdown.failing]
+    released = [edit.revision for edit in change.edits if edit.revision and str(edit.object) == workload.ref]
+    if released and change.kind is ChangeKind.RELEASE:
+        if (
+            served.number >= released[-1].number
+            if served
+            else all(workload.history.has_served(r) is False for r in workload.earlier)
+        ):
+            return True
+        return not is_linked and any(workload.only_newest([pod]) for pod in working)
+    starts = [*map(fields.created, working), served.since if served else None]
+    if change.kind in ADMISSION_KINDS:
+        starts.append(fields.created(workload.object))
+    return any(start >= change.at for start in filter(None, starts))
 
 
 def _fits_onset(breakdown: Breakdown, change: Change, *, is_linked: bool) -> bool:
@@ -120,15 +147,7 @@ def _fits_onset(breakdown: Breakdown, change: Change, *, is_linked: bool) -> boo
         return (is_close and change.kind is not ChangeKind.RELEASE) or (
             is_linked and onset - change.at <= RECENT_ROLLOUT
         )
-    working = (fields.created(pod) for pod in workload.ready if pod not in breakdown.failing)
-    released = [edit.revision for edit in change.edits if edit.revision and str(edit.object) == workload.ref]
-    if released and change.kind is ChangeKind.RELEASE:
-        if workload.served is not None and workload.served.number >= released[-1].number:
-            return False
-        working = (
-            fields.created(p) for p in workload.ready if p not in breakdown.failing and workload.only_newest([p])
-        )
-    if any(created and created > change.at for created in working) and not (is_linked and released):
+    if _has_worked_with(breakdown, change, is_linked=is_linked):
         return False
     runs = [run for run in read_healthy_runs(workload) if run.end - run.start >= MIN_HEALTHY_RUN]
     is_rolled_out = breakdown.failing and workload.ref in map(str, change.objects)
@@ -149,7 +168,7 @@ def _iter_objections(case: Case, breakdown: Breakdown, change: Change, findings:
     is_loaded = workload.ref in change.workloads and change.kind in _LOADED_AT_START
     yield not (has_run or is_written or (is_loaded and any(case.events(p, "FailedMount") for p in breakdown.failing)))
     yield not is_loaded and not is_written and (is_minor(change) or workload.surges)
-    yield not has_run and change.kind is ChangeKind.RELEASE and is_minor(change)
+    yield not has_run and change.kind is ChangeKind.RELEASE and is_minor(change) and not _has_to_fit(breakdown, change)
     touched = {workload.ref, *change.workloads, *map(str, change.objects)}
     for finding in findings:
         if finding.confidence >= CONFIDENCE_THRESHOLD and workload.ref in finding.affected and not finding.coincides:

@@ -38,7 +38,7 @@ def _is_addition(difference: Difference) -> bool:
     if "template.metadata." in difference.path or _DESCRIPTIVE.match(difference.path):
         return True
     if difference.before is None:
-        return bool(_OPTIONAL.search(difference.path))
+        return bool(_OPTIONAL.search(difference.path)) and "KeyRef" not in repr(difference.after)
     before, after = (fields.quantity(difference._asdict(), side) for side in ("before", "after"))
     return bool(_CAPACITY.search(difference.path)) and before is not None and after is not None and after > before
 
