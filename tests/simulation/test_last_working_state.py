@@ -36,7 +36,8 @@ def application(context: Context) -> Behaviour:
         return Behaviour(start_error='exec: "sevre": executable file not found in $PATH')
     if context.env.get("POOL") == "0":
         return Behaviour(exit_after=1, exit=Exit(1, ("panic: empty pool",)))
-    return Behaviour(error_ratio=float(context.tag == "2"), port=8080, has_steady_cpu=True)
+    lines = ("Applying orders.0042_split_address... OK",) if container.get("args") == ["upgrade"] else ()
+    return Behaviour(start_lines=lines, error_ratio=float(context.tag == "2"), port=8080, has_steady_cpu=True)
 
 
 @pytest.fixture(autouse=True)
@@ -198,6 +199,14 @@ async def test_recreated_deployment_gets_its_previous_spec(mistake):
 async def test_opt_in_restores_a_proven_mistake_automatically():
     status = await Site(restore_last_working_state=True).run(lambda s: s.recreate(**MISTAKES["command"]))
     assert (status.phase, list_writes(status)) == (Phase.VERIFYING, [RESTORE]), describe(status)
+
+
+async def test_recreated_deployment_that_migrated_data_gets_no_automatic_restore_and_no_command():
+    site = Site(restore_last_working_state=True)
+    status = await site.run(lambda s: s.recreate(image=f"{s.api.repository}:2", args=["upgrade"]))
+    facts = find_offer(status.hypotheses).facts
+    assert ("migrated" in facts, "revertCommand" in facts, status.execution.attempts) == (True, False, [])
+    assert "incident revert" not in status.message
 
 
 async def test_hung_init_container_is_rolled_back_past_a_restart(monkeypatch):
