@@ -402,7 +402,7 @@ class TestCustomResources:
         assert "fieldsV1" not in trim_managed_fields(kinds.DEPLOYMENT, {"metadata": {"managedFields": [entry]}})[0]
 
 
-@pytest.mark.parametrize(("restarts", "others"), [(1, []), (0, ["caller"])])
+@pytest.mark.parametrize(("restarts", "others"), [(1, []), (0, ["caller", "proxy", "db"])])
 async def test_logs_of_whom_the_target_calls_are_read_and_those_of_others_where_it_has_no_sick_pod(restarts, others):
     objects, logs = [], {}
     for name, calls in (("web", "proxy"), ("proxy", "db"), ("db", "proxy"), ("caller", "web")):

@@ -26,6 +26,7 @@ from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence._workloads.dependents import build_stub
 from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.planning._change_steps import FAILURE_LINK, LAST_WORKING_STATE, SUSPECTED_CHANGE
 
 
@@ -198,11 +199,13 @@ def build_offer_finding(case: Case, offer: Offer) -> Finding:
     symptom = failure.describe() if failure is not None else f"{subject} is affected"
     summary = f"{symptom}, after {offer.change.description} at {offer.change.at:%H:%M}Z"
     logged = deepest_failure(case, filter(None, [offer.workload]))
+    summary += f"; {link}" if link else "" if is_measured else f", but {doubt}"
+    summary += f"; it logs: {extract_message(logged.citation.value, 160)}" if logged else ""
     finding = build_change_finding(
         case,
         offer.change,
         confidence=confidence,
-        summary=summary + (f"; {link}" if link else "" if is_measured else f", but {doubt}"),
+        summary=summary,
         evidence=filter(None, (failure and failure.cite(), logged and logged.citation)),
         measured=is_measured,
         doubt=doubt,

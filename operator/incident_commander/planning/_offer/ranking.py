@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from incident_commander.actions._restore.span import VERSIONS
+from incident_commander.actions._restore.span import get_span, needs_approver
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
@@ -40,15 +40,20 @@ def _is_outranked(fix: Plan, offer: Hypothesis, revert: Plan) -> bool:
         workloads = {target for target, path in reverted if path.startswith("/spec/template")}
         is_bulk = len(workloads) >= MIN_BULK_WORKLOADS and not any(path.endswith("/image") for _, path in reverted)
         is_elsewhere = {target for target, _ in written}.isdisjoint(target for target, _ in reverted)
-        keeps_more = any(step.parameters.get(VERSIONS) for step in revert.steps)
-        return is_bulk or (bool(fix.approval_reason) and (keeps_more or (is_elsewhere and FAILURE_LINK in offer.facts)))
+        keeps_more = reverted < written and any(get_span(step) for step in revert.steps)
+        is_better = (
+            keeps_more or any(map(needs_approver, revert.steps)) or (is_elsewhere and FAILURE_LINK in offer.facts)
+        )
+        return is_bulk or (is_better and bool(fix.approval_reason))
     if FAILURE_LINK in offer.facts or written & reverted:
         return True
     return bool(fix.approval_reason) and not fix.is_symptom_only
 
 
 def _list_fields(plan: Plan) -> set[tuple[str, str]]:
-    return {(str(step.target), operation.path) for step in plan.steps for operation in step.operations}
+    """Return the objects and paths that a plan writes, without the annotations of restarts and rollbacks."""
+    written = ((str(step.target), operation.path) for step in plan.steps for operation in step.operations)
+    return {(target, path) for target, path in written if "/metadata/annotations" not in path}
 
 
 def mention_offer(
