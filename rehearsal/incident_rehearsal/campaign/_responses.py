@@ -84,7 +84,8 @@ class ResponseMonitor:
         """Record a delivered notification. A digest, a node's fault and a shared one are reported under other names."""
         now, nodes = self._clock.elapsed(), self._site.faulty_nodes
         shared = (key for key, f in self._families.items() if f.spread > 1 or key in nodes or notice.event == "Digest")
-        services = {f"{notice.namespace}/{notice.target.rpartition('/')[2]}", *list_named_services(notice), *shared}
+        target = f"{notice.namespace}/{notice.target.rpartition('/')[2]}"
+        services = {target, *self._list_explained_callers(target), *list_named_services(notice), *shared}
         stage = classify_notice(notice)[1]
         if is_page := stage is Stage.CALL:
             self._open_pages.setdefault(notice.uid, set()).update(services)
@@ -110,6 +111,14 @@ class ResponseMonitor:
                 incidents = self._site.workloads[key].list_incidents()
                 if incidents and all(dig(incident, "status", "finishedAt") for incident in incidents):
                     yield Violation("unreported-rollback", f"no message followed the rollback of {write}")
+
+    def _list_explained_callers(self, key: str) -> Iterator[str]:
+        """Yield the callers whose own pods work, and whose requests fail no more often than the service's."""
+        health = self._observer.health
+        for caller in self._site.list_with_callers(key)[1:] if key in health else ():
+            is_working = health[caller][-1].unimpaired == self._site.workloads[caller].count_desired()
+            if is_working and 0 < health[caller][-1].failed_ratio <= health[key][-1].failed_ratio:
+                yield caller
 
     def _record_incident(self, event: WatchEvent) -> None:
         if event.kind is not kinds.INCIDENT:
