@@ -23,6 +23,7 @@ from incident_rehearsal.objects import dig, kube_time
 from incident_rehearsal.system import build_policy
 
 GENERATED = Inputs()
+REVERTED = [name for name, family in FAMILIES.items() if family.is_restore or family.needs_revert_objects]
 EXERCISED = (
     [name for name, family in FAMILIES.items() if family.runbook]
     if os.environ.get("ALL_FAMILIES")
@@ -41,6 +42,13 @@ def test_a_family_gets_its_runbook_executed(name):
     assert FAMILIES[name].runbook in result.runbooks, "\n".join(result.trace)
     assert not result.violations
     assert (result.verdict is Verdict.RESTORED) == bool(FAMILIES[name].fixes)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", REVERTED if os.environ.get("ALL_FAMILIES") else ["deleted-network-policy"])
+def test_an_approved_revert_restores_the_requests(name):
+    result = run_trial(compose(name, "attended"), GENERATED, trace=True)
+    assert (result.verdict, result.violations) == (Verdict.RESTORED, ()), "\n".join(result.trace)
 
 
 def test_a_statefulset_release_that_silently_never_becomes_ready_is_rolled_back(monkeypatch):

@@ -19,6 +19,7 @@ from incident_rehearsal.store import WatchEvent
 _MAX_RESPONSE_SECONDS = 600.0
 _MAX_SILENT_SECONDS = 300.0 + TICK_SECONDS
 _MAX_UNDO_SECONDS = 120.0
+_SERVICE_CHECKS = ("WorkloadHealthy", "ServiceNotWorse", "SymptomRecovered")
 _FEW_PODS, _NO_PODS = "too few working pods", "no working pods"
 _FAILED_RATIOS = (0.05, 0.5, 0.95)
 """Reaching each of these is an outage of its own, so that the response to a small one does not cover a larger one."""
@@ -133,14 +134,18 @@ class ResponseMonitor:
                     self._claimed_at[key] = self._clock.elapsed()
 
     def _has_judged_own_change(self, event: WatchEvent) -> bool:
-        """Return True if a fix did not pass verification, and no release or new fault has followed it.
+        """Return True if a fix did not pass verification, and no release has followed it.
 
-        Its page reports the present failure, for which the fix is the suspect.
+        Its page reports the present failure. After a new fault, the verdict must rest on the pods or requests, not
+        only on an alert that fired before.
         """
         old, new = (dig(incident, "status", "verification", "result") for incident in (event.old, event.object))
+        checks = dig(event.object, "status", "verification", "checks") or ()
+        is_measured = any(check["name"] in _SERVICE_CHECKS and check["result"] != "Pass" for check in checks)
         return new not in (None, old, "Pass") and any(
             self._site.workloads[key].is_target_of(event.object)
-            and write.at > max(self._observer.releases[key][-1][0], self._fault_at.get(key, 0.0))
+            and write.at > self._observer.releases[key][-1][0]
+            and (is_measured or write.at > self._fault_at.get(key, 0.0))
             for write in self._observer.writes
             for key in write.services
         )

@@ -146,11 +146,13 @@ async def test_an_unfixed_outage_pages_within_five_minutes(check, page_at, is_la
     assert ("late-page" in await check("crashing-release", {page_at: page})) == is_late
 
 
-async def test_the_verdict_on_a_fix_does_not_stand_for_a_later_fault(check):
+@pytest.mark.parametrize(("failed", "is_ignored"), [("AlertResolved", True), ("WorkloadHealthy", False)])
+async def test_the_verdict_on_a_fix_reports_a_later_fault_only_if_it_measured_it(check, failed, is_ignored):
     async def fail_verification(system):
         incident = next(system.world.api.store.scan(kinds.INCIDENT))
         verification = {"result": "Fail", "startedAt": kube_time(system.world.clock.now())}
+        verification["checks"] = [{"name": failed, "result": "Fail", "reason": "Failing"}]
         system.world.api.change_status(kinds.INCIDENT, incident, incident["status"] | {"verification": verification})
 
     script = {290: DIAGNOSE, **fix(300, FIRST_TAG), 600: fail_verification, 601: page}
-    assert "ignored-outage" in await check("crashing-release", script, [("deadlock", 400)])
+    assert ("ignored-outage" in await check("crashing-release", script, [("deadlock", 400)])) == is_ignored
