@@ -104,3 +104,12 @@ async def test_a_firing_alert_does_not_hide_a_worse_failure(tag, errors, is_new)
         teams.apis["shop"].roll_out(tag=tag)
     await teams.fail(300, shop=errors)
     assert len(teams.pager.events) == 1 + is_new
+
+
+async def test_a_worse_release_is_noticed_from_the_alerts_own_series():
+    teams = Teams(shop="", has_known_metrics=False)
+    await teams.fail(700)
+    await teams.fail(900, shop=0.1)
+    teams.apis["shop"].roll_out(tag="bad")
+    await teams.fail(280)
+    assert teams.pager.notices[-1].cause == "HarmfulChange"

@@ -151,13 +151,27 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
         return is_due and recovered_at is not None and (observed.last_alert_at or recovered_at) > recovered_at
     if is_harm_fading(incident, view.now) and observed.mode.rank <= known.mode.rank and not symptoms.new_harm:
         return False
-    if is_worse(observed, known) or symptoms.new_harm:
+    if is_worse(observed, known) or symptoms.new_harm or _has_alert_outlasted_release(view):
         return True
     if has_recurred(incident) and not _is_acknowledged(view):
         return False  # The recurrence is diagnosed anyway.
     if _has_stalled_since(symptoms, known):
         return True  # The pods served in between, so the earlier cause may be gone.
     return is_due and (known.mode is not OutageMode.DOWN or symptoms.is_ready)
+
+
+def _has_alert_outlasted_release(view: View) -> bool:
+    """Return True if an alert about ready pods still fires minutes after a release that no diagnosis has judged.
+
+    The diagnosis reads the alert's own series, so this also covers metrics that the measure of service does not know.
+    """
+    failure, symptoms = view.incident.status.failure, view.symptoms
+    if failure is None or symptoms is None or symptoms.released_at is None or not symptoms.is_ready:
+        return False
+    known = failure.identity
+    is_released = symptoms.identity.revision not in (known.revision, failure.fix_revision)
+    is_due = known.observed_at < symptoms.released_at + _ALERT_WAIT <= view.now
+    return is_released and is_due and known.mode is OutageMode.ALERT_ONLY
 
 
 def _has_stalled_since(symptoms: Symptoms, known: FailureIdentity) -> bool:
@@ -209,6 +223,8 @@ def _describe_diagnosed_change(
         return "" if is_verifying and (is_external or _may_be_unfixed(view, top)) else "new symptoms have another cause"
     if is_verifying:
         return ""
+    if is_same_cause and status.cause == Cause.HARMFUL_CHANGE and _has_alert_outlasted_release(view):
+        return _FAILING_RELEASE
     is_acknowledged = _is_acknowledged(view)
     # A rejection acknowledges the page too, and only a higher severity would trigger it again.
     has_spread = status.outcome is Outcome.REJECTED and suspected.mode.rank > known.mode.rank
