@@ -403,3 +403,15 @@ async def test_a_gap_in_the_scrapes_does_not_hide_a_new_client(seconds_since_gap
 
     symptoms = [replace(s, points=drop(s.points), traffic=drop(s.traffic), splits={}) for s in evidence.symptoms]
     assert not authorises_revert(diagnose(replace(evidence, symptoms=symptoms), None, evidence.captured_at).hypotheses)
+
+
+@pytest.mark.parametrize(("error_ratio", "is_automatic"), [(0.3, False), (1.0, True)])
+async def test_only_a_total_failure_needs_no_request_rate_after_the_step(error_ratio, is_automatic):
+    shop = Shop()
+    shop.outside["web"] = {"error_ratio": error_ratio}
+    shop.web.roll_out(tag="failing")
+    evidence = await shop.gather()
+    end = evidence.symptoms[0].step.last_normal_at
+    symptoms = [replace(s, traffic=[p for p in s.traffic if p[0] < end]) for s in evidence.symptoms]
+    hypotheses = diagnose(replace(evidence, symptoms=symptoms), None, evidence.captured_at).hypotheses
+    assert authorises_revert(hypotheses) is is_automatic

@@ -278,9 +278,7 @@ def _iter_doubts(case: Case, outage: Outage, change: Change) -> Iterator[str]:
     symptom, graph = outage.symptom, build_request_graph(case)
     if not symptom.quantity.is_service_level:
         yield "the value does not show that requests are served worse"
-    elif not is_traffic_known(outage) and not (
-        symptom.quantity is Quantity.AVAILABILITY and symptom.points[-1][1] == 0
-    ):
+    elif not is_traffic_known(outage) and not symptom.is_total_failure:
         yield "no request rate shows whether the traffic changed"
     dependants = change.workloads.union(*(transitive_callers(graph, ref) for ref in change.workloads))
     for reading in outage.stepped:

@@ -19,6 +19,7 @@ _MAX_NOUN_LENGTH = 140
 _BASELINE_SECONDS = 300
 _MIN_ONGOING_LEVEL = 0.25
 _MIN_RATIO_INCREASE, _MIN_SLOWDOWN_FACTOR = 0.02, 2.0
+_TOTAL_ERROR_RATIO = 0.99
 _REQUEST_SECONDS = 10
 """A request is counted only when it ends, which may be after retries or a timeout."""
 
@@ -93,6 +94,14 @@ class Symptom:
             return None
         lag = self.scrape_seconds * (2 if self.began_as_new_series else 1) + _REQUEST_SECONDS
         return self.step.last_normal_at - lag, self.step.first_bad_at
+
+    @property
+    def is_total_failure(self) -> bool:
+        """Whether every request or check fails now, so that added traffic cannot be all that fails."""
+        latest = self.points[-1][1]
+        if self.quantity is Quantity.AVAILABILITY:
+            return latest == 0
+        return self.quantity is Quantity.ERROR_RATIO and latest >= _TOTAL_ERROR_RATIO
 
     def is_ongoing(self, now: datetime) -> bool:
         """Return True if the series made a material step and has not come back."""
