@@ -36,13 +36,16 @@ class Dependents:
 
     def __init__(self, evidence: Evidence, topology: Topology) -> None:
         self._evidence, self._topology = evidence, topology
-        self._workloads = [obj for kind in WORKLOAD_KINDS for obj in evidence.list_objects(kind)]
+        self._workloads = {reference(obj): obj for kind in WORKLOAD_KINDS for obj in evidence.list_objects(kind)}
+        self._by_namespace: dict[str | None, list[Object]] = {None: list(self._workloads.values())}
+        for workload in self._workloads.values():
+            self._by_namespace.setdefault(fields.namespace(workload), []).append(workload)
 
     def find_affected(self, kind: Kind, obj: Object, entry: ObjectChange | None) -> list[Object]:
         """Return the workloads that depend on the object before or after an edit."""
         namespace, name, states = fields.namespace(obj), fields.name(obj), _list_states(obj, entry)
         if (kind, namespace, name) in CLUSTER_DNS:
-            return [w for w in self._workloads if fields.text(pod_spec(w), "dnsPolicy") != "Default"]
+            return [w for w in self._workloads.values() if fields.text(pod_spec(w), "dnsPolicy") != "Default"]
         local = self.list_workloads(namespace or self._evidence.namespace)
         if kind in (kinds.CONFIG_MAP, kinds.SECRET):
             keys = {d.key for d in entry.differences} if entry and not entry.version.redacted else set()
@@ -56,8 +59,9 @@ class Dependents:
             subjects.update(entry.version.bound_to if entry else ())
             return [workload for workload in local if subjects & _list_identities(workload)]
         if kind in (kinds.SERVICE, kinds.INGRESS, kinds.HTTP_ROUTE, *WORKLOAD_KINDS):
-            services = self._list_services(kind, namespace, states)
-            return [w for w in local if any(selects_template(service, w) for service in services)]
+            return [
+                w for service in self._list_services(kind, namespace, states) for w in self._select(service, namespace)
+            ]
         return [w for w in local if any(self._applies_to(kind, name, state, w) for state in states)]
 
     def find_callers(self, kind: Kind, obj: Object, entry: ObjectChange | None) -> list[Object]:
@@ -66,11 +70,17 @@ class Dependents:
         if kind in WORKLOAD_KINDS:
             services = self._list_services(kind, namespace, _list_states(obj, entry))
         refs = {ref for service in services for ref in self._callers.get((namespace, fields.name(service)), ())}
-        return [workload for workload in self._workloads if reference(workload) in refs] if refs else []
+        return [self._workloads[ref] for ref in sorted(refs) if ref in self._workloads]
 
     def list_workloads(self, namespace: str | None) -> list[Object]:
         """Return the existing workloads of a namespace, or of all."""
-        return [workload for workload in self._workloads if namespace in (None, fields.namespace(workload))]
+        return self._by_namespace.get(namespace, [])
+
+    def _select(self, service: Object, namespace: str) -> list[Object]:
+        """Return the workloads behind one state of a Service."""
+        rollouts = (obj for obj in self._evidence.list_objects(kinds.ROLLOUT) if fields.namespace(obj) == namespace)
+        built_in = self._topology.select_workloads({**service, "metadata": {"namespace": namespace}})
+        return [*built_in, *(rollout for rollout in rollouts if selects_template(service, rollout))]
 
     def _applies_to(self, kind: Kind, name: str, state: Object, workload: Object) -> bool:
         """Return True if a policy or an identity applies to the workload's pods."""
@@ -114,7 +124,13 @@ class Dependents:
             return states
         local = (service for service in self._services if fields.namespace(service) == namespace)
         if kind in WORKLOAD_KINDS:
-            return [service for service in local if any(selects_template(service, state) for state in states)]
+            labels = [_get_pod_labels(state).items() for state in states]
+            return [
+                service
+                for own in labels
+                for selector, service in self._selectors.get(namespace, ())
+                if selector.items() <= own
+            ]
         names = {name for state in states for name in list_backend_names(state)}
         return [service for service in local if fields.name(service) in names]
 
@@ -125,13 +141,22 @@ class Dependents:
         return list({reference(obj): obj for obj in (*recorded, *self._evidence.list_objects(kinds.SERVICE))}.values())
 
     @cached_property
+    def _selectors(self) -> dict[str, list[tuple[dict[str, str], Object]]]:
+        """Each namespace's Services that select pods, with their selectors."""
+        selectors: dict[str, list[tuple[dict[str, str], Object]]] = {}
+        for service in self._services:
+            if selector := fields.strings(service, "spec", "selector"):
+                selectors.setdefault(fields.namespace(service), []).append((selector, service))
+        return selectors
+
+    @cached_property
     def _callers(self) -> dict[tuple[str, str], set[str]]:
         """The callers of each Service, directly or through an ExternalName."""
         evidence = replace(self._evidence, objects={**self._evidence.objects, kinds.SERVICE.resource: self._services})
         callers: dict[tuple[str, str], set[str]] = {}
         for call in find_calls(evidence, self._topology):
             callers.setdefault((fields.namespace(call.service), fields.name(call.service)), set()).add(call.caller)
-        for workload in self._workloads:
+        for workload in self._workloads.values():
             for key in list_configured_services(workload, self._topology):
                 callers.setdefault(key, set()).add(reference(workload))
         for service in self._services:
