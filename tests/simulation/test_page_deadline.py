@@ -87,3 +87,10 @@ def test_a_release_that_breaks_a_verification_pages_once():
     trace = run_without_violations(trial)
     assert "CauseFound: CrashAfterRollout" in trace
     assert trace.count("AlertReceived") == 1
+
+
+def test_stable_pods_that_hang_beside_a_failing_canary_are_a_new_failure():
+    service = ServiceSpec("shop", "cart", "Rollout", 3)
+    hang = SecondEvent("deadlock", service.key, "Diagnosing", 60)
+    trial = Trial(22, (service,), (Fault("failing-canary", service.key, 698),), second_events=(hang,))
+    assert "FailureChanged" in run_without_violations(trial)

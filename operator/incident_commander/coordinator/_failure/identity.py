@@ -18,7 +18,7 @@ from incident_commander.evidence.health.crashing import describe_blocked_rollout
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, list_pods
 from incident_commander.evidence.kube.pod_history import has_crashed_recently, has_lost_readiness, may_have_served
-from incident_commander.evidence.kube.revisions import list_revisions, normalise_template, pods_of_revision
+from incident_commander.evidence.kube.revisions import Revision, list_revisions, normalise_template, pods_of_revision
 from incident_commander.intake.naming import short_hash
 from incident_commander.intake.revision import revision_digest
 from incident_commander.intake.severity import get_highest_severity
@@ -69,10 +69,9 @@ def observe_symptoms(incident: Incident, target: Object, related: Objects, now: 
     members = _list_live_pods(target, related)
     identity = _build_identity(incident, target, _classify([_is_failing(pod, now) for pod in members]), now)
     is_ready = not related or (ready_pods(target) >= desired_pods(target) and all(map(pods.is_ready, members)))
-    template = normalise_template(fields.mapping(target, "spec", "template"), content=True)
     newest = next(iter(list_revisions(target, related)), None)
     # With the Recreate strategy, a template has no ReplicaSet until the old pods are gone.
-    if newest is None or newest.since is None or normalise_template(newest.template, content=True) != template:
+    if newest is None or newest.since is None or not _is_current(newest, target):
         return Symptoms(identity, is_ready=is_ready)
     updated = pods_of_revision(newest, members)
     failing = [pod for pod in updated if _is_failing(pod, now)]
@@ -90,6 +89,14 @@ def observe_symptoms(incident: Incident, target: Object, related: Objects, now: 
         relapsed_at,
         stalled_at,
     )
+
+
+def _is_current(revision: Revision, target: Object) -> bool:
+    """Compare the templates, or an Argo Rollout's hash: its template lacks the defaults that its ReplicaSet has."""
+    if pod_hash := fields.text(target, "status", "currentPodHash"):
+        return revision.name.endswith(f"-{pod_hash}")
+    template = fields.mapping(target, "spec", "template")
+    return normalise_template(revision.template, content=True) == normalise_template(template, content=True)
 
 
 def has_outage_ended(incident: Incident, target: Object, related: Objects, now: datetime) -> bool:
