@@ -43,7 +43,9 @@ async def test_a_failing_hotfix_is_diagnosed_and_its_rollback_offered():
     app = await release_blocked(lambda _: crash(), crash("panic: index out of range"))
     assert (app.status.phase, app.status.cause) == (Phase.AWAITING_APPROVAL, "CrashAfterRollout")
     assert "index out of range" in app.status.plan.summary
-    assert "also discards revision 2" in app.status.timeline[-1].message
+    assert "may have migrated data" in app.status.timeline[-1].message
+    written = [operation.path for operation in app.status.plan.steps[0].operations]
+    assert written == ["/spec/template/spec/containers/0/image"], "the later variable stays"
     assert "Fix" in dict(_build_plan_rows(app.status.plan, app.status.execution)), "only the earlier plan has run"
     app.decide("Approve")
     assert await app.system.engine.run(seconds=240, until=lambda: len(app.ready()) == 3)

@@ -22,6 +22,7 @@ from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure
 from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
 from incident_agents.diagnosis.workload import RECENT_ROLLOUT, Workload
 from incident_commander.api.incident import Phase
+from incident_commander.api.statement import CitationKind
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence._workloads.dependents import build_stub
 from incident_commander.evidence._workloads.ownership import selects_template
@@ -182,8 +183,8 @@ def _widen(offer: Offer, offers: Sequence[Offer]) -> Offer:
     return replace(offer, suspect=replace(offer.suspect, change=change, standing=standing))
 
 
-def build_offer_finding(case: Case, offer: Offer) -> Finding:
-    """Build the finding from which the revert is planned."""
+def build_offer_finding(case: Case, offer: Offer, findings: Sequence[Finding]) -> Finding:
+    """Build the finding from which the revert is planned. Approvers see its summary, so it quotes the error."""
     suspect, failure, link = offer.suspect, offer.failure, offer.suspect.link
     is_measured = suspect.standing is Standing.MEASURED and not suspect.counter_evidence and not is_minor(offer.change)
     if is_measured or link:
@@ -200,13 +201,16 @@ def build_offer_finding(case: Case, offer: Offer) -> Finding:
     summary = f"{symptom}, after {offer.change.description} at {offer.change.at:%H:%M}Z"
     logged = deepest_failure(case, filter(None, [offer.workload]))
     summary += f"; {link}" if link else "" if is_measured else f", but {doubt}"
-    summary += f"; it logs: {extract_message(logged.citation.value, 160)}" if logged else ""
+    named = (f for f in findings[:1] if f.confidence >= CONFIDENCE_THRESHOLD and str(f.object) == subject)
+    lines = (cited for finding in named for cited in finding.evidence if cited.kind is CitationKind.LOG)
+    error = logged.citation if logged else next(lines, None)
+    summary += f"; it logs: {extract_message(error.value, 160)}" if error else ""
     finding = build_change_finding(
         case,
         offer.change,
         confidence=confidence,
         summary=summary,
-        evidence=filter(None, (failure and failure.cite(), logged and logged.citation)),
+        evidence=filter(None, (failure.cite() if failure else None, error)),
         measured=is_measured,
         doubt=doubt,
         is_linked=bool(link),

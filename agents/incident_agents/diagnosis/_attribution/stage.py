@@ -61,7 +61,7 @@ def attribute(case: Case, ranked: Sequence[Finding]) -> tuple[list[Finding], Fin
         if best and not any(f.key == best.key for f in findings):
             findings = [best, *(_subordinate(finding, best, outage) for finding in findings)]
     findings = [_withhold_rollback(f) if _is_template_cleared(case, f, offer) else f for f in findings]
-    offered = build_offer_finding(case, offer) if offer and is_separate else None
+    offered = build_offer_finding(case, offer, ranked) if offer and is_separate else None
     if offer and offered and findings and _is_redundant(case, offer, offered, findings[0]):
         offered = None
     if not any(finding.confidence >= CONFIDENCE_THRESHOLD for finding in findings):
