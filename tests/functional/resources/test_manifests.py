@@ -58,7 +58,8 @@ def test_samples_and_shipped_runbooks_apply_without_a_warning(
 
 
 def test_there_is_a_sample_of_each_kind() -> None:
-    assert {m["kind"] for m in manifests("deploy/samples")} == {m["spec"]["names"]["kind"] for m in manifests("crds")}
+    written_by_users = {m["spec"]["names"]["kind"] for m in manifests("crds")} - {"ChangeQuery"}
+    assert {m["kind"] for m in manifests("deploy/samples")} == written_by_users
 
 
 def test_one_command_each_installs_crds_and_the_rest(installed_cluster: Installed) -> None:
