@@ -101,6 +101,26 @@ def test_an_edit_during_the_prompt_stops_the_revert(site, monkeypatch):
     assert site.settings == "hotfix"
 
 
+def test_scaling_during_the_prompt_survives_the_revert_and_its_undo(site, monkeypatch):
+    def scale(*_, **__):
+        site.world.edit(kinds.DEPLOYMENT, "shop", "web", spec=site.deployment["spec"] | {"replicas": 4})
+        site.world.clock.advance(60)
+        return True
+
+    site.release("2")
+    monkeypatch.setattr(typer, "confirm", scale)
+    site.says(site.find_ids("deploy")[0], "--timeout", "1m", command="revert", code=6)
+    site.undo()
+    assert site.deployment["spec"]["replicas"] == 4
+
+
+def test_a_reader_that_requires_a_removed_key_is_not_restarted(site):
+    site.world.edit(kinds.CONFIG_MAP, "shop", "settings", data={"app.yaml": GOOD, "mode": "fast"})
+    site.mount_settings(env=[{"name": "MODE", "valueFrom": {"configMapKeyRef": {"name": "settings", "key": "mode"}}}])
+    assert "it requires key mode of ConfigMap/settings" in site.revert(site.find_ids("cm")[0])
+    assert "restartedAt" not in str(site.deployment["spec"])
+
+
 def test_a_deleted_workload_is_created_again(site):
     site.world.api.delete(kinds.DEPLOYMENT, "shop", "web")
     assert "may have been deliberate" in site.revert(site.find_ids("deploy")[0], code=0)

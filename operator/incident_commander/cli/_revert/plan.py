@@ -80,7 +80,9 @@ def list_follow_ups(restores: Sequence[Restore], objects: Objects, changed_at: d
                 pods.count_restarts_since(pod, changed_at) for pod in running
             )
             is_refused = len(running) < desired_pods(workload) or fields.condition(workload, "ReplicaFailure")
-            if has_loaded and any(_reads_reverted_key(workload, restore) for restore in restores):
+            if lost := [name for restore in restores for name in _list_lost_config(workload, restore)]:
+                yield FollowUp(kind, workload, True, f"it requires {lost[0]}, so its new pods could not start")
+            elif has_loaded and any(_reads_reverted_key(workload, restore) for restore in restores):
                 yield FollowUp(kind, workload, True, _explain_unsafe_restart(workload))
             elif may_admit_pods and is_refused:
                 yield FollowUp(kind, workload, False)
@@ -97,6 +99,8 @@ def list_warnings(restore: Restore) -> Iterator[str]:
         yield f"{owner} still contains the change; correct the release too"
     if restore.method is Method.PATCH and _list_images(subject) != _list_images(restore.result or {}):
         yield "the image changes; if the newer one migrated data, check that the older one can read it"
+    if restore.kind in (kinds.NAMESPACE, kinds.MUTATING_WEBHOOK, kinds.LIMIT_RANGE):
+        yield "existing pods keep any injected sidecars or defaults until you run `kubectl rollout restart`"
     if _replaces_pods(restore) and (obstacle := _explain_unsafe_restart(subject)):
         yield obstacle
 
@@ -114,10 +118,27 @@ def _replaces_pods(restore: Restore) -> bool:
 def _reads_reverted_key(workload: Object, restore: Restore) -> bool:
     if restore.method is not Method.PATCH or fields.namespace(restore.live) != fields.namespace(workload):
         return False
-    old, new = (fields.mapping(o, "data") | fields.mapping(o, "binaryData") for o in (restore.live, restore.result))
+    old, new = _get_data(restore.live), _get_data(restore.result)
     changed = {key for key in old | new if old.get(key) != new.get(key)}
     keys = mounts.keys_read(mounts.pod_spec(workload), (restore.kind, fields.name(restore.live)))
     return bool(changed if keys is None else changed & keys)
+
+
+def _list_lost_config(workload: Object, restore: Restore) -> Iterator[str]:
+    """Yield the ConfigMap, or its keys, that the workload requires and the write removes."""
+    source = (fields.namespace(restore.live), restore.kind, fields.name(restore.live))
+    for use in mounts.list_uses(mounts.pod_spec(workload)):
+        if (fields.namespace(workload), use.kind, use.name) != source or use.reference.get("optional"):
+            continue
+        if restore.result is None:
+            yield f"ConfigMap/{use.name}"
+        keys = (fields.text(item, "key") for item in fields.items(use.reference, "items") or [use.reference])
+        removed = _get_data(restore.live).keys() - _get_data(restore.result).keys()
+        yield from (f"key {key} of ConfigMap/{use.name}" for key in keys if key in removed)
+
+
+def _get_data(config_map: Object | None) -> Object:
+    return fields.mapping(config_map, "data") | fields.mapping(config_map, "binaryData")
 
 
 def _explain_unsafe_restart(workload: Object) -> str:

@@ -42,7 +42,9 @@ def render_preview(restores: Sequence[Restore], follow_ups: Sequence[FollowUp]) 
     for follow_up in follow_ups:
         name = reference(follow_up.workload)
         if follow_up.obstacle:
-            yield styled(f"Warning: {name} may need a restart, which is left to you: {follow_up.obstacle}.", "yellow")
+            yield styled(
+                f"Warning: {name} reads the configuration but is not restarted: {follow_up.obstacle}.", "yellow"
+            )
         elif follow_up.is_restart:
             yield styled(f"Restart {name}, whose pods started with the reverted configuration.", "bold")
         else:

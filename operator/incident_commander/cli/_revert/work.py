@@ -11,6 +11,7 @@ from datetime import datetime
 from pathlib import Path
 
 from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused
+from incident_commander.actions.fields import read
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef, format_time
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT, ANNOTATION_RETRIED_AT
@@ -66,7 +67,8 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
     incidents = await _find_incidents(ctx, options.ids, namespaces, changed_at)
     objects = await _read_objects(ctx, namespaces | set(map(fields.namespace, incidents)))
     restores = await _compute_writes(ctx, changes, objects, is_undo=options.undo is not None)
-    follow_ups = [f for f in plan.list_follow_ups(restores, objects, changed_at) if options.restart or not f.is_restart]
+    needed = plan.list_follow_ups(restores, objects, changed_at)
+    follow_ups = [f for f in needed if options.restart or f.obstacle or not f.is_restart]
     for change in changes:
         ctx.out.print(styled(f"{format_time(change.version.at)}  {change.ref}  {change.summary}"), soft_wrap=True)
     for line in render_preview(restores, follow_ups):
@@ -88,7 +90,7 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
         result, message = recovery.Result.INCONCLUSIVE, f"the service was not measured: {unmeasured}"
         if not unmeasured:
             result, message = await recovery.wait_for_recovery(ctx, metrics, baselines, incidents, max_wait)
-    ctx.out.print(styled(f"{result}: {message}. The revert stays in place.", "bold"), soft_wrap=True)
+    ctx.out.print(styled(f"{result}: {message}. Your change stays in place.", "bold"), soft_wrap=True)
     if metrics is None and not unmeasured:
         ctx.out.print(styled("Errors and latency were not measured, because --prometheus-url is not set."))
     return _EXIT_CODES.get(result, ExitCode.REGRESSED)
@@ -189,7 +191,9 @@ async def _apply(
         save_writes(path, writes[: index + 1])
         if not index:
             ctx.print_command("To undo", f"{ctx.program} revert --undo {shlex.quote(str(path))}")
-        writes[index].after = await _write(ctx, restore)
+        stored = await _write(ctx, restore)
+        if restore.live is None:  # The response to a patch may include edits by others, which an undo must keep.
+            writes[index].after = stored
         ctx.out.print(styled(f"Reverted {reference(plan.get_subject(restore))}."))
     save_writes(path, writes)
     for follow_up in follow_ups:
@@ -197,13 +201,14 @@ async def _apply(
 
 
 async def _read_unchanged(ctx: CommandContext, restore: Restore) -> str:
-    """Return the object's resourceVersion, unless more than its status differs from the preview."""
+    """Return the object's resourceVersion, unless something that the write removes has changed since the preview."""
     subject, kind = plan.get_subject(restore), restore.kind
     ctx.set_operation(f"revert {reference(subject)}", fields.namespace(subject))
     if restore.live is None:
         return ""
     live = await ctx.cluster.get(kind, fields.namespace(subject) or None, fields.name(subject))
-    if get_content(kind, live) != get_content(kind, subject):
+    old, new = get_content(kind, subject), get_content(kind, live)
+    if any(read(old, path) != read(new, path) for path in restore.values) if restore.values else old != new:
         raise ctx.build_error("it changed after the preview", "run the command again")
     return fields.text(live, "metadata", "resourceVersion")
 

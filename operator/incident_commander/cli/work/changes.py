@@ -32,6 +32,8 @@ _SHORT_NAMES = {
     kinds.CONFIG_MAP: ("cm",),
     kinds.INGRESS: ("ing",),
     kinds.LIMIT_RANGE: ("limits",),
+    kinds.NAMESPACE: ("ns",),
+    kinds.SERVICE_ACCOUNT: ("sa",),
     kinds.NETWORK_POLICY: ("netpol",),
     kinds.POD_DISRUPTION_BUDGET: ("pdb",),
     kinds.RESOURCE_QUOTA: ("quota",),

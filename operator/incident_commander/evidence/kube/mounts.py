@@ -121,11 +121,15 @@ def pod_spec(obj: Object) -> dict[str, Any]:
     return fields.mapping(fields.mapping(holder, "spec", "template") or holder, "spec")
 
 
+def list_uses(spec: Mapping[str, Any]) -> list[Use]:
+    """Return every reference of a pod spec to a ConfigMap or Secret."""
+    uses = [use for volume in fields.items(spec, "volumes") for use in iter_volume_references(volume)]
+    return uses + [use for container in all_containers(spec) for use in iter_env_references(container)]
+
+
 def keys_read(spec: Mapping[str, Any], source: Source) -> set[str] | None:
     """Return the keys of the source that a pod spec reads, or None if it reads all of them."""
-    uses = [use for volume in fields.items(spec, "volumes") for use in iter_volume_references(volume)]
-    uses += [use for container in all_containers(spec) for use in iter_env_references(container)]
-    references = [use.reference for use in uses if (use.kind, use.name) == source]
+    references = [use.reference for use in list_uses(spec) if (use.kind, use.name) == source]
     keys = {fields.text(item, "key") for ref in references for item in fields.items(ref, "items") or [ref]}
     return None if "" in keys else keys
 
