@@ -151,7 +151,7 @@ async def test_contradicted_release_is_escalated_with_its_command_and_no_plan(de
     assert Phase.ESCALATED in {status.phase for status in by_target.values()}
     top, *others = by_target["web"].hypotheses
     assert (top.cause, evidence in top.summary[:280]) == (Cause.UNKNOWN, True)
-    assert "if no other cause is found: kubectl rollout undo Deployment/web" in others[0].facts["remedy"]
+    assert "Deployment/web if no other cause is found: kubectl incident revert" in others[0].facts["remedy"]
 
 
 @pytest.mark.parametrize("kind", [kinds.INGRESS, kinds.HTTP_ROUTE], ids=lambda kind: kind.kind)

@@ -60,7 +60,7 @@ class Namespace:
 
     def edit(self, kind, before, after, by="kubectl-edit"):
         for seconds, content in ((0, after), (LONG_AGO, before)):
-            self.versions.append(Version(kind, "shop", "web", "web", at(seconds), by, content, "d" if content else ""))
+            self.versions.append(Version(kind, "shop", "web", "web", at(seconds), by, content, str(content or "")))
 
     def edit_config(self):
         self.edit(kinds.CONFIG_MAP, {"data": {"WORKERS": "8"}}, {"data": {"WORKERS": "1"}})
@@ -171,6 +171,8 @@ def test_finding_lists_the_writes_and_commands_for_every_object():
 def test_command_omits_a_value_that_is_not_clearly_harmless():
     shop = Namespace(mounted=True)
     shop.edit(kinds.CONFIG_MAP, {"data": {"SEED": "q7Zp2LmX9vRt4KwB"}}, {"data": {"SEED": "1"}})
+    assert derive_facts(shop)["remedy"].startswith("Revert the change to ConfigMap/web: kubectl incident revert ")
+    shop.roll_out("web", 1, "2")  # The journals lack this part of the change.
     assert derive_facts(shop)["remedy"].endswith("kubectl incident changes -n shop")
 
 

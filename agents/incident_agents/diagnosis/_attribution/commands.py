@@ -18,8 +18,8 @@ from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.ports import Object
 
 COMMAND_FACTS = ("revertCommand", "revertCommand2", "revertCommand3")
-_MAX_IDS = 12
-"""As many as fit in one fact beside the longest namespace name."""
+_MAX_IDS = 10
+"""As many as fit in one fact beside the namespace."""
 
 
 def list_revert_commands(revert: Revert, home: str | None) -> list[str]:
@@ -27,6 +27,8 @@ def list_revert_commands(revert: Revert, home: str | None) -> list[str]:
 
     A cluster-scoped change is looked up through ``home``, the namespace that it affects.
     """
+    if not revert.is_recorded:
+        return []
     return [
         shlex.join(("kubectl", "incident", "revert", *(entry.id for entry in entries[n : n + _MAX_IDS]), *scope))
         for namespace, entries in group_by(revert.entries, lambda entry: entry.version.namespace or home).items()
@@ -36,7 +38,7 @@ def list_revert_commands(revert: Revert, home: str | None) -> list[str]:
 
 
 def advise_revert(change: Change, revert: Revert, commands: Sequence[str], *, measured: bool) -> Remedy:
-    """Return advice with the most complete command that fits in a fact."""
+    """Advise ``kubectl incident revert``, or plain commands for a change that the journals lack."""
     main, namespace = change.main_edit, change.main_edit.object.namespace or ""
     if change.kind is ChangeKind.RESTART:
         action = "The restart changed no setting; look for a moved image tag, a changed Secret or lost state"
@@ -47,9 +49,10 @@ def advise_revert(change: Change, revert: Revert, commands: Sequence[str], *, me
         command=" && ".join(commands),
         target=str(main.object),
     )
-    has_command = bool(commands) and len(recorded) <= MAX_FACT_LENGTH
-    if has_command and not revert.is_last_edit:
+    if commands and len(recorded) <= MAX_FACT_LENGTH:
         return recorded
+    if commands:
+        return Remedy("Revert the change, starting with", command=commands[0], target=recorded.target)
     if revert.obstacles and not revert.writes and main.verb != "created":
         return Remedy(
             f"Restore {main.object.short_ref} manually{condition}: {revert.obstacles[0]}", target=recorded.target
@@ -69,8 +72,6 @@ def advise_revert(change: Change, revert: Revert, commands: Sequence[str], *, me
     remedy = Remedy(action + condition, command=" && ".join((*edits, *rollouts)), target=str(main.object))
     if all(edits) and remedy.command and len(remedy) <= MAX_FACT_LENGTH:
         return remedy
-    if has_command:
-        return recorded
     action = (
         f"Restore {main.object.short_ref}{' and replace the pods' if rollouts else ''}{condition}. To see what changed"
     )

@@ -38,6 +38,8 @@ class Revert:
     """Why parts of the change cannot be reverted."""
     is_last_edit: bool = True
     """Whether each write only takes back the last edit of an object that exists."""
+    is_recorded: bool = True
+    """Whether the entries cover every write."""
     needs_user: bool = False
 
     @property
@@ -71,6 +73,7 @@ def _add_object(case: Case, edits: Sequence[ObjectEdit], revert: Revert) -> None
         return
     revert.entries += entries
     if write is not None:
+        revert.is_recorded &= bool(entries)
         revert.writes.append(write)
         if write.action is ActionName.ROLLBACK_ROLLOUT and any(edit.kind is ChangeKind.SCALING for edit in edits):
             revert.deviations.append(f"{target.short_ref} remains scaled")
@@ -84,6 +87,7 @@ def _add_object(case: Case, edits: Sequence[ObjectEdit], revert: Revert) -> None
         if len(entries) > len(edits):
             revert.deviations.append(f"it also discards a later edit of {target.short_ref}")
     elif rollback := _roll_back(case, edits):
+        revert.is_recorded = False
         revert.writes.append(rollback)
         revert.deviations.append(f"it also discards a later release of {target.short_ref}")
     else:
