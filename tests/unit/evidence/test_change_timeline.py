@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -181,6 +182,15 @@ def test_finding_reports_the_part_of_a_change_that_cannot_be_reverted():
     shop.edit(kinds.NETWORK_POLICY, {"spec": {"podSelector": {}, "ingress": "[REDACTED:token]"}}, None)
     shop.roll_out("web", 1, "2")
     assert derive_facts(shop)["inexactRevert"] == "NetworkPolicy/web remains deleted"
+
+
+def test_advice_names_a_changed_value_that_is_redacted():
+    shop, content = Namespace(mounted=True), {"data": {"TOKEN": "[REDACTED:token]"}}
+    shop.edit(kinds.CONFIG_MAP, content, content)
+    shop.versions[0] = replace(shop.versions[0], redacted=True, changed_redactions=("/data/TOKEN",))
+    facts = derive_facts(shop)
+    assert facts["remedy"].endswith("redacted in the change journals: data.TOKEN")
+    assert facts.keys().isdisjoint({"editedObjects", "revertCommand"})
 
 
 def write_config(writes, **flags):

@@ -70,7 +70,10 @@ def _add_object(case: Case, edits: Sequence[ObjectEdit], revert: Revert) -> None
     entries, refusal = _select_entries(edits, journal)
     write = _revert_last_edit(case, edits, journal)
     if write is None and refusal is not None and refusal.obstacle is Obstacle.NOTHING_TO_CHANGE:
-        return
+        last = edits[-1]
+        if not (last.is_current and last.recorded and (hidden := last.recorded.version.changed_redactions)):
+            return
+        refusal = RestoreRefused(Obstacle.REDACTED, "its previous values are redacted in the change journals", hidden)
     revert.entries += entries
     if write is not None:
         revert.is_recorded &= bool(entries)
