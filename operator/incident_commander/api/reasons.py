@@ -85,7 +85,7 @@ class Reason(enum.StrEnum):
     RELATED = "RelatedIncident"
     """Another Incident that began at about the same time has found a cause."""
     SHARED_APPROVAL = "ApprovalRequestedElsewhere"
-    """Another Incident already asks for approval of a fix to the same objects."""
+    """Another Incident already asks for approval of the same fix."""
     SUPERSEDED = "Superseded"
     ESCALATED = "Escalated"
     CLAIMED = "TakenOver"

@@ -1,17 +1,23 @@
 """The page deadline, shared approvals and the revert command."""
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
 from incident_commander.adapters.destinations.content import build_content
+from incident_commander.api._effect import WorkloadState
 from incident_commander.api.incident import Claim, Phase, Snooze
+from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_commander.coordinator._paging.deadline import get_page_deadline, is_covered
+from incident_commander.coordinator._paging import watchdog
+from incident_commander.coordinator._paging.deadline import get_page_deadline, is_covered, needs_page
+from incident_commander.coordinator._paging.outage import assess_outage
 from incident_commander.coordinator._paging.related import relate
 from incident_commander.coordinator.failures import summarise_failure
-from incident_commander.coordinator.transition import Draft
+from incident_commander.coordinator.transition import Draft, Transition
+from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
 from incident_commander.notifier.messages import build_notice
 from tests.unit.coordinator.board import NOW, TARGET, Board, a_plan, a_step, later
 from tests.unit.notifier import story
@@ -70,10 +76,22 @@ def test_escalation_steps_continue_while_the_fix_is_delayed():
     assert sent == [(story.NOON.replace(minute=5), "Escalated", 1)]
 
 
-@pytest.mark.parametrize(("written", "phase"), [("web", Phase.ESCALATED), ("db", Phase.AWAITING_APPROVAL)])
-def test_one_fix_asks_for_one_approval(written, phase):
+@pytest.mark.parametrize(
+    ("action", "written", "phase"),
+    [
+        ("RestartRollout", "web", Phase.ESCALATED),
+        ("RestartRollout", "db", Phase.AWAITING_APPROVAL),
+        ("SetResources", "web", Phase.AWAITING_APPROVAL),
+    ],
+)
+def test_one_fix_asks_for_one_approval(action, written, phase):
     first, second = Board(Mode.APPROVE), Board(Mode.APPROVE)
-    first.voting(a_plan("restart", a_step().model_copy(update={"target": TARGET.model_copy(update={"name": written})})))
+    first.voting(
+        a_plan(
+            "restart",
+            a_step(ActionName(action)).model_copy(update={"target": TARGET.model_copy(update={"name": written})}),
+        )
+    )
     first.step(vote_envelopes=first.ballots(6))
     other = first.incident.model_copy(update={"metadata": first.incident.metadata.model_copy(update={"name": "first"})})
     second.voting()
@@ -95,3 +113,34 @@ def test_a_page_carries_the_whole_revert_command_and_nothing_added_to_it(buttons
     enter(board, Phase.ESCALATED)
     text = build_content(build_notice(board.incident, 1, "Escalated", NOW), buttons=buttons).text(500)
     assert (command in text) == (not suffix)
+
+
+def measure_pods(serving, updated_serving):
+    pods = WorkloadState(
+        workload=TARGET, desired=3, serving=serving, updated_serving=updated_serving, failure="Restarting"
+    )
+    return ServiceHistory(NOW, WorkloadHistory(pods))
+
+
+@pytest.mark.parametrize(("updated_serving", "pages"), [(0, False), (3, True)])
+def test_only_a_release_that_gets_no_traffic_explains_an_alert_away(updated_serving, pages):
+    assert needs_page(Board().incident, assess_outage(measure_pods(3, updated_serving), NOW)) == pages
+
+
+@pytest.mark.parametrize(("serving", "pages"), [([3, 0, 0] * 3, True), ([3, 0, 0] + [3] * 6, False)])
+async def test_an_intermittent_outage_adds_up_to_a_page(monkeypatch, serving, pages):
+    board, now, counts = Board(), NOW, iter(serving)
+
+    async def read(*_, **__):
+        return measure_pods(next(counts), 0)
+
+    monkeypatch.setattr(watchdog, "try_read_service", read)
+    clock = SimpleNamespace(now=lambda: now)
+    pager = watchdog.PageWatchdog(
+        SimpleNamespace(clock=clock, cluster=None, metrics=None, audience=lambda _: frozenset())
+    )
+    enter(board, Phase.PLANNING)
+    for poll in range(len(serving)):
+        now = later(240 + 30 * poll)
+        board.status = (await pager.apply(board.view(now=now), Transition(board.status))).status
+    assert (board.status.timeline[-1].reason == Reason.FIX_OVERDUE) == pages

@@ -40,7 +40,8 @@ def assess_outage(history: ServiceHistory | None, alerted_at: datetime) -> Outag
     if pods.serving < pods.desired:
         return Outage(None)
     is_measured = any(comparison.trend is not Trend.UNKNOWN for comparison in comparisons)
-    return Outage(False if is_measured or pods.failure else None, is_contained=bool(pods.failure))
+    is_contained = bool(pods.failure) and not pods.updated_serving
+    return Outage(False if is_measured or is_contained else None, is_contained=is_contained)
 
 
 def describe_new_harm(history: ServiceHistory, start: datetime, end: datetime) -> str:

@@ -14,7 +14,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.paging import RelatedIncident
-from incident_commander.api.plan import Plan, Verb
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
 from incident_commander.coordinator._failure.identity import list_firing
@@ -79,11 +79,18 @@ def _share_approval(incident: Incident, request: Transition, others: Sequence[In
 
 
 def _covers(first: Plan | None, second: Plan | None) -> bool:
-    """Return True if the first plan writes every object that the second does. Custom fixes differ by their symptom."""
+    """Return True if the first plan makes every write that the second does. Custom fixes differ by their symptom."""
     if first is None or second is None or first.is_symptom_only or second.is_symptom_only:
         return False
-    wanted, written = ({str(s.target) for s in plan.steps if s.verb is not Verb.NONE} for plan in (second, first))
+    wanted, written = ({_identify_write(s) for s in plan.steps if s.verb is not Verb.NONE} for plan in (second, first))
     return bool(wanted) and wanted <= written
+
+
+def _identify_write(step: Step) -> tuple[object, ...]:
+    """Return a key that is equal for equal writes. Two restarts differ only in their timestamp."""
+    if step.action is ActionName.RESTART_ROLLOUT or not step.operations:
+        return str(step.target), step.action, *sorted(step.parameters.items())
+    return str(step.target), step.verb, *((op.op, op.path, op.value) for op in step.operations)
 
 
 def _get_root_cause(incident: Incident) -> Hypothesis | None:

@@ -29,7 +29,8 @@ from incident_commander.ports.cache import TTLCache
 
 _POLL = timedelta(seconds=30)
 _MIN_OUTAGE = timedelta(minutes=3)
-"""An outage that begins after the deadline must last this long, because a rollout can take pods away briefly."""
+"""An outage that begins after the deadline must add up to this, because a rollout can take pods away briefly."""
+_OUTAGE_MEMORY = timedelta(minutes=10)
 _MAX_INCIDENTS = 4096
 
 
@@ -39,6 +40,7 @@ class PageWatchdog:
     def __init__(self, context: CoordinatorContext) -> None:
         self._context = context
         self._recently_checked: TTLCache[str, None] = TTLCache(context.clock.now, _MAX_INCIDENTS)
+        self._observed_outage: TTLCache[str, timedelta] = TTLCache(context.clock.now, _MAX_INCIDENTS)
         self._in_grace: TTLCache[str, None] = TTLCache(context.clock.now, _MAX_INCIDENTS)
 
     async def apply(self, view: View, transition: Transition) -> Transition:
@@ -69,8 +71,11 @@ class PageWatchdog:
         outage = assess_outage(history, began)
         if not needs_page(incident, outage):
             self._in_grace.put(uid, None, now + _MIN_OUTAGE)
-        elif uid not in self._in_grace:
-            return describe_wait(incident, outage)
+        else:
+            observed = (self._observed_outage.get(uid) or timedelta()) + _POLL
+            if uid not in self._in_grace or observed >= _MIN_OUTAGE:
+                return describe_wait(incident, outage)
+            self._observed_outage.put(uid, observed, now + _OUTAGE_MEMORY)
         self._recently_checked.put(uid, None, now + _POLL)
         return ""
 
