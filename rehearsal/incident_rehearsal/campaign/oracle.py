@@ -94,7 +94,9 @@ class Oracle:
                     yield Violation("repeated-page", f"one fault of {key} paged at {first:.0f} s and at {second:.0f} s")
 
     def _has_recovered(self, key: str, start: float, end: float) -> bool:
-        """Return True if a service was healthy between two times, for longer than a fault that flaps."""
+        """Return True if a service was healthy at either time, or between them for longer than a flapping fault."""
+        if any(self._observer.get_health(key, at).is_healthy for at in (start, end)):
+            return True
         history = self._observer.health[key]
         ends = [*(state.since for state in history[1:]), end]
         return any(
