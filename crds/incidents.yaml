@@ -3385,6 +3385,9 @@ spec:
                                   failures:
                                     description: Number of failed requests. Absent if the source cannot show failures.
                                     type: integer
+                                  clientErrors:
+                                    description: Number of further requests that got a client error, such as 404.
+                                    type: integer
                                   latencyMilliseconds:
                                     description: Mean duration of a request. Absent if it was not measured.
                                     type: integer
@@ -3485,6 +3488,9 @@ spec:
                                       type: integer
                                     failures:
                                       description: Number of failed requests. Absent if the source cannot show failures.
+                                      type: integer
+                                    clientErrors:
+                                      description: Number of further requests that got a client error, such as 404.
                                       type: integer
                                     latencyMilliseconds:
                                       description: Mean duration of a request. Absent if it was not measured.
@@ -3587,6 +3593,9 @@ spec:
                                   failures:
                                     description: Number of failed requests. Absent if the source cannot show failures.
                                     type: integer
+                                  clientErrors:
+                                    description: Number of further requests that got a client error, such as 404.
+                                    type: integer
                                   latencyMilliseconds:
                                     description: Mean duration of a request. Absent if it was not measured.
                                     type: integer
@@ -3687,6 +3696,9 @@ spec:
                                       type: integer
                                     failures:
                                       description: Number of failed requests. Absent if the source cannot show failures.
+                                      type: integer
+                                    clientErrors:
+                                      description: Number of further requests that got a client error, such as 404.
                                       type: integer
                                     latencyMilliseconds:
                                       description: Mean duration of a request. Absent if it was not measured.

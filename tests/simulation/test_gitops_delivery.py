@@ -76,7 +76,7 @@ def test_merge_after_a_failed_verification_is_verified_again(is_undone, monkeypa
         verdict = Verdict(CheckResult.FAIL if is_undone else CheckResult.INCONCLUSIVE, "no data")
         patch.setattr(verification, "decide_verdict", lambda *_, **__: verdict)
         patch.setattr(verification, "_assess_effect", lambda _: FixEffect.UNCHANGED)
-        patch.setattr("incident_commander.executor.undo._explain_kept_fix", AsyncMock(return_value=""))
+        patch.setattr("incident_commander.executor.undo.explain_kept_fix", AsyncMock(return_value=""))
         shop.reach(Phase.ESCALATED).run(30)
     assert ("was undone" if is_undone else "was inconclusive") in shop.body
     shop.git.merge(1)
@@ -290,7 +290,7 @@ def test_request_is_withdrawn_if_its_patch_made_the_service_worse(monkeypatch):
     shop = build_shop(family="grown-working-set").reach(Phase.VERIFYING)
     monkeypatch.setattr(verification, "decide_verdict", lambda *_, **__: Verdict(CheckResult.FAIL, "no pod serves"))
     monkeypatch.setattr(verification, "_assess_effect", lambda _: FixEffect.WORSE)
-    monkeypatch.setattr("incident_commander.executor.undo._explain_kept_fix", AsyncMock(return_value=""))
+    monkeypatch.setattr("incident_commander.executor.undo.explain_kept_fix", AsyncMock(return_value=""))
     shop.reach(Phase.ESCALATED).run(30)
     assert (shop.attempt.pull_request.state, shop.paused) == ("Withdrawn", False)
     assert "worse" in shop.git.forge.requests[0].comments[0]

@@ -55,6 +55,8 @@ class RequestCounts(Model):
     """Number of requests, without health checks and client errors."""
     failures: int | None = None
     """Number of failed requests. Absent if the source cannot show failures."""
+    client_errors: int = 0
+    """Number of further requests that got a client error, such as 404."""
     latency_milliseconds: int | None = None
     """Mean duration of a request. Absent if it was not measured."""
 

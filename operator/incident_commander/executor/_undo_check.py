@@ -20,7 +20,12 @@ from incident_commander.evidence.migrators import is_migration_job
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
 from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
-from incident_commander.planning.replacement._undo import describe_failed_state, find_migration, predict_undo
+from incident_commander.planning.replacement._undo import (
+    describe_failed_state,
+    find_migration,
+    predict_undo,
+    restores_release,
+)
 from incident_commander.ports import ChangeHistory, Cluster
 from incident_commander.verification._effect import assess_effect, describe_missing_data
 from incident_commander.verification.observation import was_reverted
@@ -53,7 +58,7 @@ async def explain_unsafe_undo(
             migration = find_migration(plan, situation, attempt.started_at)
     checks = verification.checks if verification is not None and verification.attempt_id == attempt.id else ()
     effect = assess_effect(attempt, state, checks)
-    if effect is FixEffect.WORSE and any(step.restores_revision for step in plan.steps):
+    if effect is FixEffect.WORSE and restores_release(plan):
         migration = ""  # The undo returns to the newer release, whose migrations the data has already had.
     if attempt.job and is_migration_job(await fetch_object(cluster, written_address(attempt.steps[0])) or {}):
         migration = f"Job template {attempt.job.template}"

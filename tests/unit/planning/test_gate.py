@@ -14,7 +14,12 @@ from incident_commander.api.plan import ActionName, Operation, Plan, Step, Undo,
 from incident_commander.api.statement import Hypothesis
 from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
 from incident_commander.planning.replacement._references import list_missing_references
-from incident_commander.planning.replacement._undo import describe_failed_state, find_migration, predict_undo
+from incident_commander.planning.replacement._undo import (
+    describe_failed_state,
+    find_migration,
+    predict_undo,
+    restores_release,
+)
 from incident_commander.verification._effect import assess_effect, describe_missing_data
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
@@ -142,6 +147,11 @@ def test_a_fix_whose_new_settings_ran_a_migration_stays(step, is_kept):
 def test_missing_data_keeps_a_fix_unless_its_pods_fail(health, is_kept):
     checks = [Check(name="WorkloadHealthy", result=health), Check(name="lag", result="Inconclusive", message="no data")]
     assert bool(explain_unsafe_change(StateChange(missing_data=describe_missing_data(checks)))) is is_kept
+
+
+def test_a_release_is_restored_by_a_rollback_or_a_revert_of_the_pod_template():
+    steps = (ROLLBACK, build_step("RevertChange"), REVERT, RESIZE)
+    assert [restores_release(Plan.model_construct(steps=[step])) for step in steps] == [True, True, False, False]
 
 
 def read_key(kind, key):

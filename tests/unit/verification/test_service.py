@@ -1,6 +1,7 @@
 """How the requests before and after a write decide the ServiceNotWorse check."""
 
 import random
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import numpy as np
@@ -10,6 +11,7 @@ from incident_commander.api._effect import WorkloadState
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence._requests.counts import Interval
 from incident_commander.evidence._requests.sources import Source
+from incident_commander.evidence._service.comparison import compare_service
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 from incident_commander.evidence._symptoms.recovery import is_improving
 from incident_commander.verification._service.harm import Change, check_service
@@ -118,3 +120,26 @@ def test_trend_of_a_backlog(before, after, expected, sign):
 def test_a_value_that_reaches_its_limit_is_not_improving():
     points = [(t, min(500 + t, 620)) for t in range(-120, 300, 15)]
     assert not is_improving(points[:9], points[18:], 1, is_backlog=True)
+
+
+@pytest.mark.parametrize(
+    ("errors", "served", "refused", "reason"),
+    [
+        (0.1, 5, 5, "Degraded"),
+        (1, 4, 6, "Degraded"),
+        (0.1, 0, 10, "Degraded"),
+        (1, 8.5, 1.5, "Better"),
+        (0.1, 10, 10, "Better"),
+    ],
+    ids=["half", "after a total outage", "all", "usual ones reappear", "a scanner"],
+)
+def test_client_errors_in_place_of_server_errors_are_no_recovery(errors, served, refused, reason):
+    (series,) = serve(step(errors, 0), rate=step(10, served)).series
+    intervals = [replace(i, client_errors=30 * refused * (i.end > WRITE.timestamp())) for i in series.intervals]
+    assert follow(WorkloadHistory(build_pods(), [RequestSeries(SOURCE, intervals)]))[0] == reason
+
+
+def test_a_failing_rollout_beside_serving_pods_is_named():
+    stuck = build_pods(failure="ErrImagePull").model_copy(update={"updated_serving": 0})
+    measures = (ServiceHistory(WRITE, WorkloadHistory(pods)).measure(WRITE, WRITE) for pods in (build_pods(), stuck))
+    assert "ErrImagePull" in compare_service(*measures).message

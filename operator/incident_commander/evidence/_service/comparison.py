@@ -17,6 +17,9 @@ _MIN_ERROR_INCREASE, _MIN_SLOWDOWN_MILLISECONDS = 0.03, 100
 _HALF_VALUE_MILLISECONDS = 2000
 """When errors are weighed against latency, a response that takes this long counts as half a failure."""
 _MIN_EXPECTED_REQUESTS = 20
+_MIN_CLIENT_ERROR_INCREASE, _MIN_REPLACED_RATIO = 0.1, 0.25
+_MAX_USUAL_CLIENT_ERRORS = 0.25
+"""The ratio of client errors that is assumed for a period in which every request failed."""
 
 
 class Trend(enum.StrEnum):
@@ -33,6 +36,7 @@ class Aspect(enum.StrEnum):
 
     PODS = "Pods"
     ERRORS = "Errors"
+    CLIENT_ERRORS = "ClientErrors"
     LATENCY = "Latency"
     TRAFFIC = "Traffic"
 
@@ -83,6 +87,7 @@ def _compare_workload(before: WorkloadService, after: WorkloadService, min_evide
     name, later = before.name, {counts.source: counts for counts in after.requests}
     if before.pods and after.pods:
         message = f"{name} has {after.pods.serving} of {after.pods.desired} pods serving ({before.pods.serving} before)"
+        message += f", and its newest pods fail ({after.pods.failure})" if after.pods.failure else ""
         yield Difference(name, Aspect.PODS, compare_pods(before.pods, after.pods), message)
     for old in (counts for counts in before.requests if counts.requests):
         if (new := later.get(old.source)) is None:
@@ -114,6 +119,8 @@ def _compare_requests(old: RequestCounts, new: RequestCounts, min_evidence: floa
     # Failures are often fast, so latency can rise merely because requests succeed again.
     if _is_slower(new, old, min_evidence) and _score(new) < _score(old):
         return Aspect.LATENCY, Trend.WORSE
+    if _refuses_more(new, old, min_evidence):  # The clients may be at fault, so this never justifies a write.
+        return Aspect.CLIENT_ERRORS, Trend.UNKNOWN
     # Failures are often retried, so only successful requests show how much traffic to expect.
     expected = old.success_rate * new.seconds
     is_silent = not new.requests and old.rate * new.seconds >= _MIN_EXPECTED_REQUESTS
@@ -135,6 +142,19 @@ def _fails_more(high: RequestCounts, low: RequestCounts, min_evidence: float) ->
     return (
         _weigh(RequestSignal.ERRORS, (high.error_ratio, high.requests), (low.error_ratio, low.requests)) >= min_evidence
     )
+
+
+def _refuses_more(new: RequestCounts, old: RequestCounts, min_evidence: float) -> bool:
+    """Return True if client errors have replaced other responses. Those of a scanner only add to the traffic."""
+    added = new.client_errors / max(new.seconds, 1) - old.client_errors / max(old.seconds, 1)
+    if added <= 0 or old.rate - new.rate < _MIN_REPLACED_RATIO * added:
+        return False
+    # A server error hides whether the request would have been refused.
+    earlier, later = (counts.requests - (counts.failures or 0) + counts.client_errors for counts in (old, new))
+    usual, ratio = old.client_errors / earlier if earlier else _MAX_USUAL_CLIENT_ERRORS, new.client_errors / later
+    if ratio < add_min_effect(RequestSignal.ERRORS, usual, _MIN_CLIENT_ERROR_INCREASE):
+        return False
+    return _weigh(RequestSignal.ERRORS, (ratio, later), (usual, earlier or old.requests)) >= min_evidence
 
 
 def _is_slower(high: RequestCounts, low: RequestCounts, min_evidence: float) -> bool:
@@ -161,6 +181,9 @@ def _score(counts: RequestCounts) -> float:
 def _describe(name: str, aspect: Aspect, old: RequestCounts, new: RequestCounts) -> str:
     if aspect is Aspect.ERRORS:
         return f"{name} fails {new.error_ratio:.0%} of requests ({old.error_ratio:.0%} before)"
+    if aspect is Aspect.CLIENT_ERRORS:
+        earlier, later = (counts.client_errors / (counts.requests + counts.client_errors) for counts in (old, new))
+        return f"{name} returns client errors for {later:.0%} of requests ({earlier:.0%} before)"
     if aspect is Aspect.LATENCY:
         return f"{name} takes {new.latency_milliseconds} ms per request ({old.latency_milliseconds} ms before)"
     return f"{name} gets {new.rate:,.1f} requests/s ({old.rate:,.1f} before)"

@@ -36,6 +36,7 @@ class RequestSeries:
             seconds=round(last - first),
             requests=round(sum(interval.requests for interval in scraped)),
             failures=round(sum(i.failures for i in scraped)) if self.shows_failures else None,
+            client_errors=round(sum(interval.client_errors for interval in scraped)),
             latency_milliseconds=round(1000 * sum(i.latency_seconds for i in scraped) / timed) if timed else None,
         )
 

@@ -59,6 +59,13 @@ def find_migration(plan: Plan, situation: Situation, since: datetime) -> str:
     return next(names, "") if _changes_revision(plan.model_copy(update={"steps": steps})) else ""
 
 
+def restores_release(plan: Plan) -> bool:
+    """Return True if the plan restores an earlier pod template, from a revision or from the change journal."""
+    return any(
+        s.restores_revision or (s.action is ActionName.REVERT_CHANGE and s.changes_pod_template) for s in plan.steps
+    )
+
+
 def breaks_pods(cause: Cause) -> bool:
     """Return True if the cause implies failing pods."""
     return cause in _POD_FAILURE_CAUSES or cause.record.startup_only

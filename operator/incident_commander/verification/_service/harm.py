@@ -107,7 +107,7 @@ def _follow(
 
 def _judge_suspect(history: ServiceHistory, change: Change, suspect: Difference) -> tuple[ServiceReason, str] | None:
     """Decide what a bad last minute means, or return None if chance or the service's usual variation explains it."""
-    now, latest, is_lost = history.now, measure_latest(history), suspect.trend is Trend.UNKNOWN
+    now, latest, is_lost = history.now, measure_latest(history), suspect.aspect is Aspect.TRAFFIC
     # The failure may have been intermittent or still spreading, and the traffic may have been a spike.
     ends = (change.began_at - n * _MINUTE for n in range(1, (LOOKBACK if is_lost else _BASELINE) // _MINUTE))
     baselines = [measure_before(history, change, _STEP), *(history.measure(end - _MINUTE, end) for end in ends)]
@@ -128,7 +128,7 @@ def _judge_suspect(history: ServiceHistory, change: Change, suspect: Difference)
         return None
     if not _is_lasting(history, change, suspect, onset):
         return ServiceReason.UNSETTLED, suspect.message
-    if is_lost:
+    if suspect.trend is Trend.UNKNOWN:
         return ServiceReason.DEGRADED, suspect.message
     if doubt := _explain_late_onset(change, onset, course[steps:]) or _explain_doubt(history, change, suspect):
         return ServiceReason.DEGRADED, f"{suspect.message}, but {doubt}"
@@ -138,7 +138,7 @@ def _judge_suspect(history: ServiceHistory, change: Change, suspect: Difference)
 def _is_lasting(history: ServiceHistory, change: Change, harm: Difference, onset: datetime) -> bool:
     """Return True if the harm has outlasted a rollout's dip and is not fading."""
     now, before = history.now, measure_before(history, change)
-    grace = _MAX_DIP if harm.aspect is Aspect.ERRORS and change.delivered_at else _MAX_WARM_UP
+    grace = _MAX_DIP if harm.aspect in (Aspect.ERRORS, Aspect.CLIENT_ERRORS) and change.delivered_at else _MAX_WARM_UP
     newest = _follow(harm, before, history.measure(now - _STEP, now))
     is_fading = harm.trend is Trend.WORSE and (
         _measure_previous_cost(history, change, harm) > _MIN_DRIFT * harm.cost
