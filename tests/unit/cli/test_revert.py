@@ -179,3 +179,12 @@ def test_requests_decide_while_the_alert_still_fires(now, result):
     incident = {"metadata": {"name": "web-1"}, "spec": {"alerts": [{"status": "firing"}]}}
     assert recovery.is_firing(incident)
     assert judge_recovery([(Baseline(None, measure(0), measure(500)), now)], [incident])[0] is result
+
+
+def test_the_preview_warns_about_a_file_that_cannot_be_restored(site):
+    site.world.edit(kinds.CONFIG_MAP, "shop", "settings", data={"app.yaml": "admin: ops@acme.com", "log": "info"})
+    site.world.clock.advance(60)
+    site.world.api.delete(kinds.CONFIG_MAP, "shop", "settings")
+    output = site.revert(site.find_ids("cm")[0], "--dry-run", code=0)
+    assert "not restored: data.app.yaml" in output
+    assert "may start with default settings" in output

@@ -77,8 +77,10 @@ class Restore:
     @property
     def hazards(self) -> list[str]:
         """Warnings for the user who confirms the write."""
+        lacks_keys = self.method is Method.CREATE and any(is_within(path, "/data") for path in self.skipped)
         hazards = [
             f"not restored: {format_paths(self.skipped)}" if self.skipped else "",
+            "those keys will be missing, so waiting pods may start with default settings" if lacks_keys else "",
             "the deletion may have been deliberate" if self.method is Method.CREATE else "",
             get_rules(self.kind.kind).hazards.get(self.method, ""),
         ]
