@@ -46,7 +46,7 @@ _MIN_PERSISTENCE = 0.8
 """A signal is recovering if its excess falls below this fraction within a window."""
 _RECOVERY_EVIDENCE = {Signal.ERRORS: 1.0, Signal.LATENCY: 0.1}
 """Warm-up mostly affects latency, so there a hint of recovery defers the verdict."""
-_WARM_SECONDS = 45
+_WARM_SECONDS, _PRECEDENT_SECONDS = 45, 120
 _OUTAGE_LEVEL, _OUTAGE_HARM_SECONDS, _OUTAGE_PERSISTENCE = 0.5, 42, 0.9
 """An outage fails half of the requests, has done the harm of 42 s without service, and is near its peak."""
 _OUTAGE_EVIDENCE = math.log(1 / 0.001)
@@ -203,6 +203,7 @@ class _Comparison:
             level = self.new.sample(norm.signal, start, end).level
             cause = controls.find_other_cause(norm.signal, level, at - (end - start) * self.traffic.step, at)
             cause = cause or self._find_added_work(norm.signal, start, end) or self._find_lost_work(norm, start, end)
+            cause = cause or self._find_precedent(norm.signal, start, end)
             if not cause and norm.signal in self._counted and not self._fails_nearly_all(end):
                 cause = Reason.INCONCLUSIVE, "the workload's own metrics do not confirm that"
             if cause is None:
@@ -238,11 +239,7 @@ class _Comparison:
         if norm.signal is Signal.LATENCY:
             is_slow = level >= _MIN_INDIRECT_SLOWDOWN * norm.usual.level
             return is_slow and seconds >= _SUSTAINED_SECONDS
-        return (
-            norm.calm_level <= _MAX_QUIET_ERROR_RATIO
-            and level >= _MIN_INDIRECT_ERROR_RATIO
-            and seconds >= _MIN_INDIRECT_SECONDS
-        )
+        return self._is_quiet() and level >= _MIN_INDIRECT_ERROR_RATIO and seconds >= _MIN_INDIRECT_SECONDS
 
     def _find_outage(self, norm: Norm, end: int) -> int | None:
         """Return the first interval of an outage that began with the release and still lasts."""
@@ -268,7 +265,7 @@ class _Comparison:
             and norm.weigh(whole, norm.usual.level) >= _OUTAGE_EVIDENCE
             and len(levels) >= min(3 * len(earlier), _SUSTAINED_SECONDS / step)
             and start - 1 not in earlier
-            and norm.calm_level <= _MAX_QUIET_ERROR_RATIO
+            and self._is_quiet()
         )
         return start if is_outage else None
 
@@ -281,6 +278,23 @@ class _Comparison:
         scraped_at = traffic.start + end * traffic.step - traffic.lag
         is_rolled_out = scraped_at >= self._completed + max(grace, traffic.step)
         return self._has_new_pods or is_rolled_out or not self._release.replaces_pods
+
+    def _find_precedent(self, signal: Signal, start: int, end: int) -> tuple[Reason, str] | None:
+        """Return a doubt if latency was about as high for minutes without the release, and no old pod is faster now."""
+        if signal is Signal.ERRORS or self._has_serving_old_pods(start, end):
+            return None
+        length = max(1, _PRECEDENT_SECONDS // self.traffic.step)
+        peak = max(
+            (self.old.sample(signal, index - length, index).level for index in range(length, self._first + 1)),
+            default=0,
+        )
+        if peak < _MIN_PERSISTENCE * self.new.sample(signal, start, end).level:
+            return None
+        return Reason.INCONCLUSIVE, f"it had also reached {format_level(signal, peak)} in the hour before"
+
+    def _is_quiet(self) -> bool:
+        before = self._summarise_baseline()
+        return before is not None and before.error_ratio <= _MAX_QUIET_ERROR_RATIO
 
     def _find_lost_work(self, norm: Norm, start: int, end: int) -> tuple[Reason, str] | None:
         """Return a doubt if a level rose only because the good requests turned into client errors."""
@@ -311,6 +325,8 @@ class _Comparison:
             if has_lag:
                 return is_rising or (seconds >= _SUSTAINED_SECONDS and third >= first)
         early = max(thirds[0], self.new.sample(signal, start - 1, (start + end) // 2))
+        if signal is Signal.LATENCY and norm.weigh(thirds[1], thirds[2].level) > NOTABLE_EVIDENCE:
+            early = max(early, thirds[1])  # A warm-up peaks when the last pod starts.
         warm = self._warm.sample(signal, end - round((end - start) / 3), end)
         persistent = usual + _MIN_PERSISTENCE * (early.level - usual)
         if not norm.is_elevated(warm) or norm.weigh(warm, persistent) < -_RECOVERY_EVIDENCE[signal]:

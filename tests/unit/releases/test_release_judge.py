@@ -72,6 +72,8 @@ FAILING = proxy(errors=0.2 * during(0))
         ({"slowdown": 1 + 4 * during(0), "rate": 5 + 5 * during(0)}, "NotJudged", "Inconclusive"),
         ({"errors": 0.5 * during(0), "rate": 5 + 5 * during(0)}, "Regressed", "ErrorsIncreased"),  # retries
         ({"errors": 0.2 * during(0), "rate": 12 - 7 * during(-1800, 0)}, "Regressed", "ErrorsIncreased"),
+        ({"slowdown": 1 + 3 * during(15, 60) + 2 * during(30, 45), "rate": 50}, "Good", "NoRegression"),
+        ({"slowdown": 1 + 4 * (during(-1500, -1320) | during(0))}, "NotJudged", "Inconclusive"),
         ({"rate": 0.2}, "NotJudged", "LowTraffic"),
         ({"scraped": ~during(200)}, "NotJudged", "MissingData"),
         ({"scraped": during(0)}, "NotJudged", "NoBaseline"),
@@ -162,7 +164,8 @@ def test_reverted_release_is_no_baseline():
 def test_simulated_releases():
     noise = Noise([FLAT], [FLAT])
     assert not [seed for seed in range(100) if simulate(seed, noise).judge().verdict == "Regressed"]
-    assert sum(simulate(seed, noise, FAULTS["20 % errors"]).judge().verdict == "Regressed" for seed in range(30)) >= 27
+    for fault in ("20 % errors", "5x latency"):
+        assert sum(simulate(seed, noise, FAULTS[fault]).judge().verdict == "Regressed" for seed in range(30)) >= 27
 
 
 @pytest.mark.parametrize(
