@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 
 from incident_commander.adapters.destinations.content import Stage, classify_notice
 from incident_commander.api import kinds
@@ -37,6 +39,8 @@ class _Outage:
     """The earliest time of a page or an acknowledgement that applies."""
     fault_at: float
     """The time of the last new fault before it. A page with an older diagnosis is about something else."""
+    alerts_since: float = -math.inf
+    """An alert that started earlier does not start the page deadline, because it may be unable to show the outage."""
     is_acknowledged: bool = False
     is_handled: bool = False
     waited_seconds: float = 0.0
@@ -181,10 +185,13 @@ class ResponseMonitor:
                 yield extent, _Outage((key,), now, began, fault_at)
         services = self._site.list_with_callers(key)
         failed = max(observer.health[service][-1].failed_ratio for service in services)
+        event_at = observer.overtaken_at.get(key, -math.inf)
+        is_hidden = observer.health[key][-1].serving and all(write.at < event_at for write in writes)
+        alerts_since = event_at if is_hidden else -math.inf
         for ratio in (ratio for ratio in _FAILED_RATIOS if failed >= ratio):
             # One page covers a failure that spreads, as in a rollout, until the next change.
             extent = f"at least {ratio:.0%} failed requests, its own or a caller's,"
-            yield extent, _Outage(services, now, min(began, changed_at), fault_at)
+            yield extent, _Outage(services, now, min(began, changed_at), fault_at, alerts_since)
 
     def _advance(self, outage: _Outage, problem: str) -> None:
         outage.is_handled = outage.is_handled or outage.is_acknowledged or self._has_response(outage)
@@ -195,7 +202,8 @@ class ResponseMonitor:
             outage.waited_seconds = outage.silent_seconds = 0.0
         elif self._is_alerting(outage):
             outage.waited_seconds += TICK_SECONDS
-            if not any(covered.intersection(outage.services) for covered in self._open_pages.values()):
+            has_page = any(covered.intersection(outage.services) for covered in self._open_pages.values())
+            if not has_page and self._is_alerting(outage, outage.alerts_since):
                 outage.silent_seconds += TICK_SECONDS
         if outage.silent_seconds > self._max_silent_seconds and undisrupted_seconds > RESYNC_SECONDS:
             self._report(outage, "late-page", f"{problem}, and an alert for five minutes without a fix or any page")
@@ -220,9 +228,11 @@ class ResponseMonitor:
         job = self._site.world.api.store.get(kinds.JOB, *write.event.key) or write.event.object
         return write.is_fix and bool(find_condition(job, "Complete")) and not name_of(job).endswith("-check")
 
-    def _is_alerting(self, outage: _Outage) -> bool:
+    def _is_alerting(self, outage: _Outage, since: float = -math.inf) -> bool:
         return any(
-            labels.get("severity") != "info" and not self._site.world.alertmanager.is_silenced(labels)
+            alert["labels"].get("severity") != "info"
+            and not self._site.world.alertmanager.is_silenced(alert["labels"])
+            and (datetime.fromisoformat(alert["startsAt"]) - self._clock.started).total_seconds() >= since
             for key in outage.services
-            for labels in (alert["labels"] for alert in self._site.workloads[key].list_firing_alerts())
+            for alert in self._site.workloads[key].list_firing_alerts()
         )
