@@ -239,6 +239,14 @@ async def test_cut_limit_is_restored_instead_of_raised(cut):
     assert list_writes(status) == [ROLLBACK], describe(status)
 
 
+async def test_cut_limit_does_no_measured_harm_while_the_old_pods_serve():
+    site = Site()
+    site.patch(kinds.DEPLOYMENT, spec={"strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 0}}})
+    status = await site.run(lambda s: s.release(**MISTAKES["limit"]))
+    assert list_writes(status) == [ROLLBACK], describe(status)
+    assert "measuredHarm" not in find_offer(status.hypotheses).facts
+
+
 async def test_second_deployment_behind_the_service_is_scaled_to_zero():
     def add_preview(site):
         labels, container = (

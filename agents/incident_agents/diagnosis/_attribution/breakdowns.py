@@ -184,6 +184,8 @@ def _is_proven(breakdown: Breakdown, change: Change, findings: Sequence[Finding]
     runs = (run for run in read_healthy_runs(workload) if run.end - run.start >= MIN_HEALTHY_RUN)
     if not breakdown.at_start or not any(abs(change.at - run.end) <= MIN_HEALTHY_RUN for run in runs):
         return False
+    if workload.surges:
+        return False  # No capacity is lost, so the release keeps its grace period.
     own = (f for f in findings[:1] if str(f.object) == workload.ref and f.confidence >= CONFIDENCE_THRESHOLD)
     reported = [_FIELD_BY_CAUSE[finding.cause] for finding in own if finding.cause in _FIELD_BY_CAUSE]
     paths = [d.path for edit in change.edits for d in list_differences(edit)]
