@@ -149,6 +149,9 @@ def _removes_target(case: Case, change: Change) -> bool:
 
 def _is_users_change(case: Case, change: Change) -> bool:
     """Return False for a restart, for this operator's change, and for one whose fix is being verified."""
+    namespace = change.main_edit.object.namespace
+    if namespace and case.evidence.namespace not in (None, namespace) and change.kind is not ChangeKind.DNS:
+        return False  # Another team's change is offered to that team, in its own Incident.
     written = set(map(str, change.objects))
     fixes = (other for other in list_candidates(case) if other.is_own and other.at >= change.at)
     is_verifying = case.incident is not None and case.incident.status.phase is Phase.VERIFYING
