@@ -21,6 +21,8 @@ from incident_commander.coordinator.failures import Failure
 from incident_commander.coordinator.phases.execution import current_attempt, find_running_job
 from incident_commander.coordinator.phases.shared_fix import MAX_UNHEALTHY_WAIT
 from incident_commander.coordinator.suppression import notifies_for
+from incident_commander.coordinator.view import View
+from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.history.attention import find_waiting_page
 from incident_commander.history.words.story import opened_at
 
@@ -82,8 +84,24 @@ def needs_page(incident: Incident, outage: Outage) -> bool:
     """
     if outage.is_ongoing or outage.is_contained or not list_firing(incident):
         return bool(outage.is_ongoing)
-    is_unknown = outage.is_ongoing is None and find_running_job(incident) is None
+    job = find_running_job(incident)
+    is_unknown = outage.is_ongoing is None and (job is None or has_alert_since(incident, job.started_at))
     return incident.spec.severity is Severity.CRITICAL or (is_unknown and incident.spec.severity is Severity.WARNING)
+
+
+def has_alert_since(incident: Incident, since: datetime) -> bool:
+    """Return True if a firing alert started after the given time."""
+    return any(alert.starts_at > since for alert in list_firing(incident))
+
+
+def is_release_recovering(view: View) -> bool:
+    """Return True if all pods are ready during a release's grace period.
+
+    Their crashes at startup still count against them in the measure, and keep their alert firing.
+    """
+    hold, target = view.proposal.hold if view.proposal else None, view.target_object
+    is_held = hold is not None and hold.reason == Reason.RELEASE_GRACE_PERIOD
+    return is_held and target is not None and ready_pods(target) >= desired_pods(target)
 
 
 def is_covered(failure: Failure, awaited: Iterable[Failure], now: datetime) -> bool:

@@ -25,22 +25,23 @@ class Outage:
     """True if new pods fail while the old ones provide all capacity, which explains an alert of any severity."""
 
 
-def assess_outage(history: ServiceHistory | None, alerted_at: datetime) -> Outage:
-    """Compare the present with the time before the first alert."""
+def assess_outage(history: ServiceHistory | None, alerted_at: datetime, *, has_capacity: bool = False) -> Outage:
+    """Compare the present with the time before the first alert. With ``has_capacity``, only requests count."""
     if history is None:
         return Outage(None)
     pods = history.target.pods
-    if pods.serving < pods.desired and (pods.failure or not pods.serving):
+    has_lost_pods = pods.serving < pods.desired and not has_capacity
+    if has_lost_pods and (pods.failure or not pods.serving):
         return Outage(True, f"{pods.workload.short_ref} has {pods.serving} of {pods.desired} pods serving")
     present = history.measure(history.now - _MINUTE, history.now)
     earlier = _iter_periods(history, alerted_at - LOOKBACK, alerted_at, _BASELINE_WINDOW)
     comparisons = [compare_service(before, present) for before in earlier]
     if worse := [comparison for comparison in comparisons if comparison.trend is Trend.WORSE]:
         return Outage(True, worse[-1].message)
-    if pods.serving < pods.desired:
+    if has_lost_pods:
         return Outage(None)
     is_measured = any(comparison.trend is not Trend.UNKNOWN for comparison in comparisons)
-    is_contained = bool(pods.failure) and not pods.updated_serving
+    is_contained = has_capacity or (bool(pods.failure) and not pods.updated_serving)
     return Outage(False if is_measured or is_contained else None, is_contained=is_contained)
 
 

@@ -13,7 +13,9 @@ from incident_commander.coordinator._paging.deadline import (
     describe_harmful_fix,
     describe_wait,
     get_page_deadline,
+    has_alert_since,
     is_covered,
+    is_release_recovering,
     needs_page,
 )
 from incident_commander.coordinator._paging.gather import try_read_service
@@ -68,12 +70,12 @@ class PageWatchdog:
         history = await try_read_service(
             context.cluster, context.metrics, target, began - LOOKBACK, now, with_callers=True
         )
-        outage = assess_outage(history, began)
+        outage = assess_outage(history, began, has_capacity=is_release_recovering(view))
         if not needs_page(incident, outage):
             self._in_grace.put(uid, None, now + _MIN_OUTAGE)
         else:
             observed = (self._observed_outage.get(uid) or timedelta()) + _POLL
-            if uid not in self._in_grace or observed >= _MIN_OUTAGE:
+            if uid not in self._in_grace or observed >= _MIN_OUTAGE or has_alert_since(incident, now - _MIN_OUTAGE):
                 return describe_wait(incident, outage)
             self._observed_outage.put(uid, observed, now + _OUTAGE_MEMORY)
         self._recently_checked.put(uid, None, now + _POLL)
