@@ -66,7 +66,7 @@ class Breakdown:
 
 def find_breakdown(case: Case, workload: Workload, confident: Sequence[Finding]) -> Breakdown | None:
     """Date the failure of a workload's pods. Return None if they work or may still be starting."""
-    is_diagnosed = any(str(finding.object) == workload.ref for finding in confident)
+    is_diagnosed = any(str(f.object) == workload.ref and f.cause is not Cause.DEPENDENCY_DOWN for f in confident)
     unhealthy = case.list_unhealthy_pods(workload)
     failing = [pod for pod in unhealthy if _is_failing(case, pod) or (is_diagnosed and not pods.is_ready(pod))]
     if not workload.revisions:

@@ -115,6 +115,8 @@ def _is_timing_enough(
         rival = rival if not keys or "image" in keys else None
     if rival or suspect.counter_evidence or not outage.symptom.quantity.is_service_level:
         return False
+    if any(w.active_pods and not w.ready for w in case.workloads if w.ref in change.workloads & outage.path - broken):
+        return False  # Its new pods are still starting, and may yet serve or show why they fail.
     if failing := broken & outage.path:
         dependants = change.workloads.union(*(transitive_callers(graph, ref) for ref in change.workloads))
         if is_minor(change) or not failing <= dependants or change.kind is ChangeKind.ROUTE:
