@@ -20,7 +20,8 @@ async def roll_back_release(history_limit: int) -> Shop:
 
 @pytest.mark.parametrize(
     ("history_limit", "pruned", "reason"),
-    [(10, False, "Undone"), (0, False, "NotUndoable"), (10, True, "ValueUnavailable")],
+    [(10, False, "Undone"), (0, False, "NotUndoable"), (10, True, "Undone")],
+    ids=["from the revision", "not undoable", "from the journal"],
 )
 async def test_config_map_is_restored_only_with_its_pod_template(history_limit: int, pruned: bool, reason: str) -> None:
     shop = await roll_back_release(history_limit)
@@ -33,4 +34,7 @@ async def test_config_map_is_restored_only_with_its_pod_template(history_limit: 
     await shop.system.engine.run(seconds=30)
     (attempt,) = shop.system.incidents()[0].status.execution.attempts
     assert attempt.reason == reason
+    (container,) = shop.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"]["template"]["spec"]["containers"]
+    is_released = container["image"].endswith(":1.1"), "-Xmx200m -Dcache=on" in str(container.get("env"))
+    assert set(is_released) == {attempt.outcome is StepOutcome.UNDONE}
     assert shop.data == (SETTINGS | {"LAYOUT": "columns"} if attempt.outcome is StepOutcome.UNDONE else SETTINGS)

@@ -124,7 +124,7 @@ class Shop:
         (Shop.end_a_container, 240, Outcome.REMEDIATED, "4 of 4"),
         (Shop.lose_node, 400, Outcome.REMEDIATED, "4 of 4"),
         (Shop.scale_beyond_room, 200, Outcome.INCONCLUSIVE, "no sign of CrashAfterRollout since the change; pod "),
-        (Shop.release_badly, 200, Outcome.INCONCLUSIVE, "was healthy until kubectl-edit at "),
+        (Shop.release_badly, 200, Outcome.REMEDIATED, "the newest revision changed env"),
         (Shop.scale_to_zero, 20, Outcome.INCONCLUSIVE, "scaled to zero"),
     ],
     ids=lambda value: getattr(value, "__name__", ""),
@@ -136,7 +136,8 @@ async def test_a_rollback_that_helped_stays_whatever_else_happens(
     await shop.system.engine.run(seconds=after)
     befalls(shop)
     status = (await first_end(shop.system)).status
-    assert [attempt.outcome for attempt in status.execution.attempts] == [StepOutcome.APPLIED], status.message
+    applied = [StepOutcome.APPLIED] * (2 if befalls is Shop.release_badly else 1)  # A bad release gets its own fix.
+    assert [attempt.outcome for attempt in status.execution.attempts] == applied, status.message
     assert (status.outcome, words in status.message) == (outcome, True), status.message
     assert (status.phase is Phase.CLOSED) is (befalls is Shop.scale_to_zero)
 
