@@ -320,6 +320,18 @@ async def test_command_is_given_for_a_pod_security_label_and_not_for_a_later_one
     assert_command(await site.run(enforce, label(team="orders"), Site.lose_pods), "Namespace/shop")
 
 
+async def test_release_that_violates_a_restriction_of_the_same_second_is_rolled_back():
+    def apply(site):
+        labels = {"pod-security.kubernetes.io/enforce": "baseline"}
+        site.patch(kinds.NAMESPACE, "shop", None, metadata={"labels": labels})
+        site.release(securityContext={"privileged": True})
+
+    site = Site()
+    site.patch(kinds.DEPLOYMENT, spec={"strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 0}}})
+    status = await site.run(apply)
+    assert (status.phase, list_writes(status)) == (Phase.VERIFYING, [ROLLBACK]), describe(status)
+
+
 def add_webhook(monkeypatch, kind, admit):
     """Create a webhook configuration, and stand in for the server that it calls."""
 

@@ -101,7 +101,10 @@ def score_breakdown(case: Case, breakdown: Breakdown, findings: Sequence[Finding
             ):
                 suspects.append(Suspect(change, Standing.PLAUSIBLE, link=link))
     if request := next((s.change for s in suspects if _has_to_fit(breakdown, s.change)), None):
-        suspects = [suspect for suspect in suspects if not suspect.link or suspect.change.at >= request.at]
+        # Times have a resolution of one second, so a restriction that came with the release counts as earlier.
+        earlier = (s for s in suspects if s.link and s.change.at <= request.at + _MAX_JOURNAL_SKEW)
+        restrictions = [s for s in earlier if workload.ref not in map(str, s.change.objects)]
+        suspects = [suspect for suspect in suspects if suspect not in restrictions]
     suspects = [s for s in suspects if s.change.kind is not ChangeKind.SCALING or not is_minor(s.change)]
     if len(suspects) == 1 and _is_proven(breakdown, suspects[0].change, findings):
         return [replace(suspects[0], standing=Standing.MEASURED, reason="the kubelet reports the changed field")]
