@@ -74,7 +74,7 @@ class Owner(Bench):
 
     async def undo(self, step: Step) -> tuple[StepOutcome, str]:
         await self.settled(kinds.DEPLOYMENT, "web")
-        return (await _undo_step(self.cluster, _record(step), False))[:2]
+        return (await _undo_step(self.cluster, _record(step), False, None))[:2]
 
 
 @pytest.fixture
