@@ -95,7 +95,9 @@ async def test_what_was_changed_is_remembered_by_both_and_survives_them(
     assert await remembered(installed_cluster, namespace, "plain") == []
     async with kept(installed_cluster, Role.VERIFICATION):
         pass
-    (found,) = await remembered(installed_cluster, namespace, "plain")
+    found, *earlier = await remembered(installed_cluster, namespace, "plain")
+    # If another test has left journals in this cluster, they also record the creation that they missed.
+    assert [version.content["data"] for version in earlier] in ([], [{"size": "10"}])
     assert (found.content["data"], found.created) == ({"size": "0"}, False)
 
 
