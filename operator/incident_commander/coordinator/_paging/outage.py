@@ -1,4 +1,4 @@
-"""What paging needs to know from the measure of service. Pure."""
+"""The paging decisions that use the measure of service. Pure."""
 
 from __future__ import annotations
 

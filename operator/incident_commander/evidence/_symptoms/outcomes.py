@@ -31,7 +31,7 @@ _COMPLETION = "completed?|done|finished|served|delivered|processed|accepted|acke
 
 
 class Outcome(enum.IntEnum):
-    """What a series counts. The value is the direction in which its share gets worse."""
+    """The outcome that a series counts. The value is the direction in which its share gets worse."""
 
     FAILURE = 1
     SUCCESS = -1

@@ -55,7 +55,7 @@ class Condition:
     sign: int
     threshold: float | None
     quantity: Quantity | None = None
-    """What the value measures, if the catalogue or a ServiceProfile declares it. Otherwise its names must show it."""
+    """The measured quantity, if the catalogue or a ServiceProfile declares it. Otherwise its names must show it."""
 
 
 @dataclass(frozen=True, slots=True)

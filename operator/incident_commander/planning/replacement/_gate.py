@@ -23,7 +23,7 @@ class StateChange:
     migration: str = ""
     """The container or Job with which the undone fix may have migrated data."""
     missing_data: str = ""
-    """What could not be measured about the undone fix."""
+    """The missing measurements of the undone fix."""
     removes_benefit: bool = False
     """Whether the write undoes a fix with which the service is improving."""
 

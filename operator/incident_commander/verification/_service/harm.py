@@ -47,7 +47,7 @@ _RESULTS = {
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """What the check needs to know about a write."""
+    """The facts about a write that the check uses."""
 
     began_at: datetime
     delivered_at: datetime | None
