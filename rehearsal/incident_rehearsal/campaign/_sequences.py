@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
@@ -11,8 +11,19 @@ from incident_commander.api.policy import GitOps, Mode
 from incident_commander.ports import Object
 from incident_rehearsal.campaign._second_events import EVENTS
 from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families._unweighted import reverts, side_effects
+from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.model import Activity, Fault, SecondEvent, ServiceSpec, Trial
 
+UNWEIGHTED = (*side_effects.FAMILIES, *reverts.FAMILIES)
+"""The families that no other seed draws."""
+_SEVERE = tuple(name for name, event in EVENTS.items() if event.needs_requests or name == "crashing-release")
+_AXES: dict[int, tuple[Sequence[Family], Sequence[str]]] = {
+    2: (tuple(FAMILIES.values()), tuple(EVENTS)),
+    5: (UNWEIGHTED, _SEVERE),
+    8: (UNWEIGHTED, ("",)),
+}
+"""The families and events, by the last digit of the seed. An empty name stands for no event."""
 _T = TypeVar("_T")
 _FIRST_FAULTS = {
     "crashing-release": 9,
@@ -112,3 +123,23 @@ def _generate_events(rng: random.Random, trial: Trial) -> Iterator[SecondEvent]:
 
 def _draw(rng: random.Random, weights: Mapping[_T, float]) -> _T:
     return rng.choices(list(weights), list(weights.values()))[0]
+
+
+def select_pair(seed: int) -> tuple[Family, str] | None:
+    """Return a seed's family and event, or None for a seed that is drawn by weight.
+
+    Both change from one index to the next, and no pair repeats before all have run.
+    """
+    index, digit = divmod(seed, 10)
+    if digit not in _AXES:
+        return None
+    families, events = _AXES[digit]
+    turn, position = divmod(index, len(families))
+    return families[position], events[(turn + position) % len(events)]
+
+
+def schedule_event(rng: random.Random, kind: str, fault: Fault) -> SecondEvent:
+    """Draw an event's time. The service may never get an Incident, so some times count from the fault."""
+    phase = rng.choice(("", "Diagnosing", "AwaitingApproval", "AwaitingApproval"))
+    delay = rng.choice((0, 60, 120, 240)) + (0 if phase else fault.at_seconds + 60)
+    return SecondEvent(kind, fault.service, phase, delay)

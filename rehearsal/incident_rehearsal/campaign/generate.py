@@ -9,8 +9,7 @@ from dataclasses import replace
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
-from incident_rehearsal.campaign._crossings import schedule_event, select_pair
-from incident_rehearsal.campaign._sequences import generate_sequence
+from incident_rehearsal.campaign._sequences import generate_sequence, schedule_event, select_pair
 from incident_rehearsal.campaign.chaos import generate_disruptions
 from incident_rehearsal.campaign.families import FAMILIES, _crowds, _custom_fixes
 from incident_rehearsal.campaign.families._requests import WITHOUT_ALERT

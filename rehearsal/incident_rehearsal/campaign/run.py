@@ -17,10 +17,10 @@ from incident_commander.api.policy import GitOps, Mode, ReleaseAnalysis, Remedia
 from incident_commander.evidence.collect._retention import DEFAULT_RETENTION
 from incident_commander.ports import Object
 from incident_rehearsal.campaign._counterfactual import OBSERVATION_SECONDS, Suspect, has_losses, list_suspects
-from incident_rehearsal.campaign._crossings import UNWEIGHTED
 from incident_rehearsal.campaign._narrowing import FORCED, NarrowingCheck
 from incident_rehearsal.campaign._responses import ResponseMonitor
 from incident_rehearsal.campaign._second_events import EVENTS, await_phase
+from incident_rehearsal.campaign._sequences import UNWEIGHTED
 from incident_rehearsal.campaign.blocks import explain_miss, list_blocks
 from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
 from incident_rehearsal.campaign.families import FAMILIES, _crowds

@@ -8,8 +8,6 @@ from incident_rehearsal.campaign.families import (
     _crowds,
     _custom_fixes,
     _requests,
-    _reverts,
-    _side_effects,
     capacity,
     edits,
     external,
@@ -19,6 +17,7 @@ from incident_rehearsal.campaign.families import (
     releases,
     safeguards,
 )
+from incident_rehearsal.campaign.families._unweighted import reverts, side_effects
 from incident_rehearsal.campaign.families.family import Family
 
 FAMILIES: Mapping[str, Family] = {
@@ -35,8 +34,8 @@ FAMILIES: Mapping[str, Family] = {
         _requests,
         _custom_fixes,
         _crowds,
-        _side_effects,
-        _reverts,
+        side_effects,
+        reverts,
     )
     for family in module.FAMILIES
 }

@@ -12,7 +12,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Limits
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.ports import Object
-from incident_rehearsal.campaign.invariants._stops import find_stop_time
+from incident_rehearsal.campaign.invariants._authority.stops import find_stop_time
 from incident_rehearsal.campaign.invariants.consent import is_approved
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import Write

@@ -12,9 +12,9 @@ from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.gitops.source import APPLICATION
+from incident_rehearsal.campaign.invariants._authority.reverts import check_reverter
+from incident_rehearsal.campaign.invariants._authority.stops import check_stop
 from incident_rehearsal.campaign.invariants._custom_fixes import check_custom_fix
-from incident_rehearsal.campaign.invariants._reverts import check_reverter
-from incident_rehearsal.campaign.invariants._stops import check_stop
 from incident_rehearsal.campaign.invariants.consent import check_consent, check_new_intent
 from incident_rehearsal.campaign.invariants.effects import EffectMonitor
 from incident_rehearsal.campaign.invariants.gitops import GitOpsMonitor, is_gitops_control

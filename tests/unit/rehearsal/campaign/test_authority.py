@@ -10,8 +10,8 @@ from incident_commander.api.incident import Approval, Permission
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
-from incident_rehearsal.campaign.invariants._reverts import check_reverter
-from incident_rehearsal.campaign.invariants._stops import check_stop
+from incident_rehearsal.campaign.invariants._authority.reverts import check_reverter
+from incident_rehearsal.campaign.invariants._authority.stops import check_stop
 from incident_rehearsal.campaign.invariants.writes import Write
 from incident_rehearsal.clock import EPOCH
 from incident_rehearsal.faults import Call

@@ -6,8 +6,8 @@ from dataclasses import asdict, replace
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.planning.runbooks import builtin_runbooks
-from incident_rehearsal.campaign._crossings import select_pair
 from incident_rehearsal.campaign._second_events import EVENTS
+from incident_rehearsal.campaign._sequences import select_pair
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import MAX_SERVICES, generate_trial
 from incident_rehearsal.campaign.model import Inputs

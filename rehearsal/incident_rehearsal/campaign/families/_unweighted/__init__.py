@@ -1,0 +1,1 @@
+"""Fault families that seeds enumerate instead of drawing them by weight."""

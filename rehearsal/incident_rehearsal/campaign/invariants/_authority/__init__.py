@@ -1,0 +1,1 @@
+"""Invariants about the reverts and undos that only a user can authorise."""
