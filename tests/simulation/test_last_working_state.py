@@ -262,6 +262,26 @@ async def test_second_deployment_behind_the_service_is_scaled_to_zero():
     assert site.world.api.get(kinds.DEPLOYMENT, "shop", "next")["spec"]["replicas"] == 0
 
 
+def add_client(kind, *args):
+    def add(site):
+        labels, container = {"app": "export"}, {"name": "export", "image": f"{site.api.repository}:1", "args": [*args]}
+        template = {"metadata": {"labels": labels}, "spec": {"containers": [container]}}
+        spec = {"selector": {"matchLabels": labels}, "template": template}
+        if kind == kinds.CRON_JOB:
+            template["spec"]["restartPolicy"] = "Never"
+            spec = {"schedule": "* * * * *", "jobTemplate": {"spec": {"template": template}}}
+        site.create(kind, "export", spec=spec)
+
+    return add
+
+
+@pytest.mark.parametrize(("kind", "args"), [(kinds.DEPLOYMENT, ["http://api"]), (kinds.CRON_JOB, ["-h", "api"])])
+async def test_stopping_a_new_client_is_offered(kind, args):
+    status = await Site(restore_last_working_state=True).run(add_client(kind, *args), Site.fail_requests)
+    assert status.phase is Phase.AWAITING_APPROVAL, describe(status)
+    assert list_writes(status) == [f"RevertChange {kind.kind}/export"]
+
+
 @pytest.mark.parametrize("kind", [kinds.SERVICE, kinds.CONFIG_MAP], ids=lambda kind: kind.kind)
 async def test_deleted_object_is_created_again(kind):
     site = Site()
@@ -415,6 +435,7 @@ async def test_escalation_says_that_a_secrets_old_value_is_missing():
 
 HARMLESS = {
     "quota": (lambda s: add_quota(s, "40"), Site.fail_requests),
+    "client of another service": (add_client(kinds.DEPLOYMENT, "http://mail"), Site.fail_requests),
     "dns": (edit_dns, Site.fail_requests),
     "unread config": (lambda s: s.delete(kinds.CONFIG_MAP), Site.fail_requests),
     "later release": (

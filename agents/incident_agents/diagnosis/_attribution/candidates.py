@@ -28,10 +28,16 @@ _DORMANT_KINDS = (*ADMISSION_KINDS, ChangeKind.ACCESS)
 
 
 @cached_per_case
+def list_timeline(case: Case) -> list[Change]:
+    """Return all changes that are recent enough to be suspected, oldest first."""
+    return list_all_changes(case.evidence, _LOOKBACK)
+
+
+@cached_per_case
 def list_candidates(case: Case) -> list[Change]:
     """Return the changes without their inert edits, oldest first."""
     changes: list[Change] = []
-    for change in list_all_changes(case.evidence, _LOOKBACK):
+    for change in list_timeline(case):
         completed = (
             replace(edit, callers=edit.callers.union(_iter_implied_callers(case, edit))) for edit in change.edits
         )

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from incident_agents.diagnosis._attribution.breakdowns import Breakdown, find_breakdown, score_breakdown
-from incident_agents.diagnosis._attribution.candidates import list_candidates, merge_changes
+from incident_agents.diagnosis._attribution.candidates import list_candidates, list_timeline, merge_changes
+from incident_agents.diagnosis._attribution.clients import iter_new_clients
 from incident_agents.diagnosis._attribution.effects import is_minor, list_differences
 from incident_agents.diagnosis._attribution.findings import build_change_finding, choose_workload, identify_change
 from incident_agents.diagnosis._attribution.links import LOGGED_EFFECTS, find_link
@@ -49,7 +50,7 @@ class Offer:
 
 def choose_offer(case: Case, findings: Sequence[Finding]) -> Offer | None:
     """Return the best candidate, together with the edits of the same objects that may equally be at fault."""
-    if not list_candidates(case):
+    if not list_timeline(case):
         return None
     offers = [offer for offer in _iter_offers(case, findings) if _is_users_change(case, offer.change)]
     offers.sort(key=lambda offer: _rank(case, offer), reverse=True)
@@ -73,16 +74,19 @@ def _iter_offers(case: Case, findings: Sequence[Finding]) -> Iterator[Offer]:
     exposed = (workload for workload in workloads if workload.ref in targets or not workload.surges)
     breakdowns = list(filter(None, (find_breakdown(case, workload, confident) for workload in exposed)))
     latest = max((outage.onset[1] for outage in outages), default=case.now.timestamp())
-    broken = set()
+    broken, is_explained = set(), False
     for breakdown in breakdowns:
         is_target = breakdown.workload.ref in targets
         if is_target or (case.symptom_at or case.now) - breakdown.onset <= 2 * MAX_ALERT_DELAY:
             broken.add(breakdown.workload.ref)
             for suspect in score_breakdown(case, breakdown, findings):
                 if is_target or suspect.change.at.timestamp() <= latest:
+                    is_explained = True
                     yield Offer(suspect, breakdown.workload, breakdown)
     for outage in outages:
-        yield from _iter_outage_offers(case, outage, findings, broken)
+        yield from (on_path := list(_iter_outage_offers(case, outage, findings, broken)))
+        if outage.symptom.quantity.is_service_level and not (on_path or is_explained):
+            yield from (Offer(suspect, outage.workload, outage) for suspect in iter_new_clients(case, outage))
     if not outages and (confident or case.is_alert_triggered):
         yield from _iter_undated_offers(case, [w for w in workloads if w.ref not in broken], findings)
 
