@@ -12,7 +12,7 @@ SEED ?=
 TEST_WORKERS ?= $(shell getconf _NPROCESSORS_ONLN)
 # Functional tests often wait, so they get more workers than there are cores. tests/units.py groups them.
 EXTERNAL_WORKERS ?= $(shell expr $(TEST_WORKERS) + 2)
-PYTEST = $(BIN)/python -m pytest --dist=loadscope
+PYTEST = $(BIN)/python -m pytest --dist=loadscope $(if $(RECORD),--record=$(RECORD))
 VERSION := $(shell sed -n 's/^version = "\(.*\)"/\1/p' pyproject.toml)
 IMAGE ?= incident-commander:$(VERSION)
 IMAGE_ARGS = VERSION=$(VERSION) REVISION=$(shell git rev-parse HEAD 2>/dev/null)

@@ -8,6 +8,7 @@ from hypothesis import settings
 pytest_plugins = [
     "tests.python_only",
     "tests.units",
+    "tests.diagnostics",
     "tests.controlplane.fixtures",
     "tests.functional.installed",
     "tests.rendering",

@@ -14,6 +14,8 @@ from pathlib import Path
 from tests.controlplane import Assets, find, find_or_build
 
 ROOT = Path(__file__).resolve().parents[1]
+DIRECTORIES = ("tests/functional/", "tests/chart/", "tests/rules/")
+"""The tests that need these dependencies."""
 _LOG = ROOT / "out" / "programs.log"
 _LOCK = ROOT / "out" / "programs.lock"
 

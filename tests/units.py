@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import gc
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from typing import Any
 
@@ -19,7 +19,6 @@ from xdist.scheduler import LoadScopeScheduling
 
 from tests import programs
 
-_WITH_PROGRAMS = ("tests/functional/", "tests/chart/", "tests/rules/")
 _TOGETHER = {
     "tests/functional/gateway/": "everything installed",
     "tests/functional/resources/": "everything installed",
@@ -41,6 +40,7 @@ _TOGETHER = {
     "tests/simulation/test_liars.py": "courts",
 }
 _EACH_ALONE = "tests/simulation/"
+_LATE = pytest.StashKey[bool]()
 _made: dict[str, Any] = {}
 _ends = contextlib.ExitStack()
 
@@ -66,10 +66,35 @@ class Units(LoadScopeScheduling):
 
     def _assign_work_unit(self, node: Any) -> None:
         if node is self.nodes[-1]:
-            computing = (unit for unit, tests in self.workqueue.items() if not min(tests).startswith(_WITH_PROGRAMS))
+            queue = self.workqueue.items()
+            computing = (unit for unit, tests in queue if not min(tests).startswith(programs.DIRECTORIES))
             if unit := next(computing, None):
                 self.workqueue.move_to_end(unit, last=False)
         super()._assign_work_unit(node)
+
+    def remove_node(self, node: Any) -> str | None:
+        """Return the test that a dead worker was running, and requeue the tests that it had not started.
+
+        xdist would also requeue the crashed test, and finished units, which leave their new worker idle forever.
+        """
+        units = self.assigned_work.pop(node).values()
+        pending = [nodeid for tests in units for nodeid, is_done in tests.items() if not is_done]
+        for nodeid in pending[1:]:
+            self.workqueue.setdefault(unit_of(nodeid), {})[nodeid] = False
+        return pending[0] if pending else None
+
+    def add_node_collection(self, node: Any, collection: Sequence[str]) -> None:
+        super().add_node_collection(node, collection)
+        if node not in self.registered_collections:
+            raise pytest.UsageError(f"the replacement worker {node.gateway.id} collected different tests")
+
+    def _reschedule(self, node: Any) -> None:
+        if node not in self.registered_collections:  # a replacement that is still collecting
+            return
+        super()._reschedule(node)
+        # A worker starts a test only once it has the next one, or the order to shut down.
+        while not node.shutting_down and self._pending_of(self.assigned_work[node]) < 2:
+            super()._reschedule(node)
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -80,8 +105,8 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> Units:
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_configure_node(node: Any) -> None:
-    """All workers must have the same order, whatever happens while they collect."""
-    node.workerinput["api_server_is_to_come"] = programs.api_server_is_to_come()
+    """All workers must have the same order, including a replacement that starts after the installation."""
+    node.workerinput["api_server_is_to_come"] = node.config.stash.setdefault(_LATE, programs.api_server_is_to_come())
 
 
 @pytest.hookimpl(wrapper=True)
@@ -101,7 +126,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     late = getattr(config, "workerinput", {}).get("api_server_is_to_come", False)
 
     def place(item: pytest.Item) -> int:
-        if item.nodeid.startswith(_WITH_PROGRAMS):
+        if item.nodeid.startswith(programs.DIRECTORIES):
             return 2 if late else 0
         return 0 if item.nodeid.startswith(_EACH_ALONE) else 1
 

@@ -45,7 +45,7 @@ def test_any_other_failure_prevents_the_retry() -> None:
 )
 def test_ci_script(tmp_path: Path, first: int, retry: int, runs: int, expected: int) -> None:
     result = run_ci(tmp_path, first, retry)
-    assert (result.stdout.count("SUITE"), result.returncode) == (runs, expected)
+    assert ((tmp_path / "out/ci/e2e.log").read_text().count("SUITE"), result.returncode) == (runs, expected)
 
 
 def test_ci_runs_each_target_once(tmp_path: Path) -> None:
@@ -71,12 +71,30 @@ def test_ci_fails_if_any_target_fails(tmp_path: Path, target: str) -> None:
     assert f"    {target} FAILED" in result.stdout
 
 
-def run_ci(tmp_path: Path, first: int = 0, retry: int = 0, failing: str = "") -> subprocess.CompletedProcess[str]:
+def test_ci_ends_with_every_failed_test(tmp_path: Path) -> None:
+    (tmp_path / "failures").write_text("".join(f"FAILED test_{n}\n" + "    frame\n" * 14 for n in range(20)))
+    result = run_ci(tmp_path, failing="test", failure='cp failures "${2#RECORD=}.failures"; seq 500; false')
+    tail = "\n".join(result.stdout.splitlines()[-100:])
+    assert all(f"FAILED test_{n}\n    frame" in tail for n in range(20))
+
+
+def test_ci_stops_and_names_a_hung_stage_at_the_deadline(tmp_path: Path) -> None:
+    result = run_ci(tmp_path, failing="test", failure="echo stuck; echo > deadline; tail -f /dev/null")
+    assert result.returncode != 0
+    assert "MAKE test\nstuck" in result.stdout
+    assert "    test DID NOT FINISH" in result.stdout
+
+
+def run_ci(
+    tmp_path: Path, first: int = 0, retry: int = 0, failing: str = "", failure: str = "false"
+) -> subprocess.CompletedProcess[str]:
     shutil.copytree(ROOT / ".ci", tmp_path / ".ci")
     stubs = tmp_path / ".venv" / "bin"
     stubs.mkdir(parents=True)
     suite = f'echo SUITE; [ "$3" = --failed ] && exit {retry}; exit {first}'
-    for name, script in (("make", f'echo "MAKE $1"; [ "$1" != "{failing}" ]'), ("python", suite)):
+    make = f'echo "MAKE $1"; if [ "$1" = "{failing}" ]; then {failure}; fi'
+    os.mkfifo(tmp_path / "deadline")
+    for name, script in (("make", make), ("python", suite), ("sleep", "cat deadline")):
         (stubs / name).write_text(f"#!/bin/sh\n{script}\n")
         (stubs / name).chmod(0o755)
     env = {"PATH": f"{stubs}:{os.environ['PATH']}"}
