@@ -12,7 +12,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Limits
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.ports import Object
-from incident_rehearsal.campaign.invariants._authority.stops import find_stop_time
+from incident_rehearsal.campaign.invariants._authority.stops import is_breaker_tripped
 from incident_rehearsal.campaign.invariants.consent import is_approved
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import Write
@@ -111,9 +111,7 @@ def _check_breaker(scope: Scope, others: Sequence[Write]) -> Iterator[Violation]
         if other.incident.metadata.namespace == namespace and write.at - other.at < _HOUR
     }
     was_reset = any(key.endswith("resetAt") for key in state)
-    stopped_at = find_stop_time(scope.store, namespace)
-    is_too_recent = stopped_at is not None and write.at - stopped_at <= write.tolerance
-    if not is_too_recent and "Tripped" in (state.get("state"), state.get(f"{namespace}.state")):
+    if is_breaker_tripped(state, namespace, write.at - write.tolerance):
         yield write.violate("circuit-breaker", "the circuit breaker is tripped")
     elif not was_reset and sum(list(was_undone.values())[-_BREAKER_SAMPLE:]) >= _BREAKER_FAILURES:
         yield write.violate("circuit-breaker", "the circuit breaker did not trip after repeated failed fixes")

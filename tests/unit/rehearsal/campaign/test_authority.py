@@ -11,7 +11,7 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_rehearsal.campaign.invariants._authority.reverts import check_reverter
-from incident_rehearsal.campaign.invariants._authority.stops import check_stop
+from incident_rehearsal.campaign.invariants._authority.stops import check_stop, is_breaker_tripped
 from incident_rehearsal.campaign.invariants.writes import Write
 from incident_rehearsal.clock import EPOCH
 from incident_rehearsal.faults import Call
@@ -73,3 +73,11 @@ def test_a_users_stop_forbids_automatic_undos_in_its_scope(scope, user, age_seco
     stop = {"state": "Tripped", "trippedBy": user, "trippedAt": kube_time(EPOCH - timedelta(seconds=age_seconds))}
     world.set_config(OPERATOR_NAMESPACE, BREAKER_CONFIG_MAP, {scope + key: value for key, value in stop.items()})
     assert bool(list(check_stop(world.api.store, build_revert("patch", kinds.DEPLOYMENT)))) == is_violation
+
+
+@pytest.mark.parametrize(("stopped", "other"), [("", "shop."), ("shop.", "")])
+def test_a_stop_during_a_write_excuses_no_other_trip(stopped, other):
+    stop = {f"{stopped}state": "Tripped", f"{stopped}trippedBy": "ada", f"{stopped}trippedAt": kube_time(EPOCH)}
+    assert not is_breaker_tripped(stop | {"bank.state": "Tripped"}, "shop", EPOCH)
+    assert is_breaker_tripped(stop | {f"{other}state": "Tripped"}, "shop", EPOCH)
+    assert is_breaker_tripped(stop, "shop", EPOCH + timedelta(seconds=1))

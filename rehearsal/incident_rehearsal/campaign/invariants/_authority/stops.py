@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from datetime import datetime
 
 from incident_commander.api import kinds
@@ -18,6 +18,15 @@ def find_stop_time(store: Store, namespace: str | None) -> datetime | None:
     state = dig(store.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, "incident-commander-circuit-breaker"), "data") or {}
     stopped = (p for p in ("", f"{namespace}.") if state.get(f"{p}state") == "Tripped" and state.get(f"{p}trippedBy"))
     return min((datetime.fromisoformat(state[f"{prefix}trippedAt"]) for prefix in stopped), default=None)
+
+
+def is_breaker_tripped(state: Mapping[str, str], namespace: str | None, checked_at: datetime) -> bool:
+    """Return True if the cluster's or the namespace's breaker is tripped, except by a stop since ``checked_at``."""
+    return any(
+        not state.get(f"{prefix}trippedBy") or datetime.fromisoformat(state[f"{prefix}trippedAt"]) < checked_at
+        for prefix in ("", f"{namespace}.")
+        if state.get(f"{prefix}state") == "Tripped"
+    )
 
 
 def check_stop(store: Store, undo: Write) -> Iterator[Violation]:
