@@ -27,8 +27,8 @@ STOP_ROLE = "incident-commander-emergency-stop"
 MAX_REASON_LENGTH = 256
 STOP_EFFECTS = (
     "No fix starts, even an approved one. Its Incident escalates to on-call.",
-    "A running fix stops before its next step, and a partly applied fix is undone.",
-    "Applied fixes stay. They are still verified, and undone if they fail.",
+    "A running fix stops before its next step, and its applied steps stay.",
+    "Applied fixes stay. They are still verified, but undone only if you ask.",
     "Diagnosis, paging and manual undo continue. Pull requests stay open.",
 )
 RESUME_EFFECTS = (

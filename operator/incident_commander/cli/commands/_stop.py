@@ -37,7 +37,7 @@ def stop(
     """Stop all fixes now. Diagnosis and paging continue.
 
     Trips the circuit breaker without a prompt, and records your user name, the time and the reason. No fix starts until
-    `resume`, even an approved one. Applied fixes are still verified, and undone if they fail. If fixes are
+    `resume`, even an approved one. Applied fixes are still verified, but undone only if you ask. If fixes are
     already stopped, your stop is recorded too.
 
     With -n, only fixes for Incidents or objects in that namespace stop. Without it, fixes stop in all namespaces,
