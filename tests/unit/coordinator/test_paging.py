@@ -7,15 +7,17 @@ import pytest
 
 from incident_commander.adapters.destinations.content import build_content
 from incident_commander.api._effect import WorkloadState
-from incident_commander.api.incident import Claim, Phase, Snooze
+from incident_commander.api.incident import Claim, Execution, GuardResult, Phase, Snooze
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import Hold
 from incident_commander.coordinator._paging import watchdog
-from incident_commander.coordinator._paging.deadline import get_page_deadline, is_covered, needs_page
-from incident_commander.coordinator._paging.outage import assess_outage
+from incident_commander.coordinator._paging.deadline import describe_wait, get_page_deadline, is_covered, needs_page
+from incident_commander.coordinator._paging.outage import Outage, assess_outage
 from incident_commander.coordinator._paging.related import relate
 from incident_commander.coordinator.failures import summarise_failure
+from incident_commander.coordinator.phases.hold import defer_vote
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
 from incident_commander.notifier.messages import build_notice
@@ -144,3 +146,18 @@ async def test_an_intermittent_outage_adds_up_to_a_page(monkeypatch, serving, pa
         now = later(240 + 30 * poll)
         board.status = (await pager.apply(board.view(now=now), Transition(board.status))).status
     assert (board.status.timeline[-1].reason == Reason.FIX_OVERDUE) == pages
+
+
+@pytest.mark.parametrize("is_certified", [False, True])
+@pytest.mark.parametrize(
+    ("guard", "seconds", "is_quoted"), [("cooldown", 199, True), ("cooldown", 200, False), ("concurrency", 240, True)]
+)
+def test_a_page_quotes_a_hold_only_while_it_applies(is_certified, guard, seconds, is_quoted):
+    board, denial = Board(), {"guard": guard, "reason": "Blocked", "message": "not before noon"}
+    hold = Hold(**denial, until=later(200))
+    if is_certified:
+        execution = Execution(guards=[GuardResult(**denial, allowed=False)], waiting_until=hold.until)
+        board.status = board.status.model_copy(update={"phase": Phase.EXECUTING, "execution": execution})
+    else:
+        board.status = defer_vote(board.view(), Draft(board.incident, NOW), a_plan(), hold).status
+    assert (hold.message in describe_wait(board.incident, Outage(True), hold, later(seconds))) == is_quoted

@@ -11,10 +11,11 @@ from datetime import datetime, timedelta
 
 from incident_commander.api._effect import FixEffect
 from incident_commander.api.causes import Cause
+from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import MIN_CONFIDENCE, Severity
+from incident_commander.api.statement import MIN_CONFIDENCE, Hold, Severity
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._paging.outage import Outage
 from incident_commander.coordinator.failures import Failure
@@ -36,6 +37,8 @@ _QUICK_UNDO_TIME = timedelta(seconds=10)
 """A harmful fix that is undone within this time pages once, with the result."""
 _ROOT_LEAD = timedelta(seconds=20)
 """Lets a root Incident page before its effects, which then need not."""
+_TIMED_GUARDS = ("cooldown", "freeze", "hourly-budget", "release-grace")
+"""Guards whose denial ends at its retry time. The others are only evaluated again then."""
 
 
 def get_page_deadline(incident: Incident) -> datetime | None:
@@ -113,16 +116,31 @@ def is_covered(failure: Failure, awaited: Iterable[Failure], now: datetime) -> b
     )
 
 
-def describe_wait(incident: Incident, outage: Outage) -> str:
-    """State the outage and what its fix waits for."""
+def describe_wait(incident: Incident, outage: Outage, hold: Hold | None, now: datetime) -> str:
+    """State the outage and what its fix waits for. ``hold`` is that of the current proposal."""
     status, wait = incident.status, incident.status.message.removeprefix("waiting: ")
     if (run := find_running_job(incident)) is not None:
         wait = f"Job {run.name} is still running"
     elif status.phase is Phase.EXECUTING and current_attempt(incident) is None:
-        denials = (guard.message for guard in status.execution.guards if not guard.allowed)
+        until = status.execution.waiting_until
+        denials = (g.message for g in status.execution.guards if not (g.allowed or _has_expired(g.guard, until, now)))
         wait = next(denials, "the executor has not started the plan; check that it is running")
+    elif _is_vote_deferred(incident) and (hold is None or _has_expired(hold.guard, hold.until, now)):
+        wait = "the fix was delayed by a guard, and now waits for a new plan from the agents"
     causes = (
         top for top in status.hypotheses[:1] if top.cause is not Cause.UNKNOWN and top.confidence >= MIN_CONFIDENCE
     )
     cause = "".join(f". Cause: {top.summary}" for top in causes)
     return f"{outage.message or 'the alert is still firing'}, and no fix is in effect yet: {wait}{cause}"
+
+
+def _is_vote_deferred(incident: Incident) -> bool:
+    """Return True if the status message is that of a guard's hold."""
+    held = find_condition(incident.status.conditions, ConditionType.CONSENSUS_REACHED)
+    return bool(
+        held and held.reason in (Reason.HELD_UP, Reason.FREEZE_WINDOW) and held.message == incident.status.message
+    )
+
+
+def _has_expired(guard: str, until: datetime | None, now: datetime) -> bool:
+    return guard in _TIMED_GUARDS and until is not None and until <= now

@@ -76,7 +76,7 @@ class PageWatchdog:
         else:
             observed = (self._observed_outage.get(uid) or timedelta()) + _POLL
             if uid not in self._in_grace or observed >= _MIN_OUTAGE or has_alert_since(incident, now - _MIN_OUTAGE):
-                return describe_wait(incident, outage)
+                return describe_wait(incident, outage, view.proposal.hold if view.proposal else None, now)
             self._observed_outage.put(uid, observed, now + _OUTAGE_MEMORY)
         self._recently_checked.put(uid, None, now + _POLL)
         return ""
