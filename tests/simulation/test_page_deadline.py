@@ -9,6 +9,8 @@ from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_rehearsal.campaign.model import Fault, SecondEvent, ServiceSpec, Trial
+from incident_rehearsal.campaign.steps import Behave, Edit
+from incident_rehearsal.campaign.workload import fail_probes
 from incident_rehearsal.system import EXECUTOR, build_policy
 from tests.simulation.test_campaign_regressions import run_without_violations
 from tests.simulation.test_common_cause import Tenants
@@ -29,6 +31,18 @@ async def test_an_outage_pages_during_the_wait_for_helm_without_shortening_it():
     assert incident.status.phase is Phase.VERIFYING
     await shop.wait(300)
     assert not shop.system.destinations["pager"].open
+
+
+async def test_the_wait_for_a_canary_controller_pages_only_once_no_pod_serves():
+    shop = Shop(kind="Rollout")
+    pager = shop.system.destinations["pager"]
+    aborts_late = Edit({"spec": {"progressDeadlineAbort": True, "progressDeadlineSeconds": 1200}})
+    assert await shop.inject([aborts_late, *CRASHING], 320) == []
+    (incident,) = await shop.inject([Behave(fail_probes(), scope="running")], 290)
+    (page,) = pager.notices
+    assert "0 of 2 pods" in page.message
+    assert "the canary controller" in page.message
+    assert not incident.status.execution.attempts
 
 
 @pytest.mark.parametrize(("traits", "events"), [(["recreate"], ["Acting", "Escalated"]), ([], ["Acting"])])

@@ -177,3 +177,16 @@ async def test_recovery_is_reported_early_and_withdrawn_on_a_relapse():
     assert {classify_notice(notice)[1] for notice in store.notices} == {Stage.CHANGE}
     status = await store.await_page(240)
     assert (store.tag, status.recovery) == ("1", None)
+
+
+async def test_ready_pods_are_no_recovery_until_the_requests_of_their_caller_recover():
+    store = Store("web")
+    await store.release(SLOW)
+    store.impair("api:1", SLOW)
+    await store.wait(120)
+    assert (store.tag, store.fixing.status.phase, store.fixing.status.recovery) == ("1", "Verifying", None)
+    store.impair("api:1", {})
+    await store.until(lambda: store.fixing.status.recovery, 150)
+    assert store.fixing.status.phase is Phase.VERIFYING
+    store.impair("web:1", DOWN)
+    await store.until(lambda: not store.fixing.status.recovery, 120)
