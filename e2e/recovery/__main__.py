@@ -29,7 +29,7 @@ _TIMINGS = {
     "benchmark": Timing(630, 15, 1500),
     "regressions": Timing(300, 18, 480),
     "healthy": Timing(240, 2.5, 720),
-    "outages": Timing(165, 19, 300),
+    "outages": Timing(300, 19, 480),
 }
 _RELEASE_POLICY = Path(__file__).parent / "traffic" / "policy.yaml"
 
