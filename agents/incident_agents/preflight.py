@@ -27,18 +27,21 @@ from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Forbidden, NotFound, Refusal
+from incident_commander.evidence._service.remote_callers import RemoteCalls, list_remote_calls, read_remote_callers
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.enabled import how_to_enable
 from incident_commander.guards.gather import list_recorded_attempts, read_breaker, read_history, read_policies
 from incident_commander.guards.guard import Breaker, PastAttempt, deny
 from incident_commander.guards.rejections import apply_rejections
+from incident_commander.planning._approval.callers import list_reverted_services
+from incident_commander.planning._approval.writes import list_writes
 from incident_commander.planning._change_steps import list_restored_targets
 from incident_commander.planning._symptoms import apply_default_target, apply_plan_target, list_matching_alerts
 from incident_commander.planning.planner import (
@@ -55,6 +58,7 @@ from incident_commander.ports.freshness import may_reuse, stamp_new_reads
 
 HISTORY_TTL = timedelta(seconds=5)
 """How long the listed attempts of all Incidents are cached."""
+_REMOTE_CALLS_TTL = timedelta(seconds=30)
 
 _MAX_CONCURRENT_VOTES = 8
 """The number of votes whose reads are cached, equal to an agent's worker count."""
@@ -90,6 +94,7 @@ class RulebookReader:
         self._history: list[PastAttempt] = []
         self._history_expires_at: datetime | None = None
         self._history_stamp = 0
+        self._remote_calls: tuple[datetime, list[RemoteCalls]] | None = None
         # A contended lock binds to its event loop, and a simulation may continue in another.
         self._locks: WeakValueDictionary[asyncio.AbstractEventLoop, asyncio.Lock] = WeakValueDictionary()
         self._reads: OrderedDict[int, dict[str, asyncio.Future[Any]]] = OrderedDict()
@@ -259,12 +264,33 @@ class RulebookReader:
         if derived.plans and (stuck := list_stuck_pods(derived.plans[0], rulebook.situations)):
             rulebook = await read([*refs, *pods, *map(build_target_ref, stuck)])
             derived = derive(situations=rulebook.situations, check=rulebook.refuse)
+        if called := await self._add_remote_callers(derived.plans, rulebook.situations, now):
+            rulebook = replace(rulebook, situations={**rulebook.situations, **called})
+            derived = derive(situations=rulebook.situations, check=rulebook.refuse)
         names = dict.fromkeys(
             runbook.metadata.name for _, runbook in match_runbooks(incident, hypotheses, disabled, tried)
         )
         declined = [Declined(name, Reason.ACTION_DISABLED, how_to_enable(*unreadable)) for name in names]
         plans = tuple(apply_rejections(plan, rulebook.situations, rulebook.history, now) for plan in derived.plans)
         return replace(derived, plans=plans, declined=(*unmatched, *derived.declined, *declined)), rulebook
+
+    async def _add_remote_callers(
+        self, plans: Sequence[Plan], situations: Mapping[str, Situation], now: datetime
+    ) -> dict[str, Situation]:
+        """Return the situations of the automatically reverted targets that have callers in other namespaces."""
+        writes = (w for p in plans if not (p.approval_reason or p.proposal_only) for w in list_writes(p, situations))
+        reverted = {str(write.step.target): services for write in writes if (services := list_reverted_services(write))}
+        if not reverted:
+            return {}
+        async with self._locks.setdefault(asyncio.get_running_loop(), asyncio.Lock()):
+            if self._remote_calls is None or now >= self._remote_calls[0]:
+                self._remote_calls = now + _REMOTE_CALLS_TTL, await list_remote_calls(self._cluster)
+            _, calls = self._remote_calls
+        return {
+            name: replace(situations[name], remote_callers=callers)
+            for name, services in reverted.items()
+            if (callers := await read_remote_callers(self._cluster, calls, services))
+        }
 
     async def _read_attempts(self, incident: Incident, now: datetime) -> list[PastAttempt]:
         """Return the remediation attempts of all Incidents, for the guards.

@@ -38,3 +38,27 @@ async def test_an_upgraded_cache_is_not_emptied_a_second_time():
                 container.behaviour = replace(container.behaviour, delay_seconds=0.9)
 
     assert_waits(await shop.run(upgrade), "the restart of Deployment/redis alone could explain it")
+
+
+@pytest.mark.parametrize(
+    ("change", "released"),
+    [(Shop.release, "teller"), (CHANGES["config"][0], "teller"), (Shop.release, "auditor")],
+    ids=["release", "config", "caller of a namesake"],
+)
+async def test_a_newer_caller_in_another_namespace_needs_approval_and_is_not_named(change, released):
+    shop = Shop(monitoring=lambda: RequestMonitoring(for_seconds=180), revert_harmful_edits=True)
+    shop.world.add_namespace("bank")
+    callers = {
+        name: Service(shop.world, "bank", name, lambda _: Behaviour(), ("1", "2"), 1, env={"API_URL": address})
+        for name, address in {"teller": "http://api.shop.svc", "auditor": "http://api"}.items()
+    }
+    for caller in callers.values():
+        caller.deploy()
+    status = await shop.run(
+        lambda _: (change(shop), shop.world.clock.after(110, lambda: callers[released].roll_out(tag="2")))
+    )
+    if released == "teller":
+        assert_waits(status, "caller in another namespace was released since")
+    else:
+        assert status.phase is Phase.RESOLVED, status.message
+    assert "teller" not in str([incident.to_json() for incident in shop.system.incidents()])

@@ -45,6 +45,8 @@ class Situation:
     """The change journals' records of the target's revisions."""
     is_deleted: bool = False
     """Whether the target no longer exists. ``target`` is then its last recorded manifest, with its last UID."""
+    remote_callers: Sequence[Dependant] = field(default=(), repr=False)
+    """Callers in other namespaces, which agents read for an automatic revert. No message may name them."""
 
     @property
     def revision_history(self) -> RevisionHistory:

@@ -15,6 +15,7 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import list_skipped_revisions, merge_restart_revisions
 from incident_commander.planning._approval.writes import Write, find_source
+from incident_commander.ports import Object
 
 _SAME_APPLY = timedelta(seconds=10)
 """One apply writes its objects in any order."""
@@ -22,17 +23,27 @@ _SAME_APPLY = timedelta(seconds=10)
 
 def explain_newer_caller(write: Write) -> str | None:
     """Name a caller that was released since the change, unless the plan rolls that caller back too."""
-    if write.source is None or write.before is None or not _may_remove_behaviour(write):
+    if not _may_remove_behaviour(write):
         return None
     restored = {str(s.target) for s in write.plan.steps if find_source(s) and s.changes_pod_template}
-    for caller in _list_callers(write):
+    for caller in (*_list_callers(write), *write.situation.remote_callers):
         name, released_at = reference(caller.workload), _date_release(caller)
         if released_at is None or name in (*restored, str(write.step.target)):
             continue
         changed_at = min(state.since or write.now - MAX_EDIT_AGE for state in write.states[1:] or write.states)
         if released_at >= changed_at - _SAME_APPLY:
-            return describe_newer_caller(name)
+            is_local = fields.namespace(caller.workload) == write.step.target.namespace
+            return describe_newer_caller(name if is_local else "in another namespace")
     return None
+
+
+def list_reverted_services(write: Write) -> set[tuple[str, str]]:
+    """Return the namespace and name of each Service whose callers may depend on what the step takes back."""
+    if not _may_remove_behaviour(write):
+        return set()
+    target = write.situation.target
+    services = [target] if write.step.target.kind == kinds.SERVICE.kind else _list_services(write, target)
+    return {(fields.namespace(service), fields.name(service)) for service in services}
 
 
 def describe_newer_caller(name: str) -> str:
@@ -41,7 +52,9 @@ def describe_newer_caller(name: str) -> str:
 
 
 def _may_remove_behaviour(write: Write) -> bool:
-    """Return False if the change concerns only capacity, or has never served a request."""
+    """Return True for a revert, unless the change concerns only capacity or has never served a request."""
+    if write.source is None or write.before is None:
+        return False
     step, history = write.step, write.situation.revision_history
     is_scaling = all(operation.path == "/spec/replicas" for operation in step.operations)
     if is_scaling or write.plan.reverts_invalid_edit:
@@ -52,11 +65,15 @@ def _may_remove_behaviour(write: Write) -> bool:
 
 def _list_callers(write: Write) -> Sequence[Dependant]:
     """Return the callers of the target, and of the workloads that read it or that it routes to."""
-    related, dependants = write.situation.related, write.impact.dependants
-    serving = [d.workload for d in dependants if d.dependency in (Dependency.READER, Dependency.BACKEND)]
-    services = [s for s in related.get(kinds.SERVICE.resource, ()) if any(selects_template(s, w) for w in serving)]
-    direct = (d for d in dependants if d.dependency in (Dependency.CALLER, Dependency.CLIENT))
-    return [*direct, *find_clients(services, related, Dependency.CALLER)]
+    direct = (d for d in write.impact.dependants if d.dependency in (Dependency.CALLER, Dependency.CLIENT))
+    return [*direct, *find_clients(_list_services(write), write.situation.related, Dependency.CALLER)]
+
+
+def _list_services(write: Write, *workloads: Object) -> list[Object]:
+    """Return the Services of the given workloads, and of those that read the target or that it routes to."""
+    behind = (d.workload for d in write.impact.dependants if d.dependency in (Dependency.READER, Dependency.BACKEND))
+    serving, services = [*workloads, *behind], write.situation.related.get(kinds.SERVICE.resource, ())
+    return [service for service in services if any(selects_template(service, workload) for workload in serving)]
 
 
 def _date_release(caller: Dependant) -> datetime | None:
