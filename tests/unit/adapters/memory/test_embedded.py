@@ -99,6 +99,7 @@ async def test_the_next_command_makes_no_index_again(many: EmbeddedStore, tmp_pa
 async def test_an_index_that_is_damaged_is_made_again(many: EmbeddedStore, tmp_path: Path) -> None:
     many.index()
     for file in of_index(tmp_path, "*.term"):
+        file.unlink()  # tantivy's reload thread may be reading the mapped file, so truncating it can raise SIGBUS
         file.write_bytes(b"cut")
     with closing(EmbeddedStore(tmp_path / "memory.db")) as again:
         assert await found(again, "No space left on this device") == ["disk"]
