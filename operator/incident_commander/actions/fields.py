@@ -153,13 +153,13 @@ def same(path: str, first: object, other: object) -> bool:
 
 def _are_equivalent(left: object, right: object, *, quantities: bool) -> bool:
     """Compare JSON values, ignoring null members and matching withheld text by its digest."""
-    if left == right and repr(left) == repr(right):  # the common case; repr distinguishes True from 1
+    if left == right and (left is right or repr(left) == repr(right)):  # repr distinguishes True from 1
         return True
     for reference, text in ((left, right), (right, left)):
         if isinstance(text, str) and withheld.is_reference(reference):
             return withheld.matches(reference, text)
     if isinstance(left, Mapping) and isinstance(right, Mapping):
-        keys = {k for k, v in left.items() if v is not None} | {k for k, v in right.items() if v is not None}
+        keys = sorted(left.keys() | right.keys(), key=lambda k: left.get(k) == right.get(k))  # differences first
         return all(_are_equivalent(left.get(k), right.get(k), quantities=quantities or k == "resources") for k in keys)
     if isinstance(left, list) and isinstance(right, list):
         return len(left) == len(right) and all(

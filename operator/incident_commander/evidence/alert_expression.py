@@ -72,10 +72,11 @@ def get_gauge_selector(alert: Alert) -> Selector | None:
 
 def build_gauge_queries(alerts: Iterable[Alert], namespace: str, planned: Iterable[Query]) -> dict[str, Query]:
     """Return a query for each gauge behind the namespace's alerts that no ``planned`` query or object status covers."""
-    covered = {word for query in planned for word in (query.name, *_PLAIN_METRIC.findall(query.promql))}
     selectors = (get_gauge_selector(alert) for alert in alerts if alert.labels.get("namespace") == namespace)
     metrics = dict.fromkeys(selector.metric for selector in selectors if selector)
-    names = [name for name in metrics if name and name not in covered and not name.startswith("kube_")]
+    gauges = [name for name in metrics if name and not name.startswith("kube_")]
+    covered = {word for query in planned if gauges for word in (query.name, *_PLAIN_METRIC.findall(query.promql))}
+    names = [name for name in gauges if name not in covered]
     return {name: Query(name, f"{name}{{{equals('namespace', namespace)}}}") for name in names[:_MAX_GAUGES]}
 
 

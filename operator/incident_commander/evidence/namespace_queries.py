@@ -80,15 +80,13 @@ def build_namespace_queries(namespace: str, nodes: Sequence[Object]) -> Iterable
 
 def request_latency(namespace: str) -> Query:
     """Build the query for mean request latency in milliseconds, per server."""
-    parts = list_common_expressions(LATENCY, namespace)
-    parts += trace_queries.iter_span_latencies(namespace)
+    parts = [*list_common_expressions(LATENCY, namespace), *trace_queries.iter_span_latencies(namespace)]
     return _union(LATENCY, parts, namespace, "ms")
 
 
 def request_rate(namespace: str) -> Query:
     """Build the query for requests per second, per server."""
-    parts = list_common_expressions(RATE, namespace)
-    parts += trace_queries.iter_span_rates(namespace)
+    parts = [*list_common_expressions(RATE, namespace), *trace_queries.iter_span_rates(namespace)]
     return _union(RATE, parts, namespace, "requests per second")
 
 
@@ -97,8 +95,7 @@ def request_errors(namespace: str) -> Query:
 
     Counters without a status label are excluded.
     """
-    parts = list_common_expressions(ERRORS, namespace)
-    parts += trace_queries.iter_span_errors(namespace)
+    parts = [*list_common_expressions(ERRORS, namespace), *trace_queries.iter_span_errors(namespace)]
     return _union(ERRORS, parts, namespace, "ratio")
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 import re
 from collections.abc import Iterable
+from functools import lru_cache
 
 from incident_commander._lazy import compile_lazily
 
@@ -74,6 +75,7 @@ _IGNORED_NAME = compile_lazily(
 )
 
 
+@lru_cache(maxsize=1024)
 def measure_of(name: str) -> Measure | None:
     """Classify a metric or alert name. Return None if it indicates neither resource usage nor a symptom."""
     if _IGNORED_NAME.search(name):

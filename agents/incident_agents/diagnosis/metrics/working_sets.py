@@ -81,9 +81,13 @@ def _find_memory_series(case: Case) -> Iterator[tuple[str, Series]]:
 
     Names match by substring, since recording rules embed the metric (``level:metric:operations``).
     """
-    candidates = [(name, drop_corrupt_points(s)) for name, group in case.evidence.series.items() for s in group]
+    candidates = [
+        (name, s, get_metric_name(name, s).replace(".", "_"))
+        for name, group in case.evidence.series.items()
+        for s in group
+    ]
     for wanted in _MEMORY_METRICS:
-        yield from ((name, s) for name, s in candidates if wanted in get_metric_name(name, s).replace(".", "_"))
+        yield from ((name, drop_corrupt_points(s)) for name, s, metric in candidates if wanted in metric)
 
 
 @cached_per_case

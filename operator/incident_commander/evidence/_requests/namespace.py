@@ -7,9 +7,10 @@ others are queried only if they exist, which keeps each query within VictoriaMet
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
+from functools import lru_cache
 
 from incident_commander.evidence._requests.catalogue import FAMILIES, SCRAPED, Family, Identity, Naming, Shape
 from incident_commander.evidence._requests.discovery import confirm_sources, read_objects
@@ -24,21 +25,22 @@ _MEASURE = "request_measure"
 _MAX_SOURCES = 6
 
 
-def list_common_expressions(measure: str, namespace: str) -> list[str]:
+@lru_cache(maxsize=48)
+def list_common_expressions(measure: str, namespace: str) -> tuple[str, ...]:
     """Return the PromQL of a measure per server, for each common source."""
     expressions = []
     for family, identity in _iter_identities(is_common=True):
         source = _build_source(replace(family, path_labels=family.path_labels[:1]), identity, namespace)
         by = f"{identity.namespace_label}, {identity.label}{', ingress' if identity.naming is Naming.SERVICE else ''}"
         expressions.append(_format_measure(measure, source, by))
-    return list(dict.fromkeys(expressions))
+    return tuple(dict.fromkeys(expressions))
 
 
 async def read_other_sources(
     cluster: Cluster, metrics: Metrics, namespace: str, start: datetime, end: datetime, step_seconds: int
 ) -> dict[str, list[Series]]:
     """Return the series of the less common sources, by measure. Raises ``MetricsUnavailable`` or ``ClusterError``."""
-    pairs = [(_build_source(f, identity, namespace), identity) for f, identity in _iter_identities(is_common=False)]
+    pairs = _list_other_sources(namespace)
     identities = {source.name: identity for source, identity in pairs}
     results: dict[str, list[Series]] = {}
     sources = await confirm_sources(metrics, [source for source, _ in pairs], end)
@@ -56,6 +58,11 @@ async def read_other_sources(
                 labels = {"namespace": namespace, **server, "source": source.name}
                 results.setdefault(series.labels[_MEASURE], []).append(Series(labels, series.points))
     return results
+
+
+@lru_cache(maxsize=16)
+def _list_other_sources(namespace: str) -> Sequence[tuple[Source, Identity]]:
+    return [(_build_source(f, identity, namespace), identity) for f, identity in _iter_identities(is_common=False)]
 
 
 def _identify_server(name: str, naming: Naming, patterns: Mapping[str, str]) -> dict[str, str]:

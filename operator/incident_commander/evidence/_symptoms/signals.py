@@ -6,6 +6,7 @@ import operator
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
+from functools import lru_cache
 
 from incident_commander._lazy import compile_lazily
 from incident_commander.evidence._promql_syntax import (
@@ -101,6 +102,7 @@ def is_internal_state(node: Node) -> bool:
     return any(_INTERNAL_STATE.search(m.value) for m in matchers if m.label == "__name__" or is_outcome(m.label, ""))
 
 
+@lru_cache(maxsize=128)
 def derive_signal(condition: Condition) -> Signal:
     """Classify a condition, after removing the constants and filters around its value."""
     condition = replace(_unwrap(condition), quantity=condition.quantity)
@@ -168,6 +170,7 @@ def _build_share(condition: Condition, quantity: Quantity, traffic: Node) -> Sig
     return Signal(condition, quantity, traffic)
 
 
+@lru_cache(maxsize=128)
 def shorten_ranges(node: Node, seconds: float) -> Node:
     """Shorten averaging ranges, so that a step appears when it happened. Totals keep their scale."""
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 
 from incident_commander.api import kinds
 from incident_commander.api._forwarding import Consent, get_origin_namespace
@@ -139,6 +140,7 @@ def iter_confined(node: Node, tenant: Tenant, labels: Mapping[str, str]) -> Iter
     yield from dict.fromkeys(_confine(node, tenant, anchor) for anchor in anchors if tenant.owns(anchor))
 
 
+@lru_cache(maxsize=256)
 def _confine(node: Node, tenant: Tenant, anchor: Matcher) -> Node:
     def confine(matchers: tuple[Matcher, ...]) -> tuple[Matcher, ...]:
         owned = list(filter(tenant.owns, matchers))

@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import cached_property
 
 from incident_commander.evidence._workloads.revisions import RevisionHistory
 from incident_commander.evidence.dependants import Dependant
+from incident_commander.evidence.kube.revisions import Revision
 from incident_commander.ports import Object, Version
 from incident_commander.ports._revision_records import RevisionRecords
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Situation:
     """The live objects available to an action.
 
@@ -48,7 +50,12 @@ class Situation:
     remote_callers: Sequence[Dependant] = field(default=(), repr=False)
     """Callers in other namespaces, which agents read for an automatic revert. No message may name them."""
 
-    @property
+    @cached_property
     def revision_history(self) -> RevisionHistory:
         """The target's revisions, with what is known about each."""
         return RevisionHistory(self.target, self.related, self.revision_records)
+
+    @cached_property
+    def restored_revisions(self) -> dict[str, Revision | None]:
+        """The cached results of ``find_restored_revision``, by serialised step. A new read starts without any."""
+        return {}

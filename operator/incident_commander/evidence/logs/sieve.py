@@ -14,6 +14,8 @@ _WIDTH, _BITS = 4, 17
 _MIXER = np.uint32(2_654_435_761)
 _SHIFT = np.uint32(32 - _BITS)
 _SIZE = 1 << _BITS
+_MAX_SCANS, _MAX_SCANNED_CHARACTERS = 64, 16_384
+"""Up to these sizes, scanning the text is faster than calling NumPy."""
 
 
 class Sieve:
@@ -30,6 +32,8 @@ class Sieve:
 
     def find_present(self, texts: tuple[str, ...]) -> list[int]:
         """Return the indexes of the lowercase ``texts`` that occur in the indexed text."""
+        if len(texts) * len(self.text) <= _MAX_SCANNED_CHARACTERS and len(texts) <= _MAX_SCANS:
+            return [index for index, text in enumerate(texts) if text in self.text]
         likely = np.flatnonzero(self._table[_probe_slots(texts)].all(axis=1)).tolist()
         return [index for index in likely if texts[index] in self.text]
 

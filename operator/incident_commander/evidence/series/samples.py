@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from itertools import chain
 
 import numpy as np
 from numpy.typing import NDArray
@@ -39,7 +40,7 @@ def to_arrays(points: Points) -> tuple[Array, Array]:
     """Return sorted time and value arrays, dropping invalid samples and all but the last in each millisecond."""
     if not points:
         return np.empty(0), np.empty(0)
-    pairs = np.asarray(points, dtype=np.float64)
+    pairs = np.fromiter(chain.from_iterable(points), np.float64).reshape(-1, 2)
     times, values = pairs[:, 0], pairs[:, 1]
     valid = (np.abs(values) < _MAX_VALUE) & (np.abs(times) < _MAX_TIMESTAMP)  # NaN compares as false
     if valid.all() and (times[1:] - times[:-1] > _MILLISECOND).all():

@@ -116,6 +116,13 @@ def count_scaled_down(step: Step, target: Object) -> int:
 
 def find_restored_revision(step: Step, situation: Situation) -> Revision | None:
     """Return the revision whose exact pod template a rollback or restore writes, or None if there is none."""
+    cache, key = situation.restored_revisions, step.model_dump_json()
+    if key not in cache:
+        cache[key] = _match_restored_revision(step, situation)
+    return cache[key]
+
+
+def _match_restored_revision(step: Step, situation: Situation) -> Revision | None:
     if step.action is ActionName.ROLLBACK_ROLLOUT:
         number = step.parameters.get("toRevision", "")
         # A rollback that is no longer possible is refused elsewhere.

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
+from itertools import chain
 
 import numpy as np
 
@@ -76,14 +77,22 @@ _MAX_MAGNITUDE = 1e18
 
 def drop_corrupt_points(series: Series) -> Series:
     """Drop corrupt points and round timestamps to milliseconds. A clean series is returned without copying."""
-    array = np.asarray(series.points, dtype=np.float64).reshape(-1, 2)
+    array = np.fromiter(chain.from_iterable(series.points), np.float64).reshape(-1, 2)
     times = array[:, 0]
     if bool((np.abs(array) < _MAX_MAGNITUDE).all() and (times == np.round(times, 3)).all()):
         return series
-    valid = (
-        (round(at, 3), value) for at, value in series.points if abs(at) < _MAX_MAGNITUDE and abs(value) < _MAX_MAGNITUDE
+    valid = tuple(
+        (_round_timestamp(at), value)
+        for at, value in series.points
+        if abs(at) < _MAX_MAGNITUDE and abs(value) < _MAX_MAGNITUDE
     )
-    return Series(series.labels, tuple(valid))
+    return Series(series.labels, valid)
+
+
+@lru_cache(maxsize=1024, typed=True)
+def _round_timestamp(at: float) -> float:
+    """Round to milliseconds, which is slow. The series of one collection share their timestamps."""
+    return round(at, 3)
 
 
 _COUNTER = re.compile(r"_(?:total|count|sum|bucket)$")
