@@ -29,10 +29,16 @@ def get_earliest_time(node: Node, tsdb: Tsdb) -> float:
 
 
 def drop_empty_alternatives(node: Node, tsdb: Tsdb) -> Node:
-    """Remove the operands of a top-level ``or`` that have no data. Queries list one for each metrics library."""
-    if not isinstance(node, Binary) or node.operator != "or":
+    """Remove the operands of each ``or`` that have no data. Queries list one for each metrics library."""
+    if isinstance(node, Aggregate):
+        return replace(node, expression=drop_empty_alternatives(node.expression, tsdb))
+    if isinstance(node, Call) and node.function not in _FUNCTIONS_WITHOUT_INPUT_DATA:
+        return replace(node, arguments=tuple(drop_empty_alternatives(argument, tsdb) for argument in node.arguments))
+    if not isinstance(node, Binary):
         return node
     left, right = (drop_empty_alternatives(operand, tsdb) for operand in (node.left, node.right))
+    if node.operator != "or":
+        return replace(node, left=left, right=right)
     if get_earliest_time(right, tsdb) == math.inf:
         return left
     return right if get_earliest_time(left, tsdb) == math.inf else replace(node, left=left, right=right)

@@ -8,7 +8,7 @@ from datetime import datetime
 from functools import lru_cache
 
 from incident_commander import errors
-from incident_commander.evidence._promql_syntax import PromQLError, parse
+from incident_commander.evidence._promql_syntax import Node, PromQLError, parse
 from incident_commander.ports import Query, Series
 from incident_commander.ports.metrics import Rule as LoadedRule
 from incident_rehearsal.clock import VirtualClock
@@ -31,6 +31,7 @@ from incident_rehearsal.store import Store
 
 _TIMEOUT_SECONDS = 10.0
 """The client's query timeout."""
+_MAX_CACHED_STEPS = 20_000
 _parse_cached = lru_cache(maxsize=1024)(parse)
 
 
@@ -69,6 +70,8 @@ class Prometheus:
         self._recording_rules: list[RecordingRule] = []
         self.tsdb = Tsdb()
         self._evaluator = Evaluator(self.tsdb)
+        self._pruned: dict[str, tuple[int, Node, float]] = {}
+        self._past_steps: dict[tuple[str, float, int], Vector] = {}
         self.down_jobs: set[str] = set()
         """Jobs whose scrapes currently fail."""
 
@@ -129,15 +132,29 @@ class Prometheus:
 
     def evaluate_range(self, promql: str, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
         """Evaluate a range query. Raises ``PromQLError``."""
-        self.evaluate(promql, start)  # Reports errors in the parts that are skipped below.
-        tree, empty_until = drop_empty_alternatives(_parse_cached(promql), self.tsdb), self.get_earliest_time(promql)
+        generation, tree, empty_until = self._pruned.get(promql, (-1, _parse_cached(promql), 0.0))
+        if generation != self.tsdb.generation:
+            self.evaluate(promql, start)  # Reports errors in the parts that are skipped below.
+            tree = drop_empty_alternatives(_parse_cached(promql), self.tsdb)
+            empty_until = self.get_earliest_time(promql)
+            self._pruned[promql] = self.tsdb.generation, tree, empty_until
         series: dict[Labels, list[tuple[float, float]]] = {}
         moment, last = start.timestamp(), end.timestamp()
         while moment <= last:
-            for sample in self._evaluator.vector(tree, moment) if moment >= empty_until else ():
+            for sample in self._evaluate_step(promql, tree, moment) if moment >= empty_until else ():
                 series.setdefault(sample.labels.pairs, []).append((moment, sample.value))
             moment += step_seconds
         return [Series(dict(key), points) for key, points in series.items()]
+
+    def _evaluate_step(self, promql: str, tree: Node, at: float) -> Vector:
+        """Evaluate one step of a range query. Aligned steps recur, so they are cached once they are final."""
+        if not at.is_integer() or at >= self.tsdb.last_scrape_at:
+            return self._evaluator.vector(tree, at)
+        if (key := (promql, at, self.tsdb.generation)) not in self._past_steps:
+            if len(self._past_steps) >= _MAX_CACHED_STEPS:
+                self._past_steps.clear()
+            self._past_steps[key] = self._evaluator.vector(tree, at)
+        return self._past_steps[key]
 
     def get_earliest_time(self, promql: str) -> float:
         """Return a time before which the expression has no results. Raises ``PromQLError``."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import bisect
+import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
@@ -57,9 +58,15 @@ class Tsdb:
         """The samples of each job's last scrape, by ``id``. Exporters reuse the objects of unchanged samples."""
         self._selected: dict[tuple[Matcher, ...], list[Points]] = {}
         """Cached results of ``select``, cleared when a series is added."""
+        self.generation = 0
+        """Increases when a series is added or samples are backfilled."""
+        self.last_scrape_at = -math.inf
+        """Results for earlier times are final within a generation."""
 
     def append(self, job: str, moment: float, samples: Iterable[Scraped]) -> None:
         """Store one scrape of ``job``. Series of its last scrape that are missing now become stale."""
+        self.generation += moment < self.last_scrape_at
+        self.last_scrape_at = moment
         seen: dict[int, Points] = {}
         previous, current = self._scraped.get(job, {}), {}
         for sample in samples:
@@ -107,4 +114,5 @@ class Tsdb:
         if points is None:
             points = series[key] = Points(labels)
             self._selected.clear()
+            self.generation += 1
         return points
