@@ -76,6 +76,8 @@ class Faults:
 
     def __init__(self) -> None:
         self._faults: list[Fault] = []
+        self.before_call: Callable[[Call], None] | None = None
+        """Called for each request that is about to reach the server."""
         self.deliveries: Deliveries | None = None
         self.metrics_latency_seconds = 0.05
         """The latency of Prometheus queries."""
@@ -135,4 +137,6 @@ class Faults:
             if not fault.after:
                 raise fault.error()
             response_error = fault.error()
+        if self.before_call is not None:
+            self.before_call(call)
         return response_error

@@ -2,12 +2,22 @@
 
 from __future__ import annotations
 
+import os
+import signal
+import sys
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
+from multiprocessing.connection import Connection, Pipe
 
+from incident_commander import errors
+from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.campaign.model import Violation
-from incident_rehearsal.campaign.observer import Observer, Write
+from incident_rehearsal.campaign.observer import HealthHistory, Observer, Write
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
+from incident_rehearsal.faults import Call, Fault
+from incident_rehearsal.world import World
 
 _ROLLOUT_SECONDS = 60
 """The time for the replacement of pods that a plan declares. The invariants limit how many it stops."""
@@ -16,6 +26,7 @@ _MIN_WORSE_SAMPLES = int(90 / TICK_SECONDS)
 _MIN_UNCORRECTED_SAMPLES = int(300 / TICK_SECONDS)
 """Only trying a fix shows what it does to requests, so the operator has this long to notice harm and undo it."""
 _FAILED_MARGIN, _SLOW_MARGIN = 0.05, 0.1
+_MAX_CHECKPOINTS = 6
 OBSERVATION_SECONDS = _ROLLOUT_SECONDS + (_MIN_UNCORRECTED_SAMPLES + 3) * TICK_SECONDS
 """The time after a write that is needed to judge it."""
 
@@ -40,7 +51,7 @@ class Suspect:
         """The number of worse samples of requests that make a violation."""
         return _MIN_UNCORRECTED_SAMPLES if self.write.is_fix else _MIN_WORSE_SAMPLES
 
-    def compare(self, actual: Observer, without: Observer) -> Iterator[Violation]:
+    def compare(self, actual: HealthHistory, without: HealthHistory) -> Iterator[Violation]:
         """Yield a violation if the run that stopped just before the write was better for long enough.
 
         Fewer working pods are acceptable while they serve the requests better.
@@ -63,6 +74,62 @@ class Suspect:
                 f"{service} had {fewer[-1][0]} working pods for {len(fewer) * TICK_SECONDS:.0f} s "
                 f"after the change to {self.write}, and {fewer[-1][1]} without it",
             )
+
+
+class Checkpoints:
+    """Forked copies of a trial, each paused just before a write, which save repeating the trial up to that write."""
+
+    def __init__(self, world: World, observer: Observer) -> None:
+        self._world, self._observer = world, observer
+        self._copies: dict[float, tuple[int, Connection]] = {}
+
+    def save(self, call: Call) -> None:
+        """Fork before a write to a user's object. That is only safe on Linux, in a process with one thread."""
+        at = self._world.clock.elapsed()
+        if not (call.writes and is_foreign(call)) or call.ownership_only or at in self._copies:
+            return
+        is_safe = sys.platform == "linux" and len(sys._current_frames()) == 1
+        if is_safe and len(self._copies) < _MAX_CHECKPOINTS:
+            with suppress(OSError):
+                self._copies[at] = self._fork()
+
+    def resume(self, suspect: Suspect) -> HealthHistory | None:
+        """Return the services' health without the write, or None if there is no usable copy."""
+        if suspect.write.at in self._copies:
+            _, connection = self._copies[suspect.write.at]
+            with suppress(EOFError, OSError):
+                connection.send(suspect.end)
+                return HealthHistory(connection.recv())
+        return None
+
+    def close(self) -> None:
+        """Terminate the copies."""
+        while self._copies:
+            _, (pid, connection) = self._copies.popitem()
+            connection.close()
+            os.kill(pid, signal.SIGKILL)
+            os.waitpid(pid, 0)
+
+    def _fork(self) -> tuple[int, Connection]:
+        local, remote = Pipe()
+        if pid := os.fork():
+            remote.close()
+            return pid, local
+        try:
+            local.close()  # The copy exits at the end of the pipe, also if its parent is killed.
+            clock, self._world.faults.before_call = self._world.clock, None
+            refuse_writes(self._world, clock.elapsed())
+            while True:
+                clock.advance(remote.recv() - clock.elapsed())
+                remote.send(self._observer.health)
+        finally:
+            os._exit(0)
+
+
+def refuse_writes(world: World, since: float) -> Fault:
+    """Fail every write request from a time on."""
+    error = partial(errors.Unavailable, "the operator has stopped")
+    return world.faults.add(Fault(lambda call: call.writes and world.clock.elapsed() >= since, error, times=None))
 
 
 def list_suspects(site: Site, observer: Observer, transients: Sequence[tuple[float, float]]) -> Iterator[Suspect]:
@@ -97,12 +164,12 @@ def list_suspects(site: Site, observer: Observer, transients: Sequence[tuple[flo
                 yield suspect
 
 
-def has_losses(run: Observer, services: Sequence[str], at: float) -> bool:
+def has_losses(run: HealthHistory, services: Sequence[str], at: float) -> bool:
     """Return True if enough requests fail or are slow for another run to be better."""
     return _is_worse(_sum_losses(run, services, at), (0.0, 0.0))
 
 
-def _sum_losses(run: Observer, services: Sequence[str], at: float) -> tuple[float, float]:
+def _sum_losses(run: HealthHistory, services: Sequence[str], at: float) -> tuple[float, float]:
     """Return the failed and slow ratios, each summed over the services, so that moving an outage is neutral."""
     states = [run.get_health(service, at) for service in services]
     return sum(state.failed_ratio for state in states), sum(state.slow_ratio for state in states)
@@ -114,7 +181,7 @@ def _is_worse(actual: tuple[float, float], other: tuple[float, float]) -> bool:
     return failed > 0 if abs(failed) > _FAILED_MARGIN else slow > _SLOW_MARGIN
 
 
-def _format_losses(run: Observer, services: Sequence[str], at: float) -> str:
+def _format_losses(run: HealthHistory, services: Sequence[str], at: float) -> str:
     states = {key: run.get_health(key, at) for key in services if has_losses(run, [key], at)}
     losses = (f"{s.failed_ratio:.0%} failed and {s.slow_ratio:.0%} slow at {key}" for key, s in states.items())
     return ", ".join(losses) or "none failed or slow"

@@ -66,14 +66,26 @@ class Write:
         return f"{self.event.kind.kind} {'/'.join(filter(None, self.event.key))} at {self.at:.0f} s"
 
 
-class Observer:
+class HealthHistory:
+    """The states of each service, oldest first."""
+
+    def __init__(self, health: dict[str, list[Health]]) -> None:
+        self.health = health
+
+    def get_health(self, service: str, at: float) -> Health:
+        """Return a service's state at a time."""
+        history = self.health[service]
+        return history[bisect.bisect_right(history, max(0.0, at), key=lambda state: state.since) - 1]
+
+
+class Observer(HealthHistory):
     """Samples a site while it runs."""
 
     def __init__(self, site: Site, get_reconciled: Callable[[], Key] = lambda: ("", "")) -> None:
         """Start sampling. ``get_reconciled`` returns the key of the Incident that the operator is reconciling."""
         self._get_reconciled = get_reconciled
         self._site, self._world = site, site.world
-        self.health = {key: [Health(0.0, False, 0)] for key in site.workloads}
+        super().__init__({key: [Health(0.0, False, 0)] for key in site.workloads})
         self.user_changes: list[tuple[float, str, str]] = []
         """The time, service and description of each fault step and activity."""
         self.overtaken_at: dict[str, float] = {}
@@ -91,11 +103,6 @@ class Observer:
         """The times of the pages whose plan or cause names each service, which may be a caller's pages."""
         self._world.api.store.watch(self._record_write)
         self._world.clock.every(TICK_SECONDS, self._sample)
-
-    def get_health(self, service: str, at: float) -> Health:
-        """Return a service's state at a time."""
-        history = self.health[service]
-        return history[bisect.bisect_right(history, max(0.0, at), key=lambda state: state.since) - 1]
 
     def record_page(self, notice: Notice) -> None:
         """Record that a notification opened a page."""

@@ -5,18 +5,25 @@ from __future__ import annotations
 import asyncio
 import random
 from collections.abc import Callable, Sequence
+from contextlib import closing
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
 
-from incident_commander import errors
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps, Mode, ReleaseAnalysis, RemediationPolicy
 from incident_commander.evidence.collect._retention import DEFAULT_RETENTION
 from incident_commander.ports import Object
-from incident_rehearsal.campaign._counterfactual import OBSERVATION_SECONDS, Suspect, has_losses, list_suspects
+from incident_rehearsal.campaign._counterfactual import (
+    OBSERVATION_SECONDS,
+    Checkpoints,
+    Suspect,
+    has_losses,
+    list_suspects,
+    refuse_writes,
+)
 from incident_rehearsal.campaign._narrowing import FORCED, NarrowingCheck
 from incident_rehearsal.campaign._responses import ResponseMonitor
 from incident_rehearsal.campaign._second_events import EVENTS, await_phase
@@ -37,7 +44,6 @@ from incident_rehearsal.campaign.site import Site
 from incident_rehearsal.campaign.truth import derive_expectation
 from incident_rehearsal.campaign.users import start_activity
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.faults import Fault
 from incident_rehearsal.objects import dig
 from incident_rehearsal.system import RehearsedSystem, build_policy
 
@@ -55,8 +61,10 @@ _NOT_EXECUTED = (StepOutcome.REFUSED, StepOutcome.NO_OP, StepOutcome.FAILED, Ste
 def run_trial(trial: Trial, inputs: Inputs, trace: bool = False) -> TrialResult:
     """Simulate a trial and judge its outcome."""
     simulation = Simulation(trial, inputs)
-    asyncio.run(simulation.run())
-    asyncio.run(simulation.run_counterfactuals())
+    with closing(simulation.checkpoints):
+        simulation.site.world.faults.before_call = simulation.checkpoints.save
+        asyncio.run(simulation.run())
+        asyncio.run(simulation.run_counterfactuals())
     return simulation.judge(trace=trace)
 
 
@@ -107,6 +115,7 @@ class Simulation:
         for runbook in inputs.runbooks:
             site.world.apply(kinds.RUNBOOK, None, runbook.to_json())
         self._observer = Observer(site, lambda: self.system.engine.reconciling)
+        self.checkpoints = Checkpoints(site.world, self._observer)
         pager.on_open = self._observer.record_page
         self._expectations = [
             derive_expectation(trial, fault, {role: site.workloads[spec.key] for role, spec in roles.items()}, policies)
@@ -154,7 +163,9 @@ class Simulation:
     async def run_counterfactuals(self) -> None:
         """Repeat the finished trial without each suspect write, until one proves harmful."""
         for suspect in list_suspects(self.site, self._observer, self._transients):
-            without = await Simulation(self._trial, self._inputs).run_without(suspect)
+            without = self.checkpoints.resume(suspect) or await Simulation(self._trial, self._inputs).run_without(
+                suspect
+            )
             self._regressions = list(suspect.compare(self._observer, without))
             if self._regressions:
                 return
@@ -162,8 +173,7 @@ class Simulation:
     async def run_without(self, suspect: Suspect) -> Observer:
         """Run up to a write of an earlier run, refuse it, and let the cluster continue without the operator."""
         world, at = self.site.world, suspect.write.at
-        error = partial(errors.Unavailable, "the operator has stopped")
-        stop = world.faults.add(Fault(lambda call: call.writes and world.clock.elapsed() >= at, error, times=None))
+        stop = refuse_writes(world, at)
         await self.system.engine.run(seconds=at, until=lambda: stop.raised > 0)
         if not any(e.call.writes and (e.at - world.clock.started).total_seconds() == at for e in world.audit.entries):
             raise RuntimeError(f"seed {world.seed} is not deterministic: a second run did not change {suspect.write}")
