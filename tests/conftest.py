@@ -1,7 +1,9 @@
 """Plugins and settings for all tests."""
 
 import os
+from functools import cache
 
+import typer.main
 import yaml
 from hypothesis import settings
 
@@ -16,6 +18,9 @@ pytest_plugins = [
 
 # libyaml, which the product also uses, parses the large charts and CRDs twenty times faster.
 yaml.SafeLoader = yaml.CSafeLoader
+
+# Each CliRunner call otherwise evaluates the annotations of every command again, which outweighs most commands.
+typer.main.get_params_from_function = cache(typer.main.get_params_from_function)
 
 # Short-lived API servers, Helm and kubectl otherwise spend a fifth of their time on garbage collection.
 os.environ.setdefault("GOGC", "400")

@@ -7,6 +7,7 @@ import inspect
 import re
 import textwrap
 from collections.abc import Iterator
+from functools import cache
 from types import FunctionType, ModuleType
 
 from generators.reference import ROOT
@@ -35,6 +36,7 @@ def reached(function: object, seen: set[object]) -> Iterator[str]:
         yield from reached(inspect.unwrap(function).__globals__.get(called), seen)
 
 
+@cache
 def following() -> dict[str, set[str]]:
     """What the code lets follow each phase by itself."""
     overtaken = set(reached(decide._finish_if_obsolete, set()))
