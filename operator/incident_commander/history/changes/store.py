@@ -6,11 +6,13 @@ the time after which no version was discarded.
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import binascii
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from typing import TypeVar
 
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.meta import format_time
@@ -31,6 +33,7 @@ _MAX_CARRY_OVER_BYTES = PART_BYTES // 2
 MAX_CARRY_OVER_AGE = timedelta(days=1)
 """Objects that have not changed for this long are not carried over."""
 UNTIL, COMPLETE_SINCE = f"{GROUP}/changes-until", f"{GROUP}/changes-complete-since"
+_Result = TypeVar("_Result")
 
 
 @dataclass(slots=True)
@@ -71,9 +74,13 @@ class Part:
 
 
 class Store:
-    """The journal ConfigMaps of one agent. Only one process may write them at a time."""
+    """The journal ConfigMaps of one agent. Only one process may write them at a time.
 
-    def __init__(self, cluster: ObjectStore, namespace: str, writer: Role) -> None:
+    Packing a busy journal takes seconds, which ``uses_thread`` keeps off the event loop. A simulation cannot use that.
+    """
+
+    def __init__(self, cluster: ObjectStore, namespace: str, writer: Role, *, uses_thread: bool = False) -> None:
+        self._uses_thread = uses_thread
         self._cluster = cluster
         self._namespace = namespace
         self._writer, self._names = writer, store_names(writer)
@@ -103,22 +110,20 @@ class Store:
         self._next = max(newest) + 1
         self.until = max((part.until for part in parts if part.until), default=None)
         self.complete_since = max((part.complete_since for part in parts if part.complete_since), default=None)
-        for number in sorted(range(PARTS), key=newest.__getitem__):
-            for version in parts[number].versions():
-                self._index_version(version)
+        versions = (v for number in sorted(range(PARTS), key=newest.__getitem__) for v in parts[number].versions())
+        await self._compute(lambda: self._index_versions(versions))
 
     async def append(self, versions: list[Version], now: datetime) -> int:
         """Store versions and return the number of writes. After a ``ClusterError``, some may already be stored."""
         writes = 0
-        for part, packed in iter_packed_batches(versions):
+        for part, packed in await self._compute(lambda: list(iter_packed_batches(versions))):
             if self._sizes[self._active] + len(packed) > PART_BYTES:
                 await self._rotate(now)
                 writes += 1
             await self._write({self._allocate_serial(): packed}, now)
             self._sizes[self._active] += len(packed)
             writes += 1
-            for version in part:
-                self._index_version(version)
+            self._index_versions(part)
         return writes
 
     async def alive(self, now: datetime) -> None:
@@ -141,7 +146,9 @@ class Store:
         except NotFound:
             old = Part()
         since = now - MAX_CARRY_OVER_AGE
-        fresh, lost_until, forgotten = select_carry_over(old.versions(), self.known, since, _MAX_CARRY_OVER_BYTES)
+        fresh, lost_until, forgotten = await self._compute(
+            lambda: select_carry_over(old.versions(), self.known, since, _MAX_CARRY_OVER_BYTES)
+        )
         for key in forgotten:
             del self.known[key]
         self.complete_since = max(filter(None, (lost_until, self.complete_since)), default=None)
@@ -149,12 +156,16 @@ class Store:
         await self._write({**dict.fromkeys(old.packs), **{self._allocate_serial(): packed for packed in fresh}}, now)
         self._sizes[oldest] = sum(map(len, fresh))
 
-    def _index_version(self, version: Version) -> None:
-        """Record a version as the latest stored one of its object, unless it is an older one that was carried over."""
-        key, summary = get_key(version), Known.of(version)
-        newest = self.known.get(key, summary)
-        if (summary.at, summary.order) >= (newest.at, newest.order):
-            self.known[key] = summary
+    async def _compute(self, work: Callable[[], _Result]) -> _Result:
+        return await asyncio.to_thread(work) if self._uses_thread else work()
+
+    def _index_versions(self, versions: Iterable[Version]) -> None:
+        """Record each version as its object's latest stored one, unless it is an older one that was carried over."""
+        for version in versions:
+            key, summary = get_key(version), Known.of(version)
+            newest = self.known.get(key, summary)
+            if (summary.at, summary.order) >= (newest.at, newest.order):
+                self.known[key] = summary
 
     def _allocate_serial(self) -> str:
         self._next += 1

@@ -1,3 +1,4 @@
+import asyncio
 import lzma
 import random
 from dataclasses import replace
@@ -159,3 +160,16 @@ async def test_a_limit_does_not_reorder_changes_made_in_the_same_second():
         await Store(world.cluster(), HERE, writer).append(history, NOON)
     versions = await Memory(world.cluster(), world.clock.now, HERE, limit=2).since("shop", NOON)
     assert [v.name for v in limit_versions(versions, 2)] == ["a", "b"]
+
+
+async def test_the_event_loop_runs_during_a_rotation(monkeypatch):
+    loop, select, served = asyncio.get_running_loop(), stores.select_carry_over, []
+
+    def wait_for_loop(*arguments):
+        served.append(asyncio.run_coroutine_threadsafe(asyncio.sleep(0, "served"), loop).result(timeout=30))
+        return select(*arguments)
+
+    monkeypatch.setattr(stores, "select_carry_over", wait_for_loop)
+    monkeypatch.setattr(stores, "PART_BYTES", 1)
+    await Store(World(1).cluster(), HERE, Role.DETECTION, uses_thread=True).append([version()], NOON)
+    assert served == ["served"]
