@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
+from datetime import timedelta
 
 import pytest
 
@@ -450,3 +451,69 @@ async def test_harmless_coincidence_is_not_offered(name):
     status = await build_site_with_dns(restore_last_working_state=True).run(*HARMLESS[name], pause=15)
     assert (status.phase, status.execution.attempts) == (Phase.ESCALATED, []), describe(status)
     assert not any("revertCommand" in hypothesis.facts for hypothesis in status.hypotheses), describe(status)
+
+
+async def test_restore_that_rests_on_timing_needs_approval_despite_the_opt_in():
+    def replace_before_a_fault(site):
+        site.recreate(args=["--quiet"])
+        site.world.clock.after(12, lambda: site.fail_requests(pods=6))
+
+    status = await Site(restore_last_working_state=True).run(replace_before_a_fault)
+    assert (status.phase, status.execution.attempts) == (Phase.AWAITING_APPROVAL, []), describe(status)
+    assert "another fault at that moment would look the same" in status.plan.approval_reason
+
+
+async def test_new_config_map_that_was_optional_is_deleted():
+    site = Site(container={"envFrom": [{"configMapRef": {"name": "overrides", "optional": True}}]})
+    await site.system.engine.run(seconds=330)
+    await site.run(lambda s: s.create(kinds.CONFIG_MAP, "overrides", data={"POOL": "0"}), Site.lose_pods)
+    await site.approve("RevertChange ConfigMap/overrides", "RestartRollout Deployment/api")
+
+
+@pytest.mark.parametrize("name", ["cache", "unused"])
+async def test_new_service_is_suspected_only_if_it_has_a_caller(name):
+    site = Site(address={"API_URL": "http://api", "CACHE_URL": "http://cache"})
+    spec = {"selector": {"app": "api"}, "ports": [{"port": 80, "targetPort": 8080}]}
+    status = await site.run(lambda s: s.create(kinds.SERVICE, name, spec=spec), Site.fail_requests, pause=2)
+    offer = find_offer(status.hypotheses)
+    assert bool(offer and f"Service/{name} was created" in offer.summary) is (name == "cache"), describe(status)
+    assert status.execution.attempts == []
+
+
+async def test_next_candidate_is_given_after_a_revert_that_did_not_help():
+    site = Site()
+    status = await site.run(
+        lambda s: s.release(image=f"{s.api.repository}:2"), lambda s: s.release(workload="web", args=["-q"]), pause=3
+    )
+    assert list_writes(status) == ["RollbackRollout Deployment/web"], describe(status)
+    approval = {"planDigest": status.plan.digest, "decision": "Approve", "approver": "kim"}
+    site.patch(kinds.INCIDENT, site.name, spec={"approval": approval})
+    await site.system.engine.run(seconds=700)
+    status = site.incident.status
+    assert re.match("Another change .* Deployment/api .*kubectl incident revert", status.message), describe(status)
+
+
+@pytest.mark.parametrize("is_cause", [True, False])
+async def test_deleted_target_escalates_only_if_its_alert_followed_the_deletion(is_cause):
+    site = Site()
+    await site.system.engine.run(seconds=330)
+    uid = site.world.api.get(kinds.DEPLOYMENT, "shop", "edge")["metadata"]["uid"]
+    site.delete(kinds.DEPLOYMENT, "edge")
+    await site.system.engine.run(seconds=40)
+    began = site.world.clock.now() - timedelta(seconds=10 if is_cause else 90)
+    alert = {
+        "fingerprint": "1" * 16,
+        "status": "firing",
+        "labels": {"alertname": "EdgeDown"},
+        "startsAt": f"{began:%FT%TZ}",
+    }
+    target = kinds.DEPLOYMENT.body(namespace="shop", name="edge", uid=uid)
+    site.name = "down"
+    site.create(kinds.INCIDENT, "down", spec={"severity": "Critical", "targetRef": target, "alerts": [alert]})
+    await site.system.engine.run(seconds=180)
+    status = site.incident.status
+    if is_cause:
+        assert_command(status, "Deployment/edge was deleted")
+        assert not (status.problem and status.problem.recovered_at)
+    else:
+        assert status.message == "the target was deleted; nothing was changed"

@@ -10,7 +10,9 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import AlertStatus, CheckResult, Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import CitationKind
+from incident_commander.api.role import Role
+from incident_commander.api.statement import CitationKind, Diagnosis
+from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._failure.rule import diagnose_failing_release, follow_failure
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
 from incident_commander.coordinator.phases.outcome import has_pending_request
@@ -18,6 +20,7 @@ from incident_commander.coordinator.phases.prediction import follow_forecast
 from incident_commander.coordinator.phases.recovery import describe_healthy_target, has_symptom_cleared
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
+from incident_commander.planning._change_steps import NEXT_REMEDY, blames_deletion
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
 
 _PHASE_HANDLERS = {
@@ -35,7 +38,7 @@ _PHASE_HANDLERS = {
 
 def decide(view: View) -> Transition:
     """Return the Incident's next transition."""
-    transition = diagnose_failing_release(view, _decide(view))
+    transition = _suggest_next_revert(view.incident, diagnose_failing_release(view, _decide(view)))
     checks = {check.name: check for check in view.observation.checks} if view.observation is not None else {}
     health, alert = checks.get(WORKLOAD_HEALTHY), checks.get(ALERT_RESOLVED)
     if not view.is_final_check or not escalates_without_changes(view.incident, transition):
@@ -50,6 +53,23 @@ def decide(view: View) -> Transition:
         )
     notice = f"{view.incident.status.target} may have recovered: it was healthy just before this escalation"
     return transition.with_prefix(f"{notice} ({health.message}); {alert.message}.")
+
+
+def _suggest_next_revert(incident: Incident, transition: Transition) -> Transition:
+    """Open the escalation of a failed fix with the command that reverts the next candidate, if there is one."""
+    status = transition.status
+    is_new = (
+        status.phase is Phase.ESCALATED
+        and not incident.status.phase.terminal
+        and status.timeline != incident.status.timeline
+    )
+    has_failed = status.current_attempts and status.verification and status.verification.result is CheckResult.FAIL
+    remedy = next(filter(None, (hypothesis.facts.get(NEXT_REMEDY) for hypothesis in status.hypotheses)), "")
+    return (
+        transition.with_prefix(f"Another change may be at fault. {remedy}.")
+        if is_new and has_failed and remedy
+        else transition
+    )
 
 
 def _can_affect_ready_pods(transition: Transition) -> bool:
@@ -120,7 +140,7 @@ def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
     is_unmerged = gitops.is_unmerged(view.incident)
     is_pending = phase.before_acting or is_unmerged
     acted = not is_unmerged and not execution.nothing_written(view.incident)
-    if is_pending and view.target is TargetState.MISSING:
+    if is_pending and view.target is TargetState.MISSING and not _may_report_deletion(view):
         detail = "see the attempts for earlier changes" if acted else "nothing was changed"
         message = f"the target was deleted; {detail}"
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED, message, resolved=False).build()
@@ -143,6 +163,14 @@ def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
         message = f"{summary}; no action is needed"
         return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.HEALTHY, message, resolved=True).build()
     return None
+
+
+def _may_report_deletion(view: View) -> bool:
+    """Return True unless the diagnosis shows that the target's deletion did not precede the Incident's alerts."""
+    if view.incident.status.phase is not Phase.DIAGNOSING or not list_firing(view.incident):
+        return False
+    diagnosis = view.get_statement(Role.DIAGNOSIS, Diagnosis)
+    return not view.overdue if diagnosis is None else blames_deletion(diagnosis.hypotheses)
 
 
 def _close_recovered(view: View, draft: Draft, detail: str) -> Transition:

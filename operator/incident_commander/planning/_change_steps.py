@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from incident_commander.actions._restore.span import RETRY, VERSIONS, Span
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import RunbookStep
@@ -17,6 +18,7 @@ from incident_commander.ports import Version
 
 MEASURED_HARM = "measuredHarm"
 LAST_WORKING_STATE, FAILURE_LINK, SUSPECTED_CHANGE = "lastWorkingState", "failureLink", "suspectedChange"
+NEXT_REMEDY = "nextRemedy"
 MIN_BULK_WORKLOADS = 3
 """The same edit of this many workloads is one change, which gets one plan."""
 FACT_BY_ACTION: Mapping[ActionName, str] = {
@@ -55,6 +57,14 @@ class Reversal(NamedTuple):
         if self.action is not ActionName.REVERT_CHANGE or not self.argument:
             return {}
         return {RETRY: "true"} if self.argument == RETRY else {VERSIONS: self.argument}
+
+
+def blames_deletion(hypotheses: Sequence[Hypothesis]) -> bool:
+    """Return True if the target is gone, and the offer is to create it again."""
+    offer = find_offer(hypotheses)
+    return offer is not None and any(
+        h.cause is Cause.TARGET_GONE and str(h.object) == str(offer.object) for h in hypotheses
+    )
 
 
 def find_offer(hypotheses: Iterable[Hypothesis]) -> Hypothesis | None:

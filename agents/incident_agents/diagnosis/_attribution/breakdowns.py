@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 
 from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, has_lowered_limit, list_refusals
 from incident_agents.diagnosis._attribution.candidates import list_candidates
-from incident_agents.diagnosis._attribution.effects import is_minor, list_differences
+from incident_agents.diagnosis._attribution.effects import is_addition, is_minor, list_differences
 from incident_agents.diagnosis._attribution.links import find_link
 from incident_agents.diagnosis._attribution.outages import build_request_graph
 from incident_agents.diagnosis._attribution.scoring import Standing, Suspect
@@ -34,10 +34,10 @@ _MAX_JOURNAL_SKEW = timedelta(seconds=5)
 _LOADED_AT_START = (ChangeKind.RELEASE, ChangeKind.WORKLOAD, ChangeKind.CONFIG, ChangeKind.SECRET)
 _RESTRICTED = re.compile(r"\.(?:replicas|resources|securityContext|host[A-Z]|priorityClassName|serviceAccount)")
 _FIELD_BY_CAUSE = {
-    Cause.IMAGE_NOT_FOUND: ".image",
-    Cause.BAD_COMMAND: ".command",
+    Cause.IMAGE_NOT_FOUND: r"\.image$",
+    Cause.BAD_COMMAND: r"\.command",
     Cause.PROBE_MISCONFIGURED: "Probe",
-    Cause.MEMORY_LIMIT_TOO_LOW: ".limits.memory",
+    Cause.MEMORY_LIMIT_TOO_LOW: r"\.limits\.memory",
 }
 """Causes that the kubelet reports about one field of the pod template."""
 
@@ -191,5 +191,7 @@ def _is_proven(breakdown: Breakdown, change: Change, findings: Sequence[Finding]
         return False  # No capacity is lost, so the release keeps its grace period.
     own = (f for f in findings[:1] if str(f.object) == workload.ref and f.confidence >= CONFIDENCE_THRESHOLD)
     reported = [_FIELD_BY_CAUSE[finding.cause] for finding in own if finding.cause in _FIELD_BY_CAUSE]
-    paths = [d.path for edit in change.edits for d in list_differences(edit)]
-    return [*map(str, change.objects)] == [workload.ref] and any(field in path for field in reported for path in paths)
+    paths = [d.path for edit in change.edits for d in list_differences(edit) if not is_addition(d)]
+    return [*map(str, change.objects)] == [workload.ref] and any(
+        re.search(field, path) for field in reported for path in paths
+    )

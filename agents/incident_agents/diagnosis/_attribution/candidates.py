@@ -24,6 +24,7 @@ from incident_commander.planning._change_steps import MIN_BULK_WORKLOADS
 _LOOKBACK = timedelta(hours=24)
 """An edit can lie dormant until the next pod is created."""
 _MAX_BULK_DURATION = timedelta(minutes=1)
+_MAX_SETUP_DURATION = timedelta(minutes=10)
 _DORMANT_KINDS = (*ADMISSION_KINDS, ChangeKind.ACCESS)
 
 
@@ -37,11 +38,16 @@ def list_timeline(case: Case) -> list[Change]:
 def list_candidates(case: Case) -> list[Change]:
     """Return the changes without their inert edits, oldest first."""
     changes: list[Change] = []
-    for change in list_timeline(case):
+    timeline = list_timeline(case)
+    for change in timeline:
         completed = (
             replace(edit, callers=edit.callers.union(_iter_implied_callers(case, edit))) for edit in change.edits
         )
-        edits = [_date_effect(case, edit) for edit in completed if not is_inert(case, edit)]
+        edits = [
+            _date_effect(case, edit)
+            for edit in completed
+            if not (is_inert(case, edit) or _is_prerequisite(edit, timeline))
+        ]
         # A quota or role is suspected on its own evidence, even if one Helm upgrade also changed the workloads.
         parts = group_by(edits, lambda edit: edit if edit.kind in _DORMANT_KINDS else None)
         changes += (Change(tuple(part)) for part in parts.values())
@@ -58,6 +64,15 @@ def is_bulk_edit(change: Change) -> bool:
     """Return True if the change applies one setting to several workloads."""
     settings = {_identify_setting(edit) for edit in change.edits}
     return len(change.objects) >= MIN_BULK_WORKLOADS and len(settings) == 1 and all(settings)
+
+
+def _is_prerequisite(edit: ObjectEdit, timeline: Sequence[Change]) -> bool:
+    """Return True for a new Service or ConfigMap whose users were changed too. That change is the suspect."""
+    if edit.verb != "created" or edit.kind not in (ChangeKind.SERVICE, ChangeKind.CONFIG):
+        return False
+    others = (other for change in timeline for other in change.edits if other.verb not in ("created", "restarted"))
+    users = edit.workloads | edit.callers
+    return any(other.at >= edit.at - _MAX_SETUP_DURATION and other.workloads & users for other in others)
 
 
 def _merge_bulk_edits(changes: Sequence[Change]) -> Iterator[Change]:

@@ -13,6 +13,7 @@ from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.differences import Difference, diff_values
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.mounts import list_uses, pod_spec
 from incident_commander.ports import Object
 
 _DESCRIPTIVE = re.compile(r"metadata\.(?!annotations\.[^/]+/)|spec\.clusterIP")
@@ -31,10 +32,11 @@ def list_differences(edit: ObjectEdit) -> list[Difference]:
 def is_minor(change: Change) -> bool:
     """Return True if the change only adds settings, metadata or capacity. It is then the less likely of two."""
     edits = (list_differences(edit) for edit in change.edits if edit.kind is not ChangeKind.RESTART)
-    return all(differences and all(map(_is_addition, differences)) for differences in edits)
+    return all(differences and all(map(is_addition, differences)) for differences in edits)
 
 
-def _is_addition(difference: Difference) -> bool:
+def is_addition(difference: Difference) -> bool:
+    """Return True for a new setting, metadata or more capacity."""
     if "template.metadata." in difference.path or _DESCRIPTIVE.match(difference.path):
         return True
     if difference.before is None:
@@ -46,7 +48,7 @@ def _is_addition(difference: Difference) -> bool:
 def lowers_limit(edit: ObjectEdit, resource: str) -> bool:
     """Return True if the edit lowers a container's limit of ``cpu`` or ``memory``."""
     limits = (d for d in list_differences(edit) if d.path.endswith(f".resources.limits.{resource}"))
-    return any(d.after is not None and not _is_addition(d) for d in limits)
+    return any(d.after is not None and not is_addition(d) for d in limits)
 
 
 def is_inert(case: Case, edit: ObjectEdit) -> bool:
@@ -69,8 +71,14 @@ def is_inert(case: Case, edit: ObjectEdit) -> bool:
 def _is_unused_addition(case: Case, edit: ObjectEdit) -> bool:
     created = case.object_of(edit.object)
     match edit.kind:
-        case ChangeKind.ACCESS | ChangeKind.SERVICE | ChangeKind.CONFIG | ChangeKind.SECRET:
+        case ChangeKind.ACCESS | ChangeKind.SECRET:
             return True
+        case ChangeKind.SERVICE:
+            return not edit.callers
+        case ChangeKind.CONFIG:  # A pod that requires it has no working state without it.
+            readers = (case.by_ref[ref].object for ref in edit.workloads & case.by_ref.keys())
+            uses = (use for reader in readers for use in list_uses(pod_spec(reader)) if use.needed)
+            return any((use.kind, use.name) == (kinds.CONFIG_MAP, edit.object.name) for use in uses)
         case ChangeKind.WORKLOAD:  # Only its ready pods take requests from the others behind a Service.
             workload = case.by_ref.get(str(edit.object))
             return len(edit.workloads) < 2 or workload is None or not workload.ready

@@ -29,7 +29,7 @@ from incident_commander.evidence._workloads.dependents import build_stub
 from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs.gist import extract_message
-from incident_commander.planning._change_steps import FAILURE_LINK, LAST_WORKING_STATE, SUSPECTED_CHANGE
+from incident_commander.planning._change_steps import FAILURE_LINK, LAST_WORKING_STATE, NEXT_REMEDY, SUSPECTED_CHANGE
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +41,8 @@ class Offer:
     """None if the failing workload was deleted."""
     failure: Outage | Breakdown | None
     """None if neither a series nor a pod dates the failure."""
+    runner_up: Change | None = None
+    """The best candidate among the changes to other objects."""
 
     @property
     def change(self) -> Change:
@@ -60,7 +62,20 @@ def choose_offer(case: Case, findings: Sequence[Finding]) -> Offer | None:
     status = case.incident.status if case.incident is not None else None
     reported = status.hypotheses if status is not None and status.phase in (Phase.PLANNING, Phase.VOTING) else ()
     names = {hypothesis.facts.get(SUSPECTED_CHANGE) for hypothesis in reported}
-    return next((o for o in (*widened, *offers) if identify_change(o.change) in names), next(iter(widened), None))
+    best = next((o for o in (*widened, *offers) if identify_change(o.change) in names), next(iter(widened), None))
+    written = set(map(str, best.change.objects if best else ()))
+    others = (offer.change for offer in widened if written.isdisjoint(map(str, offer.change.objects)))
+    return best and replace(best, runner_up=next(others, None))
+
+
+def add_runner_up(case: Case, finding: Finding, offer: Offer | None) -> Finding:
+    """Record in the offered change's finding how to revert the next candidate."""
+    if offer is None or offer.runner_up is None or finding.facts.get(SUSPECTED_CHANGE) != identify_change(offer.change):
+        return finding
+    other = build_change_finding(case, offer.runner_up, confidence=0, summary="", evidence=(), measured=False).facts
+    if "revertCommand" not in other:
+        return finding
+    return replace(finding, facts={**finding.facts, NEXT_REMEDY: other["remedy"]})
 
 
 def _iter_offers(case: Case, findings: Sequence[Finding]) -> Iterator[Offer]:
@@ -226,4 +241,6 @@ def build_offer_finding(case: Case, offer: Offer, findings: Sequence[Finding]) -
         workload=offer.workload,
     )
     facts = {LAST_WORKING_STATE: "true"} | ({FAILURE_LINK: link} if link else {})
+    if is_measured and isinstance(failure, Outage) and suspect.rests_on_timing:
+        facts["unproven"] = "the harm began with the change, but another fault at that moment would look the same"
     return replace(finding, facts=facts | dict(finding.facts), coincides=True)

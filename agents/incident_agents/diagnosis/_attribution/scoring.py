@@ -70,6 +70,11 @@ class Suspect:
     link: str = ""
     """How the failure itself points to the change."""
 
+    @property
+    def rests_on_timing(self) -> bool:
+        """Whether an unrelated fault in the same scrape interval would give the same request metrics."""
+        return not self.link and self.reason != _ONLY_NEW_PODS
+
 
 def score_changes(case: Case, outage: Outage, findings: Sequence[Finding]) -> list[Suspect]:
     """Return the changes around the onset, best first. At most one has measured harm."""

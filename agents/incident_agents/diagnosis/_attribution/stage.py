@@ -9,7 +9,7 @@ from datetime import timedelta
 from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, has_lowered_limit
 from incident_agents.diagnosis._attribution.candidates import is_bulk_edit
 from incident_agents.diagnosis._attribution.findings import build_change_finding
-from incident_agents.diagnosis._attribution.offers import Offer, build_offer_finding, choose_offer
+from incident_agents.diagnosis._attribution.offers import Offer, add_runner_up, build_offer_finding, choose_offer
 from incident_agents.diagnosis._attribution.outages import Outage, find_outages
 from incident_agents.diagnosis._attribution.reloads import find_reload
 from incident_agents.diagnosis._attribution.replicas import describe_affected_pods, find_degraded_replica
@@ -59,9 +59,12 @@ def attribute(case: Case, ranked: Sequence[Finding]) -> tuple[list[Finding], Fin
         suspects = [offer.suspect] if offer and offer.failure is outage else score_changes(case, outage, ranked)
         best = _explain(case, outage, () if is_separate else suspects, ranked)
         if best and not any(f.key == best.key for f in findings):
-            findings = [best, *(_subordinate(finding, best, outage) for finding in findings)]
+            findings = [
+                add_runner_up(case, best, offer),
+                *(_subordinate(finding, best, outage) for finding in findings),
+            ]
     findings = [_withhold_rollback(f) if _is_template_cleared(case, f, offer) else f for f in findings]
-    offered = build_offer_finding(case, offer, ranked) if offer and is_separate else None
+    offered = add_runner_up(case, build_offer_finding(case, offer, ranked), offer) if offer and is_separate else None
     if offer and offered and findings and _is_redundant(case, offer, offered, findings[0]):
         offered = None
     if not any(finding.confidence >= CONFIDENCE_THRESHOLD for finding in findings):

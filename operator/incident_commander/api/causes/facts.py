@@ -109,6 +109,7 @@ SHARED_FACTS: Mapping[str, str] = {
     "movableDeployment": "a Deployment that blocks the drain, and that a rolling restart can move off the node",
     "networkPolicy": "the name of the NetworkPolicy",
     "nextStep": "the recommended manual action",
+    "nextRemedy": "how to revert the next most likely change, if reverting this one does not help",
     "node": "the name of the Node",
     "otherContainer": "the other container that binds the port",
     "path": "the file or directory that cannot be accessed",
