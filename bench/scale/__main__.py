@@ -70,6 +70,7 @@ def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
     parser.add_argument("--rows", nargs="+", choices=_ROWS, default=_ROWS, help="what to measure (default: all)")
     parser.add_argument("--fault", nargs="+", choices=list(FAULTS), default=list(FAULTS), help="(default: all)")
     parser.add_argument("--related", action="store_true", help="make every target depend on all pods beside it")
+    parser.add_argument("--ownerless", action="store_true", help="create bare pods instead of Deployments")
     parser.add_argument("--profile", metavar="DIR", help="write py-spy's folded stacks per sample and process")
     for flag, (default, meaning) in _OPTIONS.items():
         parser.add_argument(flag, type=int, default=default, help=f"{meaning} (default: {default})")
@@ -141,7 +142,7 @@ def _measure(
     if "related" in rows:
         yield from run("empty", singles)
     if rows != {"startup"}:
-        populate(house, Size(options.nodes, options.pods, options.namespace_pods))
+        populate(house, Size(options.nodes, options.pods, options.namespace_pods, options.ownerless))
     if "related" in rows:
         yield from run("related", singles)
     if "wave" in rows:

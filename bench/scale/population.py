@@ -33,6 +33,8 @@ class Size:
     nodes: int
     pods: int
     namespace_pods: int
+    is_ownerless: bool = False
+    """Whether the pods in the targets' namespace have no Deployments or Services."""
 
 
 @contextmanager
@@ -70,7 +72,8 @@ def populate(house: House, size: Size) -> None:
     objects: list[tuple[str, Object]] = [
         (kinds.NODE.path(), {"metadata": {"name": f"node-{index}", **fake}}) for index in range(size.nodes)
     ]
-    for index in range(size.namespace_pods // REPLICAS):
+    namespaces += [NAMESPACE] * size.namespace_pods if size.is_ownerless else []
+    for index in range(0 if size.is_ownerless else size.namespace_pods // REPLICAS):
         workload = build_workload(f"app-{index}", REPLICAS, f"app-{index - 1}", f"node-{index % size.nodes}")
         objects += [(kind.path(NAMESPACE), body) for kind, body in workload]
     # Other namespaces get bare pods, which take far fewer writes to start.

@@ -264,3 +264,24 @@ async def test_each_vote_downloads_the_change_journals_exactly_once():
             world.clock.advance(seconds)
             await history.findings(world.clock.now())
         assert len(requests) == len(set(requests)) > 0
+
+
+async def test_only_healthy_unrelated_pods_without_an_owner_are_omitted(shop):
+    def add_pod(name, like="app-0", **container):
+        image = shop.world.api.get(kinds.DEPLOYMENT, "shop", like)["spec"]["template"]["spec"]["containers"][0]["image"]
+        spec = {"containers": [{"name": "app", "image": image, **container}]}
+        shop.world.apply(kinds.POD, "shop", {"metadata": {"name": name, "labels": {"job": name}}, "spec": spec})
+
+    for name in (*(f"bare-{index}" for index in range(7)), "exposed", "warned", "cart"):
+        add_pod(name)
+    add_pod("failing", like="other")
+    add_pod("caller", args=["http://web"])
+    service = {"selector": {"job": "exposed"}, "ports": [{"port": 80}]}
+    shop.world.apply(kinds.SERVICE, "shop", {"metadata": {"name": "exposed"}, "spec": service})
+    warned = {"kind": "Pod", "namespace": "shop", "name": "warned"}
+    shop.world.apply(kinds.EVENT, "shop", {"metadata": {"name": "e"}, "type": "Warning", "involvedObject": warned})
+    evidence = await collect(shop, RELATED)
+    retained = {fields.name(pod) for pod in evidence.list_objects(kinds.POD) if "job" in pod["metadata"]["labels"]}
+    assert retained == {*(f"bare-{index}" for index in range(5)), "exposed", "warned", "cart", "failing", "caller"}
+    assert {"bare-6", shop.world.api.get(kinds.POD, "shop", "bare-6")["status"]["podIP"]} <= evidence.omitted_hosts
+    assert "bare-6" not in str(evidence.list_objects(kinds.EVENT))

@@ -64,7 +64,11 @@ def list_mentioned_hosts(workload: Object, topology: Topology) -> set[str]:
 def list_hosts(obj: Object) -> list[str]:
     """Return the names and IPs by which a log or a setting can refer to an object."""
     pod_ips = (ip for endpoint in fields.items(obj, "endpoints") for ip in fields.get_strings(endpoint, "addresses"))
-    return [fields.name(obj), *filter(None, [fields.text(obj, "spec", "clusterIP")]), *pod_ips]
+    return [
+        fields.name(obj),
+        *filter(None, [fields.text(obj, "spec", "clusterIP"), fields.text(obj, "status", "podIP")]),
+        *pod_ips,
+    ]
 
 
 def extract_hosts(texts: Iterable[str]) -> set[str]:

@@ -124,7 +124,10 @@ class ObjectReader:
         listed = await self._list(kinds.POD, scope, narrowing.format_exclusion(peers.skipped))
         if listed is None or narrowing.has_unscheduled_pod(listed):
             return {} if peers.skipped else {kinds.POD: listed}
-        objects = {**objects, kinds.POD.resource: listed}
+        standalone = peers.select_standalone(Topology({**objects, kinds.POD.resource: listed}))
+        events = narrowing.list_pod_events(standalone, objects)
+        by_kind = self._remove([*standalone, *events], {**by_kind, kinds.POD: listed})
+        objects, listed = _index_by_resource(by_kind), by_kind[kinds.POD] or []
         if peers.skipped:
             self.partial.append(kinds.POD)
             nodes = await self._read_nodes(narrowing.list_needed_nodes(workload, objects), scope)
@@ -139,7 +142,12 @@ class ObjectReader:
         surplus = peers.select_surplus(topology, {log.pod for log in logs})
         if surplus:
             self._gaps.add("of the unrelated Deployments that are failing or were just released, a sample was analysed")
-        return self._omit([*peers.skipped, *surplus], {**by_kind, kinds.POD: listed, kinds.NODE: nodes})
+        by_kind = {**by_kind, kinds.NODE: nodes}
+        if omitted := narrowing.find_omitted([*peers.skipped, *surplus], _index_by_resource(by_kind)):
+            self._gaps.add("healthy Deployments and nodes that are unrelated to the target were not analysed")
+        if standalone:
+            self._gaps.add("healthy pods that have no owner and are unrelated to the target were not analysed")
+        return self._remove(omitted, by_kind)
 
     async def _read_nodes(self, names: Collection[str], scope: Scope) -> list[Object] | None:
         """Read the named nodes, or all if there are many, a request fails or the scope includes the cluster's state."""
@@ -151,12 +159,11 @@ class ObjectReader:
                 return [kinds.NODE.body(**node) for node in nodes if node]
         return await self._list(kinds.NODE, scope)
 
-    def _omit(
-        self, skipped: Sequence[Object], by_kind: Mapping[Kind, list[Object] | None]
+    def _remove(
+        self, omitted: Sequence[Object], by_kind: Mapping[Kind, list[Object] | None]
     ) -> dict[Kind, list[Object] | None]:
-        """Remove idle nodes and the objects of the ``skipped`` workloads, and mark the shortened lists as partial."""
-        omitted = narrowing.find_omitted(skipped, _index_by_resource(by_kind))
-        self.omitted_hosts = {host for obj in omitted for host in list_hosts(obj)}
+        """Remove the objects, and mark the shortened lists as partial."""
+        self.omitted_hosts |= {host for obj in omitted for host in list_hosts(obj)}
         narrowed, omitted_ids = dict(by_kind), set(map(id, omitted))
         for kind, objects in by_kind.items():
             retained = [obj for obj in objects or () if id(obj) not in omitted_ids]
@@ -165,8 +172,6 @@ class ObjectReader:
                 removed = (obj for obj in objects or () if id(obj) in omitted_ids)
                 self.omitted |= {(kind.resource, fields.namespace(obj) or None, fields.name(obj)) for obj in removed}
                 self.partial.append(kind)
-        if omitted:
-            self._gaps.add("healthy Deployments and nodes that are unrelated to the target were not analysed")
         return narrowed
 
     async def _list_own_objects(self, target_kind: Kind | None, scope: Scope) -> dict[Kind, list[Object] | None]:

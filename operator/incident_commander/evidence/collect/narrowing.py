@@ -1,4 +1,4 @@
-"""Leave Deployments and nodes that are unrelated to the target out of a large collection. Pure.
+"""Leave Deployments, standalone pods and nodes that are unrelated to the target out of a large collection. Pure.
 
 Deployments are judged by their status, templates and Events, so their pods need not be downloaded. The pod selector is
 negative: whatever was not shown to be healthy and unrelated is still read. Failing peers are then sampled.
@@ -11,7 +11,13 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
-from incident_commander.evidence._workloads.possible_calls import PossibleCalls, extract_hosts
+from incident_commander.evidence._workloads.ownership import selects_template
+from incident_commander.evidence._workloads.possible_calls import (
+    PossibleCalls,
+    extract_hosts,
+    list_hosts,
+    list_mentioned_hosts,
+)
 from incident_commander.evidence._workloads.rollouts import is_fully_rolled_out
 from incident_commander.evidence.collect._peer_sample import iter_symptoms, select_surplus
 from incident_commander.evidence.collect._retention import Retention
@@ -71,6 +77,9 @@ class Peers:
     def __init__(self, workload: Object, objects: Objects, topology: Topology, retention: Retention) -> None:
         self._workload, self._topology, self._retention = workload, topology, retention
         self._warnings = _index_warnings(objects)
+        self._warned_names = {
+            fields.text(e, "involvedObject", "name") for events in self._warnings.values() for e in events
+        }
         calls = PossibleCalls(topology)
         self._callees = calls.callees
         own, namespace = reference(workload), fields.namespace(workload)
@@ -114,6 +123,23 @@ class Peers:
         retained = {id(peer) for peer, _ in required}
         surplus = [peer for peer in select_surplus(required + optional) if id(peer) not in retained]
         return surplus if self.skipped or self._retention.is_forced or len(surplus) >= _MIN_SURPLUS else []
+
+    def select_standalone(self, with_pods: Topology) -> list[Object]:
+        """Return the healthy pods that have no owner or Service and are unrelated to the workload, if they are many."""
+        ownerless = [pod for pod in with_pods.list_objects(kinds.POD) if not pod["metadata"].get("ownerReferences")]
+        if len(ownerless) < MIN_OMITTED or fields.condition(self._workload, "ReplicaFailure"):
+            return []
+        own, services = with_pods.pods_of(self._workload), with_pods.list_objects(kinds.SERVICE)
+        exposed = {id(pod) for service in services for pod in with_pods.pods_of(service)}
+        own_services = (service for service in services if selects_template(service, self._workload))
+        own_hosts = {host for obj in (*own, *own_services) for host in list_hosts(obj)}
+        called = {host for pod in own for host in list_mentioned_hosts(pod, with_pods)}
+        return [
+            pod
+            for pod in ownerless
+            if id(pod) not in exposed and _is_pod_healthy(pod) and fields.name(pod) not in self._warned_names
+            if called.isdisjoint(list_hosts(pod)) and own_hosts.isdisjoint(list_mentioned_hosts(pod, with_pods))
+        ][self._retention.peers :]
 
     def _is_stable(self, deployment: Object, released_at: datetime | None) -> bool:
         """Return True if a Deployment is settled, has no warning and was not changed around ``released_at``."""
@@ -200,6 +226,13 @@ def find_omitted(skipped: Sequence[Object], objects: Objects) -> list[Object]:
     return omitted + [obj for k in attached for obj in objects.get(k.resource, ()) if _get_subject(k, obj) in refs]
 
 
+def list_pod_events(listed: Iterable[Object], objects: Objects) -> list[Object]:
+    """Return the Events about these pods."""
+    uids = {fields.text(pod, "metadata", "uid") for pod in listed}
+    events = objects.get(kinds.EVENT.resource, ()) if uids else ()
+    return [event for event in events if fields.text(event, "involvedObject", "uid") in uids]
+
+
 def _get_subject(kind: kinds.Kind, obj: Object) -> str:
     """Return the reference of the object that this one describes. A pod's name loses its generated suffix."""
     if kind == kinds.EVENT:
@@ -256,6 +289,13 @@ def _index_warnings(objects: Objects) -> dict[str, list[Object]]:
 def _get_progress_time(deployment: Object) -> datetime | None:
     """Return when the rollout last progressed. A rollback reuses an old ReplicaSet, whose age does not date it."""
     return fields.moment(fields.condition(deployment, "Progressing"), "lastUpdateTime")
+
+
+@cached_per_version
+def _is_pod_healthy(pod: Object) -> bool:
+    return pods.is_ready(pod) and not any(
+        s.get("restartCount") for s in fields.items(pod, "status", "containerStatuses")
+    )
 
 
 def _is_node_healthy(node: Object) -> bool:
