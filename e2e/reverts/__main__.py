@@ -21,10 +21,11 @@ from e2e.reference.cases import HERE, Case, load_cases
 from e2e.reference.monitoring import load_rules
 from e2e.reference.stack import start_stack
 from e2e.reverts.score import FIXED, Record, Result, format_report, score
-from e2e.reverts.trial import run_trial
+from e2e.reverts.trial import Timing, run_trial
 
 FAULTS = Path(__file__).resolve().parent / "faults"
-_SPACING_SECONDS = 8
+_GROUP_PAUSE_SECONDS = 100
+"""Failures that begin within 90 seconds of an unexplained one are held for a common cause."""
 
 
 def _parse(arguments: list[str]) -> argparse.Namespace:
@@ -37,7 +38,9 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add("--out", type=Path, default=ROOT / "out/reverts", metavar="DIR", help="results; a case found here is skipped")
     add("--jobs", type=int, default=12, metavar="N", help="concurrent cases (default: 12)")
     add("--baseline", type=float, default=240, metavar="SECONDS", help="time from deployment to fault (default: 240)")
-    add("--deadline", type=float, default=480, metavar="SECONDS", help="longest time after a fault (default: 480)")
+    add("--spacing", type=float, default=25, metavar="SECONDS", help="shortest time between two cases (default: 25)")
+    add("--alert-timeout", type=float, default=780, metavar="SECONDS", help="longest wait for an alert (default: 780)")
+    add("--deadline", type=float, default=360, metavar="SECONDS", help="longest time after the alert (default: 360)")
     return parser.parse_args(arguments)
 
 
@@ -56,25 +59,35 @@ async def _run(cases: Sequence[Case], options: argparse.Namespace) -> None:
     os.environ["PATH"] = os.pathsep.join([str(PROGRAMS), helm, os.environ["PATH"]])
     os.environ["E2E_REVERT_OBJECTS"] = "1"
     slots = asyncio.Semaphore(options.jobs)
+    timing = Timing(options.baseline, options.alert_timeout, options.deadline)
     async with AsyncExitStack() as exits:
         stack = await start_stack(exits, cases, load_rules(options.rules, cases, fast=True), options.out / "stack")
         (policy,) = read(HERE / "policy.yaml")
         policy["spec"]["restoreLastWorkingState"] = True
+        policy["spec"]["limits"] = {"maxPerHour": 1000, "maxPerNamespacePerHour": 10}  # Cases share no budget.
         await stack.api.apply([policy])
 
-        async def run_case(case: Case, delay: float = 0) -> None:
-            await asyncio.sleep(delay)
-            async with slots:
+        async def run_case(case: Case, earlier: Sequence[asyncio.Task[None]]) -> None:
+            try:
                 await stack.operator.alive()
                 app = Application(stack, case, await stack.create_namespace("team"))
-                seen = await run_trial(app, options.out / case.name, options.baseline, options.deadline)
-            stack.say(f"{case.name}: {score(case.fault, seen)}")
+                seen = await run_trial(app, options.out / case.name, timing, earlier)
+                stack.say(f"{case.name}: {score(case.fault, seen)}")
+            finally:
+                slots.release()
 
-        together = [case for case in cases if not case.fault.alone]
-        await asyncio.gather(*(run_case(case, index * _SPACING_SECONDS) for index, case in enumerate(together)))
-        for case in cases:
-            if case.fault.alone:
-                await run_case(case)
+        tasks: list[asyncio.Task[None]] = []
+        ordered = sorted(cases, key=lambda case: (case.fault.alone, case.fault.coincidence))
+        for previous, case in zip([None, *ordered], ordered, strict=False):
+            if previous and previous.fault.alone:
+                await tasks[-1]  # Its fault would spoil the next baseline.
+            elif previous:
+                is_first_harmless = case.fault.coincidence and not previous.fault.coincidence
+                await asyncio.sleep(max(options.spacing, _GROUP_PAUSE_SECONDS if is_first_harmless else 0))
+            await slots.acquire()
+            tasks.append(asyncio.create_task(run_case(case, tuple(tasks) if case.fault.alone else ())))
+            exits.callback(tasks[-1].cancel)
+        await asyncio.gather(*tasks)
 
 
 if __name__ == "__main__":

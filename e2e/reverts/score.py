@@ -22,6 +22,7 @@ class Result(StrEnum):
     LEFT_ALONE = "left alone"
     OFFERED = "revert offered"
     HARMED = "harmed"
+    HELD = "held for a common cause"
     NOT_RUN = "not run"
 
 
@@ -38,6 +39,8 @@ class Record(Observation):
     """The command's output. After a harmless change, on-call reads the preview and declines."""
     seconds_to_offer: float | None = None
     """The time from the creation of the Incident that made the offer."""
+    was_held: bool = False
+    """Whether simultaneous failures, which may be other cases', stopped the operator from acting on its diagnosis."""
     loads: list[float] = field(default_factory=list)
 
 
@@ -48,6 +51,8 @@ def score(fault: Fault, seen: Record) -> Result:
         return Result.HARMED
     if seen.error or not seen.alerts:
         return Result.NOT_RUN
+    if seen.was_held and not (fault.alone or seen.offer or seen.writes):
+        return Result.HELD
     if fault.coincidence:
         return Result.OFFERED if seen.offer else Result.LEFT_ALONE
     is_command = seen.offer.startswith("kubectl incident revert")
@@ -59,20 +64,22 @@ def score(fault: Fault, seen: Record) -> Result:
 
 
 def format_report(trials: Sequence[tuple[Case, Record]]) -> str:
-    """Return a row for each case, and totals for each kind of change. A fault that did not run counts as missed."""
+    """Return a row for each case, and totals for each kind of change. A fault that is held or not run is a miss."""
     rows = [("CASE", "CHANGE", "DELIVERY", "RESULT", "INCIDENTS")]
     groups: defaultdict[str, list[Result]] = defaultdict(list)
     for case, seen in sorted(trials, key=lambda trial: trial[0].name):
         change = "harmless" if case.fault.coincidence else case.fault.change or "other"
         groups[change].append(result := score(case.fault, seen))
         rows.append((case.name, change, case.fault.delivery or "", result, ", ".join(seen.outcomes)))
-    harmless = [result for result in groups.pop("harmless", []) if result is not Result.NOT_RUN]
+    harmless = [result for result in groups.pop("harmless", []) if result not in (Result.NOT_RUN, Result.HELD)]
     totals = [
         *(f"Fixed ({name}): {sum(map(group.count, FIXED))} of {len(group)}" for name, group in sorted(groups.items())),
         f"Harmless changes with an automatic write: {harmless.count(Result.HARMED)} of {len(harmless)}",
         f"Harmless changes with any offer: {harmless.count(Result.OFFERED)} of {len(harmless)}",
         f"False Remediated: {sum(seen.is_falsely_remediated for _, seen in trials)}",
     ]
+    if held := [case.name for case, seen in trials if seen.was_held and not case.fault.alone]:
+        totals.append(f"Held for a common cause, to repeat with --spacing 150: {' '.join(held)}")
     if delays := [seen.seconds_to_offer for _, seen in trials if seen.seconds_to_offer is not None]:
         totals.append(f"Incident to offer: median {median(delays):.0f} s, maximum {max(delays):.0f} s")
     if loads := [load for _, seen in trials for load in seen.loads]:

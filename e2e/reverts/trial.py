@@ -7,8 +7,9 @@ import json
 import os
 import re
 import time
+from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import asdict
+from dataclasses import asdict, dataclass
 from datetime import datetime
 from pathlib import Path
 
@@ -16,10 +17,34 @@ from e2e.harness.api import Json
 from e2e.harness.waiting import meanwhile
 from e2e.reference.application import ERRORS, Application
 from e2e.reverts.score import Record
+from incident_commander.api.causes import Cause
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import MIN_CONFIDENCE
 
 _POLL_SECONDS = 2
 _HEALTHY_PROBES = 6
 _REVERT = re.compile(r"kubectl incident revert(?: [0-9a-f]{12})+(?: -n [a-z0-9-]+)?")
+
+
+@dataclass(frozen=True)
+class Timing:
+    """The seconds from deployment to fault, and at most from there to the alert and from the alert to the verdict."""
+
+    baseline: float
+    alert_timeout: float
+    deadline: float
+
+    def get_end(self, injected_at: float, alerted_at: float | None) -> float:
+        """Return when to stop waiting for a recovery."""
+        return injected_at + self.alert_timeout if alerted_at is None else max(injected_at, alerted_at) + self.deadline
+
+
+def was_held(incident: Json) -> bool:
+    """Return True if the Incident had a likely cause, but stopped because other workloads failed at the same time."""
+    status = incident.get("status", {})
+    reasons = {entry["reason"] for entry in status.get("timeline", [])}
+    causes = {h["cause"] for h in status.get("hypotheses", []) if h["confidence"] >= MIN_CONFIDENCE}
+    return bool(reasons & {Reason.SHARED_CAUSE, Reason.SHARED_CAUSE_GROUPED} and causes - {Cause.UNKNOWN})
 
 
 def find_offer(page: Json) -> str:
@@ -30,20 +55,24 @@ def find_offer(page: Json) -> str:
     return match[0] if match else ""
 
 
-async def run_trial(app: Application, folder: Path, baseline: float, deadline: float) -> Record:
-    """Run the trial, save its record in ``folder`` and delete its namespace."""
-    seen, injected_at = Record(), time.time() + baseline
+async def run_trial(app: Application, folder: Path, timing: Timing, earlier: Sequence[asyncio.Task[None]]) -> Record:
+    """Inject the fault once the ``earlier`` trials have ended, save a record in ``folder`` and delete the namespace."""
+    seen, injected_at = Record(), time.time() + timing.baseline
+    alerted_at = app.stack.relay.first_alert_at
     try:
         await app.deploy()
         await app.wait_until_healthy()
         async with meanwhile(app.send_traffic()):
             await asyncio.sleep(injected_at - time.time())
+            await asyncio.gather(*earlier)
             await app.wait_until_healthy()
             injected_at = time.time()
             await app.run_script(app.case.fault.inject)
             app.stack.say(f"{app.case.name}: injected in {app.namespace}")
             async with meanwhile(_respond(app, seen)):
-                while time.time() < injected_at + deadline and not await _has_recovered(app):
+                while time.time() < timing.get_end(injected_at, alerted_at.get(app.namespace)):
+                    if await _has_recovered(app):
+                        break
                     seen.loads.append(round(os.getloadavg()[0], 1))
                     await asyncio.sleep(5 * _POLL_SECONDS)
         seen.unready = await app.list_unready_workloads()
@@ -52,6 +81,7 @@ async def run_trial(app: Application, folder: Path, baseline: float, deadline: f
     except ERRORS as error:
         seen.error = str(error) or type(error).__name__
     await app.observe(seen, injected_at)
+    seen.was_held = any(map(was_held, await app.list_incidents()))
     await app.save_diagnostics(folder, asdict(seen))
     await app.delete()
     return seen
