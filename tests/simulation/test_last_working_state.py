@@ -103,15 +103,15 @@ class Site:
         body = merge(self.api.build_deployment(), {"spec": {"template": {"spec": spec}}})
         self.world.apply(kinds.DEPLOYMENT, "shop", body)
 
-    def list_pods(self):
-        return [p for p in self.world.api.store.scan(kinds.POD, "shop") if p["metadata"]["name"].startswith("api-")]
+    def list_pods(self, name="api"):
+        return [p for p in self.world.api.store.scan(kinds.POD, "shop") if p["metadata"]["name"].startswith(f"{name}-")]
 
     def lose_pods(self):
         for pod in self.list_pods():
             self.delete(kinds.POD, pod["metadata"]["name"])
 
-    def fail_requests(self, line="ERROR the order table is corrupt", pods=3):
-        failing = {pod["metadata"]["name"] for pod in self.list_pods()[-pods:]}
+    def fail_requests(self, line="ERROR the order table is corrupt", pods=3, name="api"):
+        failing = {pod["metadata"]["name"] for pod in self.list_pods(name)[-pods:]}
         for pod, container in self.world.kubelet.running():
             if pod["metadata"]["name"] in failing:
                 container.behaviour = replace(container.behaviour, error_ratio=1)
@@ -331,6 +331,20 @@ async def test_command_is_given_without_the_charts_opt_in():
 
 async def test_command_is_given_for_a_deleted_deployment():
     assert_command(await Site().run(lambda s: s.delete(kinds.DEPLOYMENT)), "Deployment/api was deleted")
+
+
+async def test_command_is_given_although_the_named_cause_is_too_uncertain_to_act_on():
+    site, role = Site(), {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "api"}
+    site.create(kinds.ROLE_BINDING, "api", roleRef=role, subjects=[{"kind": "ServiceAccount", "name": "default"}])
+    denial = (
+        'ERROR services is forbidden: User "system:serviceaccount:shop:default" cannot list resource "services" '
+        'in API group "" in the namespace "shop"'
+    )
+    status = await site.run(
+        lambda s: s.delete(kinds.ROLE_BINDING), lambda s: s.fail_requests(denial, name="web"), pause=5
+    )
+    assert_command(status, "RoleBinding/api was deleted")
+    assert {h.cause: h.confidence for h in status.hypotheses}[Cause.RBAC_FORBIDDEN] in range(50, 60), describe(status)
 
 
 async def test_command_is_given_for_a_pod_security_label_and_not_for_a_later_one():

@@ -26,6 +26,7 @@ from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained
 from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
+from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.evidence import citing
 from incident_commander.evidence._symptoms.signals import PLATFORM_METRIC
 from incident_commander.evidence._workloads.changes import ChangeKind, list_changes
@@ -107,7 +108,7 @@ def _is_redundant(case: Case, offer: Offer, offered: Finding, top: Finding) -> b
         revert = plan_revert(case, offer.change, None)
         return revert.is_last_edit or not revert.entries
     workload = case.by_ref.get(str(top.object))
-    if workload is None or top.confidence < CONFIDENCE_THRESHOLD or "editedObjects" in offered.facts:
+    if workload is None or top.confidence < MIN_CONFIDENCE or "editedObjects" in offered.facts:
         return False
     name, _, revision = offered.facts.get("releasedWorkloads", "").rpartition("/")
     is_covered = top.cause.record.startup_only and workload.kind == "Deployment" and not has_claims(workload.object)
@@ -116,8 +117,8 @@ def _is_redundant(case: Case, offer: Offer, offered: Finding, top: Finding) -> b
 
 
 def _rank_below(offered: Finding, findings: Sequence[Finding]) -> Finding:
-    """Leave the first place to a finding that names the failure."""
-    if findings and CONFIDENCE_THRESHOLD <= findings[0].confidence < offered.confidence:
+    """Leave the first place to a finding that names the failure, unless it is too uncertain to act on."""
+    if findings and MIN_CONFIDENCE <= findings[0].confidence < offered.confidence:
         return replace(offered, confidence=int(findings[0].confidence))
     return offered
 
