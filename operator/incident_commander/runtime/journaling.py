@@ -64,7 +64,7 @@ class Journaling:
         self._writer = writer
         self._resources = resources
         self._journal = Journal()
-        self._store = Store(cluster, namespace, writer, uses_thread=True)
+        self._store = Store(cluster, namespace, writer, compute=asyncio.to_thread)
         self._revisions = RevisionRecorder(cluster, self._store)
         self._responder = Responder(cluster, clock.now, namespace, writer)
         self._dropped = 0

@@ -6,13 +6,12 @@ the time after which no version was discarded.
 
 from __future__ import annotations
 
-import asyncio
 import base64
 import binascii
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
-from typing import TypeVar
+from typing import Protocol, TypeVar
 
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.meta import format_time
@@ -73,14 +72,22 @@ class Part:
                 continue
 
 
+class _Runner(Protocol):
+    def __call__(self, work: Callable[[], _Result], /) -> Awaitable[_Result]: ...
+
+
+async def _run_inline(work: Callable[[], _Result]) -> _Result:
+    return work()
+
+
 class Store:
     """The journal ConfigMaps of one agent. Only one process may write them at a time.
 
-    Packing a busy journal takes seconds, which ``uses_thread`` keeps off the event loop. A simulation cannot use that.
+    Packing a busy journal takes seconds, so an agent passes ``asyncio.to_thread`` as ``compute``.
     """
 
-    def __init__(self, cluster: ObjectStore, namespace: str, writer: Role, *, uses_thread: bool = False) -> None:
-        self._uses_thread = uses_thread
+    def __init__(self, cluster: ObjectStore, namespace: str, writer: Role, *, compute: _Runner = _run_inline) -> None:
+        self._compute = compute
         self._cluster = cluster
         self._namespace = namespace
         self._writer, self._names = writer, store_names(writer)
@@ -155,9 +162,6 @@ class Store:
         self._active = oldest
         await self._write({**dict.fromkeys(old.packs), **{self._allocate_serial(): packed for packed in fresh}}, now)
         self._sizes[oldest] = sum(map(len, fresh))
-
-    async def _compute(self, work: Callable[[], _Result]) -> _Result:
-        return await asyncio.to_thread(work) if self._uses_thread else work()
 
     def _index_versions(self, versions: Iterable[Version]) -> None:
         """Record each version as its object's latest stored one, unless it is an older one that was carried over."""

@@ -171,5 +171,5 @@ async def test_the_event_loop_runs_during_a_rotation(monkeypatch):
 
     monkeypatch.setattr(stores, "select_carry_over", wait_for_loop)
     monkeypatch.setattr(stores, "PART_BYTES", 1)
-    await Store(World(1).cluster(), HERE, Role.DETECTION, uses_thread=True).append([version()], NOON)
+    await Store(World(1).cluster(), HERE, Role.DETECTION, compute=asyncio.to_thread).append([version()], NOON)
     assert served == ["served"]
