@@ -31,12 +31,16 @@ pytestmark = pytest.mark.apiserver
 async def test_tenant_reads_only_what_they_may_list(installed_cluster: Installed, installed_namespace: str) -> None:
     plane, namespace = installed_cluster.plane, installed_namespace
 
-    def create(kind, name, where=namespace, **body):
+    def create(kind, name, where=namespace, /, **body):
         plane.request("POST", kind.path(where), {"metadata": {"name": name}, **body})
 
     create(kinds.SERVICE_ACCOUNT, "tenant")
     create(kinds.ROLE, "apps", rules=[{"apiGroups": ["apps"], "resources": ["deployments"], "verbs": ["list"]}])
-    for kind, role in (("Role", "apps"), ("ClusterRole", "incident-changes-viewer")):
+    for kind, role in (
+        ("Role", "apps"),
+        ("ClusterRole", "incident-changes-viewer"),
+        ("ClusterRole", "incident-approver"),
+    ):
         create(
             kinds.ROLE_BINDING,
             role,
@@ -51,8 +55,8 @@ async def test_tenant_reads_only_what_they_may_list(installed_cluster: Installed
     connection = await connect(options)
     ctx = CommandContext(Session(), connection, options)
 
-    async def run(*arguments):
-        command = ["changes", "--kubeconfig", kubeconfig, *arguments]
+    async def run(*arguments, verb="changes"):
+        command = [verb, "--kubeconfig", kubeconfig, *arguments]
         return await asyncio.to_thread(CliRunner().invoke, full_app(), command, obj=Session())
 
     async with kept(installed_cluster, *WRITERS):
@@ -78,6 +82,11 @@ async def test_tenant_reads_only_what_they_may_list(installed_cluster: Installed
             await read_confirmed_change(ctx, changes["Namespace"]["id"], OPERATOR_NAMESPACE)
         assert "incident-changes-viewer" in (await run("-n", "default")).output
         assert "changes-reader" in (await run("-A")).output
+
+        target = kinds.DEPLOYMENT.body(namespace=namespace, name="web")
+        create(kinds.INCIDENT, "down", **kinds.INCIDENT.body(spec={"severity": "Critical", "targetRef": target}))
+        shown = (await run("down", "-n", namespace, verb="show")).output
+        assert ("replicas" in shown, "private" in shown) == (True, False), shown
 
         console = harness.connect(harness.Identity(connection.cluster), partial(datetime.now, UTC))
         page = await harness.fetch(console, f"/api/v1/namespaces/{namespace}/changes")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 from collections.abc import Sequence
 from pathlib import Path
@@ -28,7 +29,8 @@ from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.kube import fields
 from incident_commander.gitops.plans import convert_to_proposal
 from incident_commander.guards.undone_changes import AttributedHistory
-from incident_commander.history.reports.surroundings import read_preceding_changes
+from incident_commander.history.changes._queries.client import read_timeline
+from incident_commander.history.reports.surroundings import get_change_scope, select_preceding_changes
 from incident_commander.history.words.story import build_readable_timeline, merge_timeline, opened_at
 from incident_commander.ports import Object, Recalled, Similar
 from incident_commander.ports.cluster import iter_pages
@@ -189,10 +191,14 @@ async def _find_effects(ctx: CommandContext, incident: Incident) -> list[Inciden
 
 async def _read_prior_changes(ctx: CommandContext, incident: Incident) -> list[ObjectChange]:
     """Return the changes that preceded the Incident, or none if the journal is unreadable."""
+    if (scope := get_change_scope(incident)) is None:
+        return []
+    journal = AttributedHistory(ctx.cluster, ctx.now, OPERATOR_NAMESPACE)
     try:
-        return await read_preceding_changes(AttributedHistory(ctx.cluster, ctx.now, OPERATOR_NAMESPACE), incident)
+        timeline = await read_timeline(journal, ctx.cluster, ctx.now, *scope, sleep=asyncio.sleep)
     except ClusterError:
         return []  # Optional data: show the page without it.
+    return select_preceding_changes(timeline.versions, incident)
 
 
 async def _find_similar(ctx: CommandContext, incident: Incident, location: HistoryLocation) -> Sequence[Similar]:
