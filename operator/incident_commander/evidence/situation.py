@@ -220,7 +220,7 @@ async def _read_callers(
     services = _list_own_services(workload, listed)
     if not services:
         return []
-    distinct_pods = list(skip_identical_replicas(listed[kinds.POD.resource], _get_owner_references))
+    distinct_pods = list(skip_identical_replicas(listed[kinds.POD.resource], _identify_pod_group))
     if with_config:
         config_maps = await _read_caller_config(cluster, workload, distinct_pods, skipped)
         listed = {**listed, kinds.CONFIG_MAP.resource: config_maps}
@@ -421,6 +421,11 @@ def _select_owned(objects: Sequence[Object], owners: Sequence[Object]) -> list[O
     """Return the objects whose controller is one of ``owners``."""
     uids = {owner["metadata"].get("uid") for owner in owners}
     return [o for o in objects for ref in _get_owner_references(o) if ref.get("uid") in uids and ref.get("controller")]
+
+
+def _identify_pod_group(pod: Object) -> object:
+    """Return a pod's owners. Ownerless pods are grouped by phase, because a finished one is no caller."""
+    return _get_owner_references(pod) or fields.text(pod, "status", "phase")
 
 
 def _get_owner_references(obj: Object) -> Sequence[Object]:
