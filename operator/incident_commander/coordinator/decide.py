@@ -166,7 +166,7 @@ def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
 
 
 def _may_report_deletion(view: View) -> bool:
-    """Return True unless the diagnosis shows that the target's deletion did not precede the Incident's alerts."""
+    """Return True while the diagnosis is due, or if it attributes the alerts to the target's deletion."""
     if view.incident.status.phase is not Phase.DIAGNOSING or not list_firing(view.incident):
         return False
     diagnosis = view.get_statement(Role.DIAGNOSIS, Diagnosis)
