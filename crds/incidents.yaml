@@ -355,6 +355,37 @@ spec:
                       description: >-
                         Ends a verified temporary fix without counting it as a failure. Any other fix is undone as usual.
                       type: boolean
+                    permissions:
+                      description: >-
+                        The undoPermission of each executed step that has one. Admission verifies that the requester holds
+                        them.
+                      type: array
+                      maxItems: 28
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        required: [resource, verb]
+                        properties:
+                          verb:
+                            description: API verb, such as patch.
+                            type: string
+                            maxLength: 16
+                          group:
+                            description: API group. Empty for the core group.
+                            type: string
+                            maxLength: 256
+                          resource:
+                            description: Resource in the plural, such as networkpolicies.
+                            type: string
+                            maxLength: 256
+                          namespace:
+                            description: Namespace of the object.
+                            type: string
+                            maxLength: 256
+                          name:
+                            description: Name of the object. Empty for create.
+                            type: string
+                            maxLength: 256
                 claim:
                   description: Set while a user handles the Incident (kubectl incident claim).
                   type: object
@@ -2661,6 +2692,33 @@ spec:
                                 undoPossible:
                                   description: Whether the step can be undone.
                                   type: boolean
+                                undoPermission:
+                                  description: >-
+                                    The write that a user must be allowed to make directly in order to request the undo.
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [resource, verb]
+                                  properties:
+                                    verb:
+                                      description: API verb, such as patch.
+                                      type: string
+                                      maxLength: 16
+                                    group:
+                                      description: API group. Empty for the core group.
+                                      type: string
+                                      maxLength: 256
+                                    resource:
+                                      description: Resource in the plural, such as networkpolicies.
+                                      type: string
+                                      maxLength: 256
+                                    namespace:
+                                      description: Namespace of the object.
+                                      type: string
+                                      maxLength: 256
+                                    name:
+                                      description: Name of the object. Empty for create.
+                                      type: string
+                                      maxLength: 256
                                 outcome:
                                   description: >-
                                     Result of the step. Intended is recorded before the write, while the result is unknown.

@@ -1,6 +1,7 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/approver-permissions.yaml: edit that one.
 # Some plans need an approver who could make their writes directly. The approval lists those writes, and this policy checks
 # each one against the requesting user and their groups. The executor requires that the list covers the certified plan.
+# A request to undo such a plan lists the opposite writes, and is checked in the same way.
 # A new Incident needs no check: a plan's digest covers the Incident's UID, which is unknown before its creation.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -17,108 +18,124 @@ spec:
         operations: [UPDATE]
         resources: [incidents]
   matchConditions:
-    - name: is-new-approval
+    - name: is-new-decision
+      expression: >-
+        dyn(object).?spec.?approval != dyn(oldObject).?spec.?approval || dyn(object).?spec.?undo != dyn(oldObject).?spec.?undo
+  variables:
+    - name: approves
       expression: >-
         dyn(object).?spec.?approval.?decision.orValue('') == 'Approve' &&
         dyn(object).?spec.?approval != dyn(oldObject).?spec.?approval
-  variables:
+    - name: undoes
+      expression: dyn(object).?spec.?undo.hasValue() && dyn(object).?spec.?undo != dyn(oldObject).?spec.?undo
     - name: listed
-      expression: dyn(object).spec.approval.?permissions.orValue([])
+      expression: >-
+        (variables.approves ? dyn(object).spec.approval.?permissions.orValue([]) : []) +
+        (variables.undoes ? dyn(object).spec.undo.?permissions.orValue([]) : [])
   validations:
-    # This only reports an incomplete list early. The executor does not rely on the status.
-    - expression: dyn(oldObject).?status.?approval.?permissions.orValue([]).all(p, p in variables.listed)
+    # These two only report an incomplete list early. The executor checks the lists itself.
+    - expression: >-
+        !variables.approves || dyn(oldObject).?status.?approval.?permissions.orValue([]).all(p, p in variables.listed)
       reason: Forbidden
       message: >-
         this plan needs an approver who could make its writes: approve with an up-to-date kubectl incident, or copy
         status.approval.permissions to spec.approval.permissions
+    - expression: >-
+        !variables.undoes || dyn(oldObject).?status.?execution.?attempts.orValue([]).all(a,
+        a.planDigest != dyn(object).spec.undo.planDigest ||
+        a.?steps.orValue([]).all(s, !has(s.undoPermission) || s.undoPermission in variables.listed))
+      reason: Forbidden
+      message: >-
+        this undo needs a user who could make its writes: use an up-to-date kubectl incident, or copy each step's
+        undoPermission from status.execution.attempts to spec.undo.permissions
     # The API server's cost limits allow two authorization checks in an expression, and 28 in a policy.
     - expression: size(variables.listed) <= 28
       reason: Forbidden
-      message: spec.approval.permissions can have at most 28 entries
+      message: a decision can list at most 28 permissions
     - expression: >-
         [0, 1].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [2, 3].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [4, 5].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [6, 7].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [8, 9].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [10, 11].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [12, 13].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [14, 15].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [16, 17].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [18, 19].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [20, 21].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [22, 23].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [24, 25].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     - expression: >-
         [26, 27].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

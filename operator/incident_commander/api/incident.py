@@ -143,6 +143,8 @@ class UndoRequest(Model):
     """Reason for the request, for the audit trail."""
     lift: bool | None = None
     """Ends a verified temporary fix without counting it as a failure. Any other fix is undone as usual."""
+    permissions: Annotated[list[Permission], Field(max_length=MAX_STEPS)] | None = None
+    """The undoPermission of each executed step that has one. Admission verifies that the requester holds them."""
 
 
 class Claim(Model):
@@ -467,6 +469,8 @@ class StepRecord(Model):
     """The JSON Patch that undoes the step."""
     undo_possible: bool = False
     """Whether the step can be undone."""
+    undo_permission: Permission | None = None
+    """The write that a user must be allowed to make directly in order to request the undo."""
     outcome: StepOutcome
     """Result of the step. Intended is recorded before the write, while the result is unknown."""
     reason: ShortText = ""
@@ -941,5 +945,11 @@ class Incident(Model):
         return bool(self.spec.undo and self.spec.undo.lift) and self.undo_asked(attempt) and self.is_liftable(attempt)
 
     def undo_asked(self, attempt: Attempt) -> bool:
-        """Return True if a user requested an undo of the attempt. Admission lets only users write ``spec.undo``."""
-        return self.spec.undo is not None and self.spec.undo.plan_digest == attempt.plan_digest
+        """Return True if an authorised user requested an undo of the attempt.
+
+        Admission lets only users write ``spec.undo``, and checks the permissions that it lists.
+        """
+        undo = self.spec.undo
+        if undo is None or undo.plan_digest != attempt.plan_digest:
+            return False
+        return all(step.undo_permission in (None, *(undo.permissions or ())) for step in attempt.steps)

@@ -180,6 +180,9 @@ def _decide_plan(incident: Incident, request: DecisionRequest, now: datetime) ->
 def _request_undo(incident: Incident, request: DecisionRequest) -> SpecChange:
     attempt = get_undoable_attempt(incident, request.plan_digest)
     undo = UndoRequest(plan_digest=attempt.plan_digest, requester=request.user, reason=request.reason)
+    permissions = [step.undo_permission for step in attempt.steps if step.undo_permission]
+    if permissions or (incident.spec.undo is not None and incident.spec.undo.permissions):
+        undo = undo.model_copy(update={"permissions": permissions})
     if request.action is Action.LIFT:
         if not incident.is_liftable(attempt):
             raise NotApplicable("only a verified temporary fix can be lifted", "to revert this one", "undo")

@@ -7,7 +7,7 @@ from dataclasses import replace
 from datetime import datetime
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Approval, Incident
+from incident_commander.api.incident import Approval, Incident, UndoRequest
 from incident_commander.api.notes import Note
 from incident_commander.decisions.errors import PermissionMissing
 from incident_commander.decisions.rules import DecisionRequest, SpecChange, evaluate_decision
@@ -70,9 +70,16 @@ async def _write_change(cluster: Cluster, incident: Incident, change: SpecChange
             kinds.INCIDENT, meta.namespace, meta.name, body, patch_type=PatchType.MERGE, field_manager=field_manager
         )
     except Forbidden as error:
-        approval = change.value
-        if not (isinstance(approval, Approval) and approval.permissions and _PERMISSIONS_POLICY in str(error)):
+        decision = change.value
+        if (
+            not isinstance(decision, Approval | UndoRequest)
+            or _PERMISSIONS_POLICY not in str(error)
+            or not decision.permissions
+        ):
             raise
-        writes = " and ".join(map(str, approval.permissions))
-        message = f"this plan needs an approver who may {writes}, and {approval.approver} may not"
+        writes = " and ".join(map(str, decision.permissions))
+        if isinstance(decision, UndoRequest):
+            message = f"this undo needs a user who may {writes}, and {decision.requester} may not"
+            raise PermissionMissing(message, "ask a user with that access to request it", "undo") from error
+        message = f"this plan needs an approver who may {writes}, and {decision.approver} may not"
         raise PermissionMissing(message, "ask a user with that access to approve it", "approve") from error

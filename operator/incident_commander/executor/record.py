@@ -19,6 +19,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.plan import Plan, Step, Verb, name_replacement_step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
+from incident_commander.planning._approval.permissions import find_undo_permission
 from incident_commander.planning.stuck_pods import TEMPLATE_NOT_OBSERVED
 
 EVICTION_PAUSE = 10.0
@@ -66,6 +67,7 @@ def _build_intent(step: Step, now: datetime) -> StepRecord:
         pre_image=step.pre_image,
         undo_operations=step.undo.operations,
         undo_possible=step.undo.possible,
+        undo_permission=find_undo_permission(step),
         outcome=StepOutcome.INTENDED,
         message=step.summary,
         intended_at=now,

@@ -87,6 +87,11 @@ def _decide(site: Site, workload: Workload, decision: str, seen: Object) -> None
         return
     elif decision == "undo":
         change = {"undo": {"planDigest": digest, "requester": _USER}}
+        steps = (
+            step for attempt in dig(seen, "status", "execution", "attempts") or () for step in attempt.get("steps", ())
+        )
+        if permissions := [step["undoPermission"] for step in steps if "undoPermission" in step]:
+            change["undo"]["permissions"] = permissions
     else:
         change = {"approval": {"planDigest": digest, "decision": decision.title(), "approver": _USER}}
         if decision == "approve" and (permissions := dig(seen, "status", "approval", "permissions")):

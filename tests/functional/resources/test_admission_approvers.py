@@ -9,7 +9,7 @@ import pytest
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
 from incident_commander.api.incident import ApprovalState, Incident
-from incident_commander.api.plan import MAX_STEPS
+from incident_commander.api.plan import MAX_STEPS, Verb
 from incident_commander.decisions.errors import PermissionMissing
 from incident_commander.decisions.rules import Action, DecisionRequest
 from incident_commander.decisions.submit import submit_decision
@@ -19,7 +19,7 @@ from incident_commander.ports import Press
 from incident_rehearsal.world import World
 from tests.functional.installed import wait
 from tests.functional.resources.incidents import DIGEST, refusal
-from tests.unit.guards.test_approver_permissions import build_removal
+from tests.unit.guards.test_approver_permissions import build_removal, execute
 
 pytestmark = pytest.mark.apiserver
 
@@ -96,3 +96,27 @@ async def test_a_group_applies_to_a_login_but_not_to_a_chat_button(scene):
     finally:
         await transport.close()
     assert explain_unchecked_permission(plan, Incident.model_validate(scene.read()).spec.approval) is None
+
+
+@pytest.mark.usefixtures("granted")
+async def test_undoing_a_creation_needs_the_permission_to_delete(scene):
+    plan = build_removal(scene.namespace, verb=Verb.CREATE, parameters={"versions": "1a2b3c4d..none"})
+    scene.tell(scene.ours("executor"), execution=execute(plan).status.execution.to_json())
+    unlisted = {"spec": {"undo": {"planDigest": plan.digest, "requester": "bob"}}}
+    assert "copy each step's undoPermission" in refusal(scene.patch, scene.installed.user("bob"), unlisted)
+    transport, clock = await Transport.connect(str(scene.installed.plane.kubeconfig), None), World(1).clock
+
+    async def undo(user):
+        incident, request = Incident.model_validate(scene.read()), DecisionRequest(Action.UNDO, user, plan.digest)
+        cluster = KubernetesCluster(transport, Identity(user_agent="test", impersonate=user))
+        await submit_decision(cluster, incident, request, field_manager="test", now=clock.now, sleep=asyncio.sleep)
+
+    try:
+        with pytest.raises(PermissionMissing, match="this undo needs a user who may delete networkpolicies"):
+            await undo("bob")
+        await undo("ann")
+    finally:
+        await transport.close()
+    stored = Incident.model_validate(scene.read())
+    assert stored.undo_asked(stored.status.execution.attempts[0])
+    decide(scene, "bob")  # Ann's list does not apply to a later decision.

@@ -4,11 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from incident_commander.api.incident import ApprovalState, Phase
+from incident_commander.api.incident import ApprovalState, Execution, Phase, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Op, Operation, Verb
 from incident_commander.consensus.digest import with_digest
 from incident_commander.decisions.rules import Action, DecisionRequest, evaluate_decision
+from incident_commander.executor.record import new_attempt
 from incident_commander.guards.approval import check_approval
 from incident_commander.planning._approval.permissions import list_required_permissions
 from tests.unit.guards.scene import NOW, incident, policy, scene
@@ -66,3 +67,25 @@ def test_a_creation_needs_the_permission_for_any_name():
 def test_an_ordinary_approval_lists_nothing_and_clears_an_earlier_list():
     assert "permissions" not in approve(scene().plan).to_json()
     assert approve(scene().plan, approve(build_removal())).to_json()["permissions"] == []
+
+
+def execute(plan):
+    attempt = new_attempt(incident(plan=plan), plan, NOW).model_copy(
+        update={"outcome": StepOutcome.APPLIED, "round": 1}
+    )
+    return incident(plan=plan, execution=Execution(attempts=[attempt]))
+
+
+@pytest.mark.parametrize(
+    ("verb", "needed"),
+    [(Verb.DELETE, ("create", "")), (Verb.CREATE, ("delete", "lock")), (Verb.PATCH, ("patch", "lock"))],
+)
+def test_an_undo_is_valid_only_with_the_permission_for_the_opposite_write(verb, needed):
+    plan = build_removal(verb=verb)
+    stored = execute(plan)
+    undo = evaluate_decision(stored, DecisionRequest(Action.UNDO, "ann", plan.digest), NOW).value
+    assert [(listed.verb, listed.name) for listed in undo.permissions] == [needed]
+    for listed in (undo.permissions, None, [undo.permissions[0].model_copy(update={"verb": "get"})]):
+        spec = stored.spec.model_copy(update={"undo": undo.model_copy(update={"permissions": listed})})
+        is_valid = stored.model_copy(update={"spec": spec}).undo_asked(stored.status.execution.attempts[0])
+        assert is_valid is (listed is undo.permissions)

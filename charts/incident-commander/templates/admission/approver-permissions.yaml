@@ -1,5 +1,6 @@
 # Some plans need an approver who could make their writes directly. The approval lists those writes, and this policy checks
 # each one against the requesting user and their groups. The executor requires that the list covers the certified plan.
+# A request to undo such a plan lists the opposite writes, and is checked in the same way.
 # A new Incident needs no check: a plan's digest covers the Incident's UID, which is unknown before its creation.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -16,32 +17,48 @@ spec:
         operations: [UPDATE]
         resources: [incidents]
   matchConditions:
-    - name: is-new-approval
+    - name: is-new-decision
+      expression: >-
+        dyn(object).?spec.?approval != dyn(oldObject).?spec.?approval || dyn(object).?spec.?undo != dyn(oldObject).?spec.?undo
+  variables:
+    - name: approves
       expression: >-
         dyn(object).?spec.?approval.?decision.orValue('') == 'Approve' &&
         dyn(object).?spec.?approval != dyn(oldObject).?spec.?approval
-  variables:
+    - name: undoes
+      expression: dyn(object).?spec.?undo.hasValue() && dyn(object).?spec.?undo != dyn(oldObject).?spec.?undo
     - name: listed
-      expression: dyn(object).spec.approval.?permissions.orValue([])
+      expression: >-
+        (variables.approves ? dyn(object).spec.approval.?permissions.orValue([]) : []) +
+        (variables.undoes ? dyn(object).spec.undo.?permissions.orValue([]) : [])
   validations:
-    # This only reports an incomplete list early. The executor does not rely on the status.
-    - expression: dyn(oldObject).?status.?approval.?permissions.orValue([]).all(p, p in variables.listed)
+    # These two only report an incomplete list early. The executor checks the lists itself.
+    - expression: >-
+        !variables.approves || dyn(oldObject).?status.?approval.?permissions.orValue([]).all(p, p in variables.listed)
       reason: Forbidden
       message: >-
         this plan needs an approver who could make its writes: approve with an up-to-date kubectl incident, or copy
         status.approval.permissions to spec.approval.permissions
+    - expression: >-
+        !variables.undoes || dyn(oldObject).?status.?execution.?attempts.orValue([]).all(a,
+        a.planDigest != dyn(object).spec.undo.planDigest ||
+        a.?steps.orValue([]).all(s, !has(s.undoPermission) || s.undoPermission in variables.listed))
+      reason: Forbidden
+      message: >-
+        this undo needs a user who could make its writes: use an up-to-date kubectl incident, or copy each step's
+        undoPermission from status.execution.attempts to spec.undo.permissions
     # The API server's cost limits allow two authorization checks in an expression, and 28 in a policy.
     {{- $max := 28 }}
     - expression: size(variables.listed) <= {{ $max }}
       reason: Forbidden
-      message: spec.approval.permissions can have at most {{ $max }} entries
+      message: a decision can list at most {{ $max }} permissions
     {{- range untilStep 0 $max 2 }}
     - expression: >-
         [{{ . }}, {{ add1 . }}].filter(i, i < size(variables.listed)).map(i, variables.listed[i]).all(p,
         authorizer.group(p.?group.orValue('')).resource(p.resource).namespace(p[?'namespace'].orValue(''))
         .name(p.?name.orValue('')).check(p.verb).allowed())
       reason: Forbidden
-      message: you lack a permission in spec.approval.permissions; ask an approver who could make these writes directly
+      message: you lack a permission that this decision lists; ask an approver who could make these writes directly
     {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1

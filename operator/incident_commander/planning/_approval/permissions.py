@@ -27,6 +27,12 @@ def find_required_permission(step: Step) -> Permission | None:
     )
 
 
+def find_undo_permission(step: Step) -> Permission | None:
+    """Return the permission that a user needs to undo the step, if any. The undo repeats the reverted change."""
+    verb = {Verb.CREATE: Verb.DELETE, Verb.DELETE: Verb.CREATE}.get(step.verb, step.verb)
+    return find_required_permission(step.model_copy(update={"verb": verb}))
+
+
 def list_required_permissions(plan: Plan) -> list[Permission]:
     """Return the value of ``spec.approval.permissions`` that approves the plan."""
     return list({str(needed): needed for needed in map(find_required_permission, plan.steps) if needed}.values())
