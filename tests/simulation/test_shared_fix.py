@@ -17,6 +17,7 @@ from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.simulation import test_harmful_changes as harmful
+from tests.simulation.test_last_working_state import Site
 
 CRASH = Behaviour(exit_after=1.0, exit=Exit(1, ("ValueError: invalid value for WORKERS: 'four'",)))
 
@@ -96,3 +97,22 @@ async def test_a_recovery_names_the_incident_that_fixed_the_workload_or_its_back
     await shop.system.engine.run(seconds=700)
     (sibling,) = (incident for incident in shop.system.incidents() if not incident.status.execution.attempts)
     assert sibling.status.timeline[-1].reason == Reason.SHARED_FIX, sibling.status.message
+
+
+async def test_an_incident_whose_revert_was_made_by_another_does_not_escalate(monkeypatch) -> None:
+    site, propose = Site(), ResolutionAgent.speak
+    status = await site.run(lambda s: s.delete(kinds.SERVICE))
+
+    async def propose_after_the_fix(agent, case):
+        return await propose(agent, case) if site.incident.status.phase is Phase.VERIFYING else None
+
+    monkeypatch.setattr(ResolutionAgent, "speak", propose_after_the_fix)
+    site.create(kinds.INCIDENT, "second", spec=site.incident.spec.to_json())
+    await site.system.engine.run(seconds=5)
+    approval = {"planDigest": status.plan.digest, "decision": "Approve", "approver": "kim"}
+    approval["permissions"] = status.approval.to_json()["permissions"]
+    site.patch(kinds.INCIDENT, site.name, spec={"approval": approval})
+    await site.system.engine.run(seconds=150)
+    (second,) = (incident for incident in site.system.incidents() if incident.metadata.name == "second")
+    assert Reason.AWAITING_SHARED_FIX in reasons(second), second.status.message
+    assert all(entry.phase is not Phase.ESCALATED for entry in second.status.timeline)

@@ -24,6 +24,7 @@ from incident_commander.coordinator.view import View
 from incident_commander.errors import ClusterError
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import read_by
+from incident_commander.planning._change_steps import find_offer, list_restored_targets
 from incident_commander.ports import Cluster
 from incident_commander.ports.cluster import iter_pages
 
@@ -60,6 +61,8 @@ async def _read_dependencies(cluster: Cluster, target: TargetRef, status: Incide
     """Return the target's configuration, the diagnosed object and the plan's objects, without the target itself."""
     references = {str(hypothesis.object) for hypothesis in status.hypotheses[:1] if hypothesis.object}
     references |= {str(step.target) for step in (status.plan.steps if status.plan else ())}
+    if offer := find_offer(status.hypotheses):  # Once its objects are restored, it yields no plan that names them.
+        references |= set(map(str, list_restored_targets([offer])))
     if (kind := kinds.find_kind(target.api_version, target.kind)) is not None:
         spec = fields.mapping(await cluster.get(kind, target.namespace, target.name), "spec")
         spec = fields.mapping(spec, "jobTemplate", "spec") or spec

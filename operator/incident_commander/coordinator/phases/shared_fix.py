@@ -94,7 +94,7 @@ def find_shared_fix(
             continue
         overlaps = began is not None and status.finished_at is not None and began <= status.finished_at
         active = status.phase in (Phase.EXECUTING, Phase.VERIFYING) or (status.phase is Phase.RESOLVED and overlaps)
-        if active and (cause == status.plan.cause or cause in UNSPECIFIC_CAUSES):
+        if active and (cause in (status.plan.cause, status.cause) or cause in UNSPECIFIC_CAUSES):
             attempt = status.execution.attempts[-1]
             fixes += [
                 SharedFix(other.key, step.target, attempt.started_at, step.outcome is StepOutcome.APPLIED)
