@@ -404,8 +404,9 @@ def build_site_with_dns(**policy):
     return site
 
 
-async def test_command_is_given_for_an_edit_of_the_cluster_dns():
-    status = await build_site_with_dns().run(edit_dns, lambda s: s.fail_requests("ERROR lookup db: no such host"))
+@pytest.mark.parametrize("line", ["ERROR lookup db: no such host", "ERROR request failed status=502"])
+async def test_command_is_given_for_an_edit_of_the_cluster_dns(line):
+    status = await build_site_with_dns().run(edit_dns, lambda s: s.fail_requests(line))
     assert_command(status, "ConfigMap/coredns", " -n kube-system")
 
 

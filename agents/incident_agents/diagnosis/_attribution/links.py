@@ -11,6 +11,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
@@ -23,6 +24,21 @@ LOGGED_EFFECTS = {
     ChangeKind.DNS: ("no such host", "lookup ", "resol", "dns", "unknownhost", "enotfound", "getaddrinfo", "not known"),
 }
 """Words with which clients report the effect of an edit that no object's status shows."""
+_RECENT_LINES = 50
+_GATEWAY_ERROR = re.compile(r'(?:status(?:_?code)?"?[:=] ?"?|HTTP/[\d.]+" )50[24]\b', re.IGNORECASE)
+
+
+def logs_another_error(case: Case, change: Change, refs: Set[str]) -> bool:
+    """Return True if the logs would show this kind of change, and they show a different error.
+
+    An access log's 502 or 504 does not say why the upstream was not reached, so it does not clear the DNS.
+    """
+    workloads = [workload for workload in case.workloads if workload.ref in refs]
+    if change.kind not in LOGGED_EFFECTS or not (failure := deepest_failure(case, workloads)):
+        return False
+    logs = (log for log in case.evidence.logs if f"/{log.pod}/" in f"{failure.citation.ref}/")
+    lines = (line for log in logs for line in log.lines[-_RECENT_LINES:])
+    return change.kind is not ChangeKind.DNS or not any(map(_GATEWAY_ERROR.search, lines))
 
 
 def find_link(case: Case, change: Change, refs: Set[str], findings: Sequence[Finding]) -> str:

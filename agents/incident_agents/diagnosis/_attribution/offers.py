@@ -10,7 +10,7 @@ from incident_agents.diagnosis._attribution.candidates import list_candidates, l
 from incident_agents.diagnosis._attribution.clients import iter_new_clients
 from incident_agents.diagnosis._attribution.effects import is_minor, list_differences
 from incident_agents.diagnosis._attribution.findings import build_change_finding, choose_workload, identify_change
-from incident_agents.diagnosis._attribution.links import LOGGED_EFFECTS, find_link
+from incident_agents.diagnosis._attribution.links import find_link, logs_another_error
 from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph, find_outages
 from incident_agents.diagnosis._attribution.reversals import plan_revert
 from incident_agents.diagnosis._attribution.scoring import Standing, Suspect, score_changes
@@ -140,8 +140,8 @@ def _is_timing_enough(
         dependants = change.workloads.union(*(transitive_callers(graph, ref) for ref in change.workloads))
         if is_minor(change) or not failing <= dependants or change.kind is ChangeKind.ROUTE:
             return False
-    if change.kind in LOGGED_EFFECTS and deepest_failure(case, (w for w in case.workloads if w.ref in outage.path)):
-        return False  # The logs would show this kind of change, and they show another error.
+    if logs_another_error(case, change, outage.path):
+        return False
     if suspect.standing is Standing.EARLIER:  # Open connections and caches can hide an edit or a deletion for minutes.
         is_explained = any(finding.confidence >= CONFIDENCE_THRESHOLD for finding in findings)
         return not (is_explained or is_minor(change) or change.main_edit.verb == "created")
