@@ -137,7 +137,7 @@ async def _update_baseline(cluster: Cluster, view: View, transition: Transition)
     if has_deferred_failure(incident) and any(attempt.job for attempt in incident.status.current_attempts[-1:]):
         return failure  # The revision is a user's, and has yet to be diagnosed.
     is_merged = (before, after) == (Phase.ESCALATED, Phase.VERIFYING)
-    if is_merged or (before in _WRITING_PHASES and any(map(may_have_written, incident.status.current_attempts[-1:]))):
+    if is_merged or (before in _WRITING_PHASES and await _may_be_own_revision(cluster, view, target)):
         failure = failure.model_copy(update={"fix_revision": revision_digest(target)})
     elif (before, after) == (Phase.VERIFYING, Phase.ESCALATED) and revision_digest(target) == failure.identity.revision:
         # If another client reverted the fix, the page is about the diagnosed revision, and so are later alerts.
@@ -153,6 +153,17 @@ async def _update_baseline(cluster: Cluster, view: View, transition: Transition)
             return failure  # No diagnosis has seen it, and no undo has ended it.
         failure = failure.model_copy(update={"identity": merge_identities(failure.identity, identity)})
     return failure
+
+
+async def _may_be_own_revision(cluster: Cluster, view: View, target: Object) -> bool:
+    """Return True if the last attempt may have made the target's revision, directly or through another controller."""
+    attempt = next(filter(may_have_written, view.incident.status.current_attempts[-1:]), None)
+    if attempt is None:
+        return False
+    if any(str(step.target) == str(view.incident.spec.target_ref) for step in attempt.steps):
+        return True
+    released_at = observe_symptoms(view.incident, target, await _read_related(cluster, target), view.now).released_at
+    return released_at is None or released_at >= attempt.started_at
 
 
 async def _expire_outage(cluster: Cluster, view: View, failure: CurrentFailure, target: Object) -> CurrentFailure:
