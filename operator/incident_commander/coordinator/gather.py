@@ -267,7 +267,8 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
         if step_state is TargetState.MISSING and recreates_target(step):
             continue
         if step_state in (TargetState.MISSING, TargetState.REPLACED):
-            if VERSIONS in step.parameters:  # The Incident's workload may still be failing.
+            is_other_object = state is TargetState.PRESENT and str(step.target) != str(incident.spec.target_ref)
+            if is_other_object or VERSIONS in step.parameters:  # The Incident's workload may still be failing.
                 return state, f"{step.target} was created or deleted since it was planned"
             return step_state, ""
         stale = stale or (describe_changed_field(step, obj) if obj is not None else "")

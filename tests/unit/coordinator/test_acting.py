@@ -285,8 +285,14 @@ class TestActing:
     def test_a_target_that_is_gone_when_the_executor_comes_is_closed_honestly(self) -> None:
         board = self.executing()
         executed(board, StepOutcome.REFUSED, "TargetDeleted")
-        board.step()
+        board.step(target=TargetState.MISSING)
         assert (board.status.phase, board.status.outcome) == (Phase.CLOSED, Outcome.INCONCLUSIVE)
+
+    def test_a_workload_gets_another_plan_if_only_the_planned_object_is_gone(self) -> None:
+        board = self.executing()
+        executed(board, StepOutcome.REFUSED, "TargetDeleted")
+        board.step(target=TargetState.PRESENT)
+        assert board.status.phase is Phase.PLANNING
 
     def test_an_executor_that_never_answers_is_not_waited_for_for_ever(self) -> None:
         board = self.executing()

@@ -26,7 +26,7 @@ from incident_commander.coordinator.phases.gitops import follow_request
 from incident_commander.coordinator.phases.hold import find_overdue_hold, finish_blocked, report_blocking_claim
 from incident_commander.coordinator.phases.outcome import continue_after_failed_fix, escalate, replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
-from incident_commander.coordinator.view import View
+from incident_commander.coordinator.view import TargetState, View
 from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.guards.undone_by_person import describe_external_revert
 from incident_commander.planning.prevention import is_preventive
@@ -134,10 +134,11 @@ def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
     draft.record(Reason.GUARD_REFUSED, message, warning=True)
     if attempt.reason == Reason.TARGET_REPLACED:
         return finish_replaced_target(view, draft)
-    if attempt.reason == Reason.TARGET_DELETED:
+    # If only the plan's object is gone, such as one pod, the workload may still be failing.
+    if attempt.reason == Reason.TARGET_DELETED and view.target is not TargetState.PRESENT:
         end = (Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED)
         return draft.end(*end, attempt.message, resolved=False).build()
-    if attempt.reason in STALE_REASONS:
+    if attempt.reason in (*STALE_REASONS, Reason.TARGET_DELETED):
         return replan_or_escalate(view, draft, Reason.PLAN_STALE, message)
     return escalate(draft, Reason.GUARD_REFUSED, f"the executor refused the fix. {message}")
 
