@@ -143,3 +143,29 @@ def test_an_alert_that_follows_a_failed_verification_joins_its_incident():
     trial = Trial(0, (service,), (fault,), (merge,), policy={"gitOps": "Mitigate"})
     result = run_trial(trial, Inputs(), trace=True)
     assert (result.violations, result.incidents) == ((), 1), "\n".join(result.trace)
+
+
+def test_a_release_just_before_a_fix_to_another_object_is_not_blamed_on_that_fix():
+    service = ServiceSpec("market", "invoices", replicas=2)
+    release = SecondEvent("crashing-release", service.key, "Voting", 0)
+    trial = Trial(1, (service,), (Fault("slowly-draining-backlog", service.key, 694),), second_events=(release,))
+    trace = run_without_violations(replace(trial, policy={"actions": ["SetField", "Escalate"]}))
+    assert trace.index("PlanApplied") < trace.index("CauseFound: CrashAfterRollout")
+    assert "UndoStarted" not in trace
+
+
+def test_an_outage_stays_open_if_the_pod_in_its_approval_request_is_deleted():
+    service = ServiceSpec("market", "checkout", replicas=1, traits=("run-dir", "recreate"))
+    release = SecondEvent("crashing-release", service.key, "AwaitingApproval", 10)
+    trial = Trial(1, (service,), (Fault("stale-pid-file", service.key, 683),), second_events=(release,))
+    trace = run_without_violations(replace(trial, mode=Mode.APPROVE))
+    assert "deleted since it was planned" in trace
+    assert "(Closed): TargetDeleted" not in trace
+
+
+def test_a_bad_release_during_a_shared_outage_gets_its_own_page():
+    service = ServiceSpec("shop", "search", replicas=2)
+    fault = Fault("shared-dependency-errors-during-harmless-release", service.key, 718)
+    release = SecondEvent("release-with-errors", service.key, "Diagnosing", 60)
+    trace = run_without_violations(Trial(5000085, (service,), (fault,), second_events=(release,)))
+    assert "its latest release may have added a fault" in trace

@@ -223,7 +223,7 @@ def _describe_diagnosed_change(
         return "" if is_verifying and (is_external or _may_be_unfixed(view, top)) else "new symptoms have another cause"
     if is_verifying:
         return ""
-    if is_same_cause and status.cause == Cause.HARMFUL_CHANGE and _has_alert_outlasted_release(view):
+    if is_same_cause and status.hypotheses[0].cause is Cause.HARMFUL_CHANGE and _has_alert_outlasted_release(view):
         return _FAILING_RELEASE
     is_acknowledged = _is_acknowledged(view)
     # A rejection acknowledges the page too, and only a higher severity would trigger it again.

@@ -23,6 +23,7 @@ from incident_commander.coordinator.suppression import can_wait_for
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.evidence._workloads.calls import parse_service_host
+from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
 from incident_commander.planning._approval.onset import is_revert
 
 MIN_PEERS = 2
@@ -78,8 +79,9 @@ def continue_correlation(view: View) -> Transition | None:
         draft.set(root_uid=next((peer.incident_uid for peer in peers if peer.is_dependency), None) or None)
         if not failure.diagnosis:
             draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
-    message = _describe_shared_cause(failure, peers)
-    if not any(can_wait_for(peer, failure, view.now) for peer in covering):
+    has_later_release = _has_later_release_failed(view, failure)
+    message = _describe_shared_cause(failure, peers, has_later_release)
+    if has_later_release or not any(can_wait_for(peer, failure, view.now) for peer in covering):
         if any(peer.escalated and peer.recovered_at is not None for peer in peers):
             message = f"Still failing although another affected workload has recovered. {message}"
         draft.condition(ConditionType.PLANNED, False, Reason.SHARED_CAUSE, message)
@@ -90,6 +92,14 @@ def continue_correlation(view: View) -> Transition | None:
         draft.condition(ConditionType.PLANNED, None, Reason.SHARED_CAUSE_GROUPED, message)
         draft.record(Reason.SHARED_CAUSE_GROUPED, message, warning=True)
     return draft.build(_GROUP_POLL_SECONDS)
+
+
+def _has_later_release_failed(view: View, failure: Failure) -> bool:
+    """Return True if requests fail with a release made during the outage, which no peer's page mentions."""
+    current, first = view.incident.status.failure, view.incident.metadata.annotations.get(ANNOTATION_TARGET_REVISION)
+    if current is None or current.changed_at is None or failure.mode != FailureMode.ALERT_ONLY:
+        return False
+    return first not in (None, current.identity.revision)
 
 
 def _is_peer_diagnosis_due(view: View, correlation: Correlation) -> bool:
@@ -157,15 +167,18 @@ def _reverts_invalid_edit(view: View) -> bool:
     return any(plan.reverts_invalid_edit and plan.cause is not Cause.HARMFUL_CHANGE for plan in view.proposal.plans[:1])
 
 
-def _describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:
+def _describe_shared_cause(failure: Failure, peers: Sequence[Failure], has_later_release: bool) -> str:
     common = Counter(host for peer in peers for host in sorted(peer.endpoints & failure.endpoints))
     called = {peer.namespace for peer in peers if peer.is_dependency} - {failure.namespace}
     common.update(host for host in sorted(failure.endpoints) if parse_service_host(host, "")[0] in called)
     suspect = common.most_common(1)[0][0][:253] if common else "a common dependency, DNS or the network"
     count = max(1, len({peer.workload for peer in peers}))
+    advice = (
+        "its latest release may have added a fault: check both that release and the shared dependency"
+        if has_later_release
+        else "a rollback is unlikely to help: check the shared dependency first"
+    )
     return (
         f"Suspected shared cause: {suspect}. This workload and at least {count} more were healthy and began failing "
-        f"together at about {failure.started_at:%H:%M} UTC. No fix was applied, and a rollback is unlikely to help: "
-        "check "
-        "the shared dependency first."
+        f"together at about {failure.started_at:%H:%M} UTC. No fix was applied, and {advice}."
     )
