@@ -10,7 +10,11 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
+from incident_commander.coordinator import decide
+from incident_commander.coordinator.phases import vote
+from incident_commander.coordinator.transition import Draft
 from incident_commander.coordinator.view import View
+from incident_commander.executor.reconciler import Executor
 from incident_rehearsal.behaviour import Behaviour, Exit
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.scenarios.scenario import Service
@@ -116,3 +120,28 @@ async def test_an_incident_whose_revert_was_made_by_another_does_not_escalate(mo
     (second,) = (incident for incident in site.system.incidents() if incident.metadata.name == "second")
     assert Reason.AWAITING_SHARED_FIX in reasons(second), second.status.message
     assert all(entry.phase is not Phase.ESCALATED for entry in second.status.timeline)
+
+
+@pytest.mark.parametrize("phase", [Phase.EXECUTING, Phase.VERIFYING])
+async def test_a_fix_that_is_approved_during_another_incidents_vote_is_not_requested_again(monkeypatch, phase) -> None:
+    site = Site()
+    status = await site.run(lambda s: s.delete(kinds.SERVICE))
+
+    def count_late(view):
+        is_due = site.incident.status.phase in (phase, Phase.VERIFYING)
+        return vote.count(view) if is_due else Draft(view.incident, view.now).build(0.5)
+
+    async def start_slowly(*arguments, reconcile=Executor.reconcile):
+        return 1.0 if site.world.clock.elapsed() < starts_at else await reconcile(*arguments)
+
+    starts_at = site.world.clock.elapsed() + 8
+    monkeypatch.setitem(decide._PHASE_HANDLERS, Phase.VOTING, count_late)
+    monkeypatch.setattr(Executor, "reconcile", start_slowly)
+    site.create(kinds.INCIDENT, "second", spec=site.incident.spec.to_json())
+    await site.system.engine.run(seconds=5)
+    approval = {"planDigest": status.plan.digest, "decision": "Approve", "approver": "kim"}
+    approval["permissions"] = status.approval.to_json()["permissions"]
+    site.patch(kinds.INCIDENT, site.name, spec={"approval": approval})
+    await site.system.engine.run(seconds=30)
+    (second,) = (incident for incident in site.system.incidents() if incident.metadata.name == "second")
+    assert list(reasons(second))[-2:] == [Reason.ROUND_OPENED, Reason.AWAITING_SHARED_FIX]

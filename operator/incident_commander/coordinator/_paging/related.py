@@ -28,7 +28,7 @@ _MAX_ONSET_GAP = timedelta(minutes=15)
 """Alert rules for one outage fire up to this far apart, because their ``for`` differs."""
 _SYMPTOMS = frozenset({Cause.UNKNOWN, Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW})
 _MAX_CAUSE_LENGTH, _MAX_PLAN_LENGTH = 240, 200
-_POLL_SECONDS = 30.0
+_POLL_SECONDS, _EXECUTION_POLL_SECONDS = 30.0, 1.0
 
 
 def may_have_related(incident: Incident, transition: Transition, now: datetime) -> bool:
@@ -67,8 +67,10 @@ def relate(incident: Incident, transition: Transition, others: Sequence[Incident
 def _share_approval(incident: Incident, request: Transition, others: Sequence[Incident], now: datetime) -> Transition:
     """Refer to another Incident's request for the same fix instead of making a second one."""
     status = request.status
-    waiting = (other for other in others if other.status.phase is Phase.AWAITING_APPROVAL)
-    if (first := next((other for other in waiting if _covers(other.status.plan, status.plan)), None)) is None:
+    same = [other for other in others if _covers(other.status.plan, status.plan)]
+    if now < (incident.status.deadline or now) and any(other.status.phase is Phase.EXECUTING for other in same):
+        return Draft(incident, now).build(_EXECUTION_POLL_SECONDS)  # Once it records a write, that is a shared fix.
+    if (first := next((other for other in same if other.status.phase is Phase.AWAITING_APPROVAL), None)) is None:
         return request
     command = f"kubectl incident approve {first.metadata.name} -n {first.metadata.namespace}"
     message = f"another Incident already asks for approval of this fix: {command}"

@@ -50,6 +50,7 @@ _NO_USABLE_PLAN = frozenset(
         Reason.QUORUM_REJECTED,
     }
 )
+_PLANNED_PHASES = (Phase.VOTING, Phase.AWAITING_APPROVAL)
 _DIAGNOSIS_FIELDS = ("assessment", "hypotheses", "gaps", "forecast", "cause", "confidence")
 
 
@@ -73,7 +74,7 @@ def may_share_fix(incident: Incident, transition: Transition) -> bool:
         return False
     if not nothing_written(incident) or incident.spec.claim is not None:
         return False
-    if after.phase is Phase.VOTING and after.plan is not None:
+    if after.phase in _PLANNED_PHASES and after.plan is not None:
         return True
     reason = _resolved_reason(after)
     return reason == Reason.SELF_HEALED or (after.phase is Phase.ESCALATED and reason in _NO_USABLE_PLAN)
@@ -150,7 +151,7 @@ def share_fix(view: View, transition: Transition, fix: SharedFix) -> Transition:
 
 def _loads_fix(status: IncidentStatus, fix: SharedFix) -> bool:
     """Return True if the plan only restarts pods, which need that to load a fixed ConfigMap."""
-    if status.phase is not Phase.VOTING or status.plan is None or fix.object.kind != CONFIG_MAP.kind:
+    if status.phase not in _PLANNED_PHASES or status.plan is None or fix.object.kind != CONFIG_MAP.kind:
         return False
     return all(step.action is ActionName.RESTART_ROLLOUT for step in status.plan.steps)
 
@@ -174,7 +175,7 @@ def _wait_for_shared_fix(view: View, replaced: Transition, fix: SharedFix) -> Tr
     message = f"waiting for {fix} to take effect"[:1024]
     if before.message != message:
         keep_diagnosis(draft, after)
-        if after.phase is Phase.ESCALATED:
+        if after.phase is not Phase.VOTING:
             draft.set(consensus=after.consensus, votes=after.votes)
         draft.set(
             phase=Phase.PLANNING,
