@@ -113,3 +113,16 @@ async def test_a_worse_release_is_noticed_from_the_alerts_own_series():
     teams.apis["shop"].roll_out(tag="bad")
     await teams.fail(280)
     assert teams.pager.notices[-1].cause == "HarmfulChange"
+
+
+async def test_a_release_during_a_shared_outage_gets_its_own_page_with_the_revert_command():
+    teams = Teams(shop="", bank="", mail="", maps="")
+    await teams.fail(700)
+    await teams.fail(70, bank=0.4, mail=0.4, maps=0.4)
+    teams.apis["shop"].roll_out(tag="bad")
+    await teams.fail(300, **teams.errors)
+    messages = [notice.message for notice in teams.pager.notices]
+    assert (teams.list_fixed(), len(messages)) == ([], 2), messages
+    (own,) = (message for message in messages if "kubectl incident revert" in message)
+    assert own.startswith("Suspected shared cause")
+    assert "Deployment/api was released" in own

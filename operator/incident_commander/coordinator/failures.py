@@ -24,7 +24,7 @@ from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.kube import fields
-from incident_commander.history.attention import find_waiting_page
+from incident_commander.history.attention import find_waiting_page, list_revert_commands
 from incident_commander.ports import Clock, Cluster, Metrics
 from incident_commander.ports.cache import LoadingCache
 from incident_commander.ports.cluster import iter_pages
@@ -78,6 +78,8 @@ class Failure:
     """Whether the Incident has paged while it still works on a fix."""
     follows_change: bool = False
     """Whether a change of its own coincides with it, and may explain it."""
+    revert_commands: tuple[str, ...] = ()
+    """The commands that its page would give for a suspected change."""
 
     @property
     def namespace(self) -> str:
@@ -257,6 +259,7 @@ class FailureIndex:
             summarise_failure(incident, self._audience),
             workload=str(incident.spec.target_ref if is_setting else top.object or incident.spec.target_ref),
             follows_change=follows_change,
+            revert_commands=tuple(list_revert_commands(incident)),
             started_at=began,
             mode=top.facts.get("failureMode", ""),
             diagnosis=_identify_diagnosis(top),

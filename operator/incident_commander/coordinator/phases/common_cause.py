@@ -5,6 +5,7 @@ Messages contain the Incident's own data and a count, never a name or log line f
 
 from __future__ import annotations
 
+import textwrap
 from collections import Counter
 from collections.abc import Sequence
 from datetime import timedelta
@@ -15,7 +16,7 @@ from incident_commander.api.detection import are_all_detected
 from incident_commander.api.incident import Phase
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
 from incident_commander.coordinator.failures import MAX_ONSET_DIFFERENCE, Correlation, Failure, get_planning_reason
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.outcome import escalate, escalate_as_planned, is_acceptable
@@ -27,6 +28,7 @@ from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
 from incident_commander.planning._approval.onset import is_revert
 
 MIN_PEERS = 2
+_MAX_SUSPECT_LENGTH = 300
 CORRELATION_SECONDS = 60
 """How long an Incident waits for the other alerts of the same outage."""
 _CORRELATION_POLL_SECONDS, _GROUP_POLL_SECONDS = 6.0, 30.0
@@ -80,7 +82,8 @@ def continue_correlation(view: View) -> Transition | None:
         if not failure.diagnosis:
             draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
     has_later_release = _has_later_release_failed(view, failure)
-    message = _describe_shared_cause(failure, peers, has_later_release)
+    advice = _advise(failure, view.incident.status.hypotheses, has_later_release)
+    message = _describe_shared_cause(failure, peers, advice)
     if has_later_release or not any(can_wait_for(peer, failure, view.now) for peer in covering):
         if any(peer.escalated and peer.recovered_at is not None for peer in peers):
             message = f"Still failing although another affected workload has recovered. {message}"
@@ -131,7 +134,9 @@ def _exclude_explained(view: View, peers: Sequence[Failure]) -> Sequence[Failure
 
 
 def _covers_diagnosis(peer: Failure, failure: Failure) -> bool:
-    """Return True unless the failure has a specific diagnosis that the peer's page would omit."""
+    """Return True unless the failure has a specific diagnosis or a suspected change that the peer's page omits."""
+    if failure.revert_commands not in ((), peer.revert_commands):
+        return peer.is_dependency or any("." in host for host in peer.endpoints & failure.endpoints)
     return failure.diagnosis in ("", peer.diagnosis) or peer.is_dependency or bool(peer.endpoints & failure.endpoints)
 
 
@@ -167,18 +172,25 @@ def _reverts_invalid_edit(view: View) -> bool:
     return any(plan.reverts_invalid_edit and plan.cause is not Cause.HARMFUL_CHANGE for plan in view.proposal.plans[:1])
 
 
-def _describe_shared_cause(failure: Failure, peers: Sequence[Failure], has_later_release: bool) -> str:
+def _describe_shared_cause(failure: Failure, peers: Sequence[Failure], advice: str) -> str:
     common = Counter(host for peer in peers for host in sorted(peer.endpoints & failure.endpoints))
     called = {peer.namespace for peer in peers if peer.is_dependency} - {failure.namespace}
     common.update(host for host in sorted(failure.endpoints) if parse_service_host(host, "")[0] in called)
     suspect = common.most_common(1)[0][0][:253] if common else "a common dependency, DNS or the network"
     count = max(1, len({peer.workload for peer in peers}))
-    advice = (
-        "its latest release may have added a fault: check both that release and the shared dependency"
-        if has_later_release
-        else "a rollback is unlikely to help: check the shared dependency first"
-    )
     return (
         f"Suspected shared cause: {suspect}. This workload and at least {count} more were healthy and began failing "
         f"together at about {failure.started_at:%H:%M} UTC. No fix was applied, and {advice}."
+    )
+
+
+def _advise(failure: Failure, hypotheses: Sequence[Hypothesis], has_later_release: bool) -> str:
+    if has_later_release:
+        return "its latest release may have added a fault: check both that release and the shared dependency"
+    suspect = next((h for h in hypotheses if h.facts.get("revertCommand") in failure.revert_commands), None)
+    if suspect is None:
+        return "a rollback is unlikely to help: check the shared dependency first"
+    return (
+        "its own change may be a coincidence: check the shared dependency first. If that is healthy, run "
+        f"{'; '.join(failure.revert_commands)} ({textwrap.shorten(suspect.summary, _MAX_SUSPECT_LENGTH)})"
     )
