@@ -6,7 +6,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from incident_agents.diagnosis._attribution.stage import add_symptom, attribute, drop_superseded
+from incident_agents.diagnosis._attribution.stage import (
+    add_symptom,
+    attribute,
+    discount_idle_autoscalers,
+    drop_superseded,
+)
 from incident_agents.diagnosis._visible_failures import find_visible_failure
 from incident_agents.diagnosis.advice import add_advice, filter_advice
 from incident_agents.diagnosis.analysers import ALL
@@ -216,7 +221,7 @@ def run_analysers(analysers: Iterable[str], case: Case) -> dict[str, list[Findin
 def rank_findings(case: Case, by_analyser: Mapping[str, Sequence[Finding]]) -> list[Finding]:
     """Match the findings to the symptoms, then link and rank them. Return them best first."""
     findings = drop_superseded(case, [finding for group in by_analyser.values() for finding in group])
-    findings = link_findings(case, match_symptoms(case, reconcile(case, findings)))
+    findings = link_findings(case, discount_idle_autoscalers(case, match_symptoms(case, reconcile(case, findings))))
     call_graph = build_call_graph(case) if len(findings) > 1 else {}
     callers = {
         ref: transitive_callers(call_graph, ref)

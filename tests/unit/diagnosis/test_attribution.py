@@ -415,3 +415,21 @@ async def test_only_a_total_failure_needs_no_request_rate_after_the_step(error_r
     symptoms = [replace(s, traffic=[p for p in s.traffic if p[0] < end]) for s in evidence.symptoms]
     hypotheses = diagnose(replace(evidence, symptoms=symptoms), None, evidence.captured_at).hypotheses
     assert authorises_revert(hypotheses) is is_automatic
+
+
+@pytest.mark.parametrize("has_surge", [False, True])
+async def test_an_autoscaler_without_metrics_explains_errors_only_under_more_load(has_surge):
+    shop = Shop()
+    target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}
+    spec = {"scaleTargetRef": target, "minReplicas": 3, "maxReplicas": 6}
+    shop.world.apply(kinds.HORIZONTAL_POD_AUTOSCALER, "shop", {"metadata": {"name": "web"}, "spec": spec})
+    shop.degrade("web")
+    if has_surge:
+        shop.add("campaign", requests_per_second={"web": 30})
+    evidence = await shop.gather()
+    (hpa,) = evidence.list_objects(kinds.HORIZONTAL_POD_AUTOSCALER)
+    condition = {"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric", "message": "no data"}
+    hpa["status"] = {"conditions": [condition]}
+    hypotheses = diagnose(evidence, None, evidence.captured_at).hypotheses
+    (blind,) = (hypothesis for hypothesis in hypotheses if hypothesis.cause is Cause.HPA_CANNOT_SCALE)
+    assert (blind.confidence >= 50) is has_surge

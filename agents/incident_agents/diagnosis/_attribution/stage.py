@@ -20,7 +20,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, explains
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_status_or_scrape_alert
 from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure
@@ -29,6 +29,7 @@ from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.evidence import citing
 from incident_commander.evidence._symptoms.signals import PLATFORM_METRIC
+from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence._workloads.changes import ChangeKind, list_changes
 from incident_commander.evidence.alert_expression import list_selectors
 from incident_commander.evidence.kube.storage import has_claims
@@ -37,6 +38,7 @@ from incident_commander.evidence.logs.gist import extract_message
 _ANALYSER = "regressions"
 _TIMING_CAUSES = (Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED, Cause.REPLICAS_CHANGED)
 _POD_INPUTS = (*ADMISSION_KINDS, ChangeKind.CONFIG, ChangeKind.SECRET, ChangeKind.ACCESS)
+_FAILURE_QUANTITIES = (Quantity.ERROR_RATIO, Quantity.AVAILABILITY)
 _MAX_QUOTE_LENGTH = 160
 
 
@@ -44,6 +46,20 @@ def drop_superseded(case: Case, findings: Sequence[Finding]) -> list[Finding]:
     """Remove the findings that blame a change to healthy pods, where a measured onset decides that instead."""
     measured = {ref for outage in find_outages(case) for ref in _list_measured(case, outage)}
     return [f for f in findings if f.cause not in _TIMING_CAUSES or str(f.object) not in measured]
+
+
+def discount_idle_autoscalers(case: Case, findings: Sequence[Finding]) -> list[Finding]:
+    """Make an HPA's missing metrics a remark if ready pods fail requests and nothing shows a lack of capacity."""
+    outages = find_outages(case)
+    if any(find_traffic_change(outage) or outage.symptom.quantity not in _FAILURE_QUANTITIES for outage in outages):
+        return list(findings)
+    measured = {ref for outage in outages for ref in _list_measured(case, outage)}
+
+    def is_idle(finding: Finding) -> bool:
+        lacks_metrics = finding.cause is Cause.HPA_CANNOT_SCALE and finding.facts.get("reason", "").endswith("Metric")
+        return lacks_metrics and bool(finding.affected & measured) and not any(explains(finding, f) for f in findings)
+
+    return [replace(f, confidence=min(f.confidence, MAX_REMARK_CONFIDENCE)) if is_idle(f) else f for f in findings]
 
 
 def attribute(case: Case, ranked: Sequence[Finding]) -> tuple[list[Finding], Finding | None]:
