@@ -21,7 +21,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
 
-_POLL_SECONDS = 2
+_POLL_SECONDS, _PAGE_POLL_SECONDS = 10, 0.1
 _HEALTHY_PROBES = 6
 _REVERT = re.compile(r"kubectl incident revert(?: [0-9a-f]{12})+(?: -n [a-z0-9-]+)?")
 
@@ -74,7 +74,7 @@ async def run_trial(app: Application, folder: Path, timing: Timing, earlier: Seq
                     if await _has_recovered(app):
                         break
                     seen.loads.append(round(os.getloadavg()[0], 1))
-                    await asyncio.sleep(5 * _POLL_SECONDS)
+                    await asyncio.sleep(_POLL_SECONDS)
         seen.unready = await app.list_unready_workloads()
         if (await app.run_script(app.case.fault.check, check=False)).code:
             seen.unready.append("check")
@@ -96,7 +96,7 @@ async def _has_recovered(app: Application) -> bool:
 
 async def _respond(app: Application, seen: Record) -> None:
     while not (page := next(filter(find_offer, app.stack.relay.pages[app.namespace]), None)):  # noqa: ASYNC110
-        await asyncio.sleep(_POLL_SECONDS)
+        await asyncio.sleep(_PAGE_POLL_SECONDS)
     seen.offer, offered_at = find_offer(page), time.time()
     for incident in await app.list_incidents():
         if incident["metadata"]["name"] == page["name"]:
