@@ -174,8 +174,10 @@ def assert_command(status, changed, scope=" -n shop"):
 
 
 async def test_failing_image_is_reverted_and_a_later_variable_is_kept():
-    site = Site()
+    site = Site(restore_last_working_state=True)
     await site.run(lambda s: s.release(image=f"{s.api.repository}:2"), lambda s: s.release(env=[ZONE]))
+    reason = site.incident.status.plan.approval_reason
+    assert ("unproven" in reason, "may have migrated data" in reason) == (False, True)
     await site.approve(RESTORE)
     assert (site.get_container()["image"][-2:], site.get_container()["env"]) == (":1", [ZONE])
 

@@ -241,6 +241,10 @@ def build_offer_finding(case: Case, offer: Offer, findings: Sequence[Finding]) -
         workload=offer.workload,
     )
     facts = {LAST_WORKING_STATE: "true"} | ({FAILURE_LINK: link} if link else {})
-    if is_measured and isinstance(failure, Outage) and suspect.rests_on_timing:
+    # A later edit does not weaken the measurement on which a new image would have been rolled back.
+    is_upgrade = all(
+        edit.verb == "released" and any(d.key == "image" for d in list_differences(edit)) for edit in offer.change.edits
+    )
+    if is_measured and isinstance(failure, Outage) and suspect.rests_on_timing and not is_upgrade:
         facts["unproven"] = "the harm began with the change, but another fault at that moment would look the same"
     return replace(finding, facts=facts | dict(finding.facts), coincides=True)
