@@ -101,8 +101,10 @@ async def test_a_group_applies_to_a_login_but_not_to_a_chat_button(scene):
 @pytest.mark.usefixtures("granted")
 async def test_undoing_a_creation_needs_the_permission_to_delete(scene):
     plan = build_removal(scene.namespace, verb=Verb.CREATE, parameters={"versions": "1a2b3c4d..none"})
-    scene.tell(scene.ours("executor"), execution=execute(plan).status.execution.to_json())
     unlisted = {"spec": {"undo": {"planDigest": plan.digest, "requester": "bob"}}}
+    scene.tell(scene.ours("coordinator"), plan=plan.to_json())
+    assert "has not started" in refusal(scene.patch, scene.installed.user("bob"), unlisted)
+    scene.tell(scene.ours("executor"), execution=execute(plan).status.execution.to_json())
     assert "copy each step's undoPermission" in refusal(scene.patch, scene.installed.user("bob"), unlisted)
     transport, clock = await Transport.connect(str(scene.installed.plane.kubeconfig), None), World(1).clock
 

@@ -47,6 +47,14 @@ spec:
       message: >-
         this undo needs a user who could make its writes: use an up-to-date kubectl incident, or copy each step's
         undoPermission from status.execution.attempts to spec.undo.permissions
+    # spec.undo is immutable, so an early request without the permissions would block a valid one.
+    - expression: >-
+        !variables.undoes || dyn(oldObject).?status.?plan.?digest.orValue('') != dyn(object).spec.undo.planDigest ||
+        !dyn(oldObject).status.plan.steps.exists(s, s.?parameters.?versions.hasValue()) ||
+        dyn(oldObject).status.?execution.?attempts.orValue([]).exists(a,
+        a.planDigest == dyn(object).spec.undo.planDigest && size(a.?steps.orValue([])) > 0)
+      reason: Forbidden
+      message: this restore has not started, so there is nothing to undo; reject the plan, or request the undo later
     # The API server's cost limits allow two authorization checks in an expression, and 28 in a policy.
     {{- $max := 28 }}
     - expression: size(variables.listed) <= {{ $max }}
