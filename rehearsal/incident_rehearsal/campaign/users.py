@@ -82,7 +82,7 @@ def _decide(site: Site, workload: Workload, decision: str, seen: Object) -> None
     world, digest = workload.world, dig(seen, "status", "consensus", "planDigest")
     incident = world.api.store.get(kinds.INCIDENT, namespace_of(seen), name_of(seen))
     if decision.endswith("claim"):
-        change = {"claim": {"by": _USER, "at": kube_time(world.clock.now())}}
+        change: Object = {"claim": {"by": _USER, "at": kube_time(world.clock.now())}}
     elif not digest:
         return
     elif decision == "undo":
