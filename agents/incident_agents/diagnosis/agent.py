@@ -10,6 +10,7 @@ from incident_agents.diagnosis.aftermath import diagnose_after_change
 from incident_agents.diagnosis.vote import vote
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.log_evidence import redact_diagnosis
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
@@ -41,7 +42,7 @@ class DiagnosisAgent:
     async def speak(self, case: Case) -> Diagnosis | None:
         """Return a diagnosis to publish, or None if there is nothing new.
 
-        The first is published immediately, and updated while its confidence is too low to act on. One more is published
+        The first is published immediately, and updated until it names a cause to act on. One more is published
         after a remediation, when verification requests it.
         """
         before = (
@@ -54,7 +55,7 @@ class DiagnosisAgent:
         if case.incident.status.phase is Phase.VERIFYING:
             return await self._diagnose_after_change(case, before)
         previous_top = _get_top_hypothesis(before) if before is not None else None
-        if previous_top is not None and previous_top.confidence >= MIN_CONFIDENCE:
+        if previous_top is not None and _is_actionable(previous_top):
             return None
         evidence, diagnosis = await self._source.diagnosis(case.incident)
         diagnosis = redact_diagnosis(case, evidence, diagnosis)
@@ -108,8 +109,13 @@ def _get_top_hypothesis(diagnosis: Diagnosis) -> Hypothesis | None:
     return diagnosis.hypotheses[0] if diagnosis.hypotheses else None
 
 
+def _is_actionable(hypothesis: Hypothesis) -> bool:
+    """Return True for a confident cause. The confidence of Unknown only concerns where the failure begins."""
+    return hypothesis.cause is not Cause.UNKNOWN and hypothesis.confidence >= MIN_CONFIDENCE
+
+
 def _is_worth_publishing(before: Hypothesis, now: Hypothesis | None) -> bool:
     """Return True if the top cause or object changed, or the confidence moved notably or is now enough to act on."""
     if now is None or (now.cause, now.object) != (before.cause, before.object):
         return True
-    return now.confidence >= MIN_CONFIDENCE or abs(now.confidence - before.confidence) >= _MIN_CONFIDENCE_CHANGE
+    return _is_actionable(now) or abs(now.confidence - before.confidence) >= _MIN_CONFIDENCE_CHANGE
