@@ -92,3 +92,14 @@ def test_a_computed_value_is_not_reported_as_its_first_metric(promql, quantity, 
 )
 def test_a_much_larger_step_on_a_plateau_is_a_new_one(later, before):
     assert find_step(list(enumerate([0] * 40 + later)), 1, 0.05).before == before
+
+
+@pytest.mark.parametrize("scrape", [15, 30, 60])
+@pytest.mark.parametrize(
+    ("ratios", "expected"), [([0.72], True), ([0.95], True), ([0.45, 1], True), ([0.72, 1] + [0] * 11, False)]
+)
+def test_a_step_is_ongoing_from_its_first_sample_until_it_ends(ratios, expected, scrape):
+    """An error counter that appears with the first error has no rate until its second scrape, and then jumps."""
+    points = sample([0] * 28 + ratios)
+    symptom = Symptom("f", "calls", "", Quantity.ERROR_RATIO, 1, 0.36, scrape, max(60, 2.5 * scrape), points)
+    assert symptom.is_ongoing(datetime.fromtimestamp(points[-1][0] + 2, UTC)) is expected

@@ -105,8 +105,10 @@ class Symptom:
 
     def is_ongoing(self, now: datetime) -> bool:
         """Return True if the series made a material step and has not come back."""
-        step, current = self.step, average(self.points, now.timestamp() - self.window_seconds)
-        if step is None or current is None or step.scale(current) < _MIN_ONGOING_LEVEL:
+        if (step := self.step) is None:
+            return False
+        current = average(self.points, max(step.first_bad_at, now.timestamp() - self.window_seconds))
+        if current is None or step.scale(current) < _MIN_ONGOING_LEVEL:
             return False
         peak = max(step.scale(value) for at, value in self.points if at >= step.first_bad_at)
         if self.threshold is not None and 0 <= step.scale(self.threshold) <= peak:
