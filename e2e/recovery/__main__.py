@@ -19,7 +19,7 @@ from e2e.recovery.measurement import Arm
 from e2e.recovery.policy import build_policy
 from e2e.recovery.traffic.cases import draw_healthy_cases
 from e2e.recovery.traffic.healthy import run_healthy
-from e2e.recovery.traffic.outages import run_outages
+from e2e.recovery.traffic.outages import run_outages, select_outages
 from e2e.recovery.traffic.regressions import ARMS, run_regressions
 from e2e.reference.cases import HERE, Case, load_cases
 from e2e.reference.monitoring import load_rules
@@ -49,7 +49,10 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
         "regressions", help="measure recovery from releases that are Ready but failing"
     ).add_argument
     add("--arms", nargs="+", type=Arm, choices=ARMS, default=ARMS, help="recovery methods (default: all)")
-    suites.add_parser("outages", help="measure recovery from releases that fail every request, with 30 s scrapes")
+    add = suites.add_parser(
+        "outages", help="measure recovery from releases that fail every request, with 30 s scrapes"
+    ).add_argument
+    add("case", nargs="*", help="cases to run, by any part of their name, such as traefik (default: all)")
     add = suites.add_parser("healthy", help="count false alarms on healthy releases").add_argument
     add("--count", type=int, default=100, help="number of releases (default: 100)")
     add("--seed", type=int, default=0, help="selects the services' noise and traffic (default: 0)")
@@ -88,6 +91,8 @@ async def _run(options: argparse.Namespace) -> int:
     cases = load_churn_cases() if options.suite == "churn" else []
     if options.suite == "benchmark":
         cases = select_cases(options.fault, only_detectable=options.detectable)
+    if options.suite == "outages":
+        select_outages(options.case, options.baseline)  # Reject a wrong name before the stack starts.
     out = ROOT / "out" / ("recovery" if options.suite == "benchmark" else options.suite)
     print(f"alert rules: {options.rules or 'from the chart; set STOCK_RULES=DIR for stock rules'}", flush=True)
     async with AsyncExitStack() as exits:
@@ -119,7 +124,7 @@ async def _measure(options: argparse.Namespace, stack: Stack, cases: Sequence[Ca
     if options.suite == "regressions":
         return await run_regressions(stack, options.arms, timing, out)
     if options.suite == "outages":
-        return await run_outages(stack, timing, out)
+        return await run_outages(stack, select_outages(options.case, timing.baseline), timing, out)
     if options.suite == "healthy":
         return await run_healthy(stack, draw_healthy_cases(options.count, options.seed), timing, out)
     return await run_benchmark(stack, cases, timing, out)

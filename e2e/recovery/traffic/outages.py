@@ -13,9 +13,10 @@ from pathlib import Path
 from statistics import median
 
 from e2e.harness.api import Json
+from e2e.harness.waiting import Failure
 from e2e.recovery.benchmark import Timing
 from e2e.recovery.policy import DETECTED_PREFIX
-from e2e.recovery.traffic.cases import COUNTERS, Source, Version, build_broken_rollback, list_outages
+from e2e.recovery.traffic.cases import COUNTERS, Case, Source, Version, build_broken_rollback, list_outages
 from e2e.recovery.traffic.fleet import run_fleet
 from e2e.recovery.traffic.service import Response, Service
 from e2e.reference.application import ERRORS
@@ -56,9 +57,16 @@ class Trial:
         return 0 <= self.measure("recovered", "reported") < math.inf
 
 
-async def run_outages(stack: Stack, timing: Timing, out: Path) -> bool:
+def select_outages(names: Sequence[str], baseline: float) -> list[Case]:
+    """Return the cases whose name contains one of ``names``, or all. Raises ``Failure`` if one matches no case."""
+    cases = [build_broken_rollback(baseline), *list_outages()]
+    if unknown := [name for name in names if not any(name in case.name for case in cases)]:
+        raise Failure(f"no case matches {', '.join(unknown)}; choose from {', '.join(case.name for case in cases)}")
+    return [case for case in cases if not names or any(name in case.name for name in names)]
+
+
+async def run_outages(stack: Stack, cases: Sequence[Case], timing: Timing, out: Path) -> bool:
     """Run the cases concurrently, write the report, and return True if all passed."""
-    cases = [build_broken_rollback(timing.baseline), *list_outages()]
     services = [Service(stack, case, await stack.create_namespace(DETECTED_PREFIX)) for case in cases]
     trials = [Trial(case.name, case.source, bool(case.expires_after)) for case in cases]
 

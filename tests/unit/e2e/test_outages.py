@@ -2,8 +2,11 @@
 
 from unittest.mock import AsyncMock
 
+import pytest
+
+from e2e.harness.waiting import Failure
 from e2e.recovery.traffic.cases import Source, Version, list_outages
-from e2e.recovery.traffic.outages import Trial, find_outage, format_report
+from e2e.recovery.traffic.outages import Trial, find_outage, format_report, select_outages
 from e2e.recovery.traffic.service import Response, Service
 
 
@@ -32,3 +35,11 @@ def test_a_premature_report_or_a_missing_page_fails():
     trials += [Trial("undo", Source.APPLICATION, True, times | page) for page in ({}, {"paged": 75})]
     assert [trial.has_passed for trial in trials] == [False, True, False, True]
     assert format_report(trials).count("FAILED at-") == 1
+
+
+def test_cases_are_selected_by_a_part_of_their_name():
+    names = [case.name for case in select_outages(["traefik", "broken"], 300)]
+    assert names == ["broken-rollback-application-100ms", "outage-traefik-23ms"]
+    assert select_outages([], 300)[1:] == list_outages()
+    with pytest.raises(Failure, match="no case matches nginx; choose from broken-rollback"):
+        select_outages(["probe", "nginx"], 300)
