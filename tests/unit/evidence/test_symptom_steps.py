@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from incident_agents.diagnosis._attribution.caveats import iter_caveats
 from incident_commander.evidence._symptoms.recovery import Course, assess_recovery
 from incident_commander.evidence._symptoms.steps import find_step
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
@@ -103,3 +104,10 @@ def test_a_step_is_ongoing_from_its_first_sample_until_it_ends(ratios, expected,
     points = sample([0] * 28 + ratios)
     symptom = Symptom("f", "calls", "", Quantity.ERROR_RATIO, 1, 0.36, scrape, max(60, 2.5 * scrape), points)
     assert symptom.is_ongoing(datetime.fromtimestamp(points[-1][0] + 2, UTC)) is expected
+
+
+@pytest.mark.parametrize(("rate", "is_doubted"), [(0.3, False), (0.1, True)])
+def test_the_first_bad_sample_stands_for_the_requests_of_a_whole_scrape(rate, is_doubted):
+    points, traffic = sample([0] * 28 + [0.95]), sample([rate] * 29)
+    symptom = Symptom("f", "calls", "", Quantity.ERROR_RATIO, 1, 0.48, 30, 75, points, traffic)
+    assert any(iter_caveats(symptom, symptom.step)) is is_doubted

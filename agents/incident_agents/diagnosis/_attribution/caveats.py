@@ -29,7 +29,8 @@ def iter_caveats(symptom: Symptom, step: Step) -> Iterator[str]:
         yield "the requests are denied, rate-limited or get other client errors (4xx), which may be intended"
     if (rate := average(symptom.traffic or (), step.last_normal_at)) is not None:
         share = step.after - step.before if symptom.quantity.is_ratio else 1
-        if rate * share * (symptom.points[-1][0] - step.last_normal_at) < _MIN_AFFECTED_REQUESTS:
+        seconds = max(symptom.scrape_seconds, symptom.points[-1][0] - step.last_normal_at)
+        if rate * share * seconds < _MIN_AFFECTED_REQUESTS:
             yield f"fewer than {_MIN_AFFECTED_REQUESTS} requests were affected"
     if _is_fading(symptom, step) or _is_declining_steadily(symptom, step):
         yield "it is already recovering, as after a warm-up"
