@@ -433,3 +433,22 @@ async def test_an_autoscaler_without_metrics_explains_errors_only_under_more_loa
     hypotheses = diagnose(evidence, None, evidence.captured_at).hypotheses
     (blind,) = (hypothesis for hypothesis in hypotheses if hypothesis.cause is Cause.HPA_CANNOT_SCALE)
     assert (blind.confidence >= 50) is has_surge
+
+
+async def test_the_pod_that_is_scraped_first_is_not_a_degraded_replica():
+    shop = Shop()
+    shop.degrade("web", pods=1, error_ratio=1.0)
+    evidence = await shop.gather()
+    symptom, now = evidence.symptoms[0], evidence.captured_at
+
+    def keep_last(points):
+        return [*((at, 0.0) for at, _ in points[:-1]), points[-1]]
+
+    splits = {label: {name: keep_last(p) for name, p in groups.items()} for label, groups in symptom.splits.items()}
+    for measured, is_named in (
+        (symptom, True),
+        (replace(symptom, points=keep_last(symptom.points), splits=splits), False),
+    ):
+        hypotheses = diagnose(replace(evidence, symptoms=(measured,)), None, now).hypotheses
+        assert measured.is_ongoing(now)
+        assert any(h.cause is Cause.REPLICA_DEGRADED for h in hypotheses) is is_named

@@ -43,6 +43,11 @@ class Replicas:
     step: Step
     by_pod: Mapping[str, Points]
 
+    @property
+    def are_comparable(self) -> bool:
+        """Whether every pod has been scraped since the step. Until then, a failing pod can still look normal."""
+        return self.symptom.points[-1][0] - self.step.first_bad_at >= self.symptom.scrape_seconds
+
     def get_current(self, pod: Object) -> float | None:
         """Return a pod's recent value."""
         since = max(self.step.first_bad_at, self.symptom.points[-1][0] - 2 * self.symptom.window_seconds)
@@ -101,7 +106,8 @@ def find_degraded_replica(case: Case, outage: Outage, workload: Workload) -> Fin
     for replicas in iter_replicas(outage, workload):
         affected, normal = replicas.partition()
         if (
-            len(affected) == 1
+            replicas.are_comparable
+            and len(affected) == 1
             and 0 < len(normal) == len(workload.ready) - 1
             and workload.only_newest(affected + normal)
         ):

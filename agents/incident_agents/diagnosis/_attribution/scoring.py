@@ -254,6 +254,8 @@ def _iter_rollouts(case: Case, outage: Outage, change: Change) -> Iterator[tuple
 
 
 def _has_only_new_pods_affected(replicas: Replicas, new_pods: Sequence[Object]) -> bool:
+    if not replicas.are_comparable:
+        return False
     affected, normal = (set(map(fields.name, pods)) for pods in replicas.partition())
     new = set(map(fields.name, new_pods))
     return bool(affected and normal) and affected <= new and not normal & new and not replicas.began_healthy(new_pods)
