@@ -1,5 +1,7 @@
 """A release of api that fails every request, with 30 s scrapes and no alert rule. web calls api."""
 
+from dataclasses import replace
+
 import pytest
 
 from incident_commander.api import kinds
@@ -11,7 +13,7 @@ from incident_rehearsal.objects import is_ready
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
-from tests.simulation.test_release_watch import APPLICATION, PROXY
+from tests.simulation.test_release_watch import APPLICATION, MAX_FIX_SECONDS, PROXY
 
 
 async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False):
@@ -20,7 +22,7 @@ async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False)
     system = RehearsedSystem(world, policies=[policy])
     world.add_namespace("shop", managed=True)
     world.add_node("node", cpu="32", memory="64Gi")
-    Traffic(world, monitoring)
+    Traffic(world, replace(monitoring, is_lazy=True))
     scrape_all = world.prometheus.exporters["http"]
 
     def scrape():
@@ -65,6 +67,7 @@ async def test_it_is_rolled_back_and_verified(seen_by, monitoring, max_seconds):
     assert (status.outcome, status.action) == (Outcome.REMEDIATED, "RollbackRollout"), status.message
     assert status.plan.steps[0].target.name == "api"
     assert (status.execution.attempts[0].started_at - released_at).total_seconds() <= max_seconds
+    assert (status.execution.attempts[0].started_at - status.started_at).total_seconds() < MAX_FIX_SECONDS
 
 
 @pytest.mark.slow

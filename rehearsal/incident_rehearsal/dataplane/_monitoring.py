@@ -51,6 +51,8 @@ class RequestMonitoring:
     """Whether the alerts use the success ratio and p95, instead of the error ratio and the mean."""
     window: str = "1m"
     for_seconds: float = 60.0
+    is_lazy: bool = False
+    """Whether a status code has no series before its first response, as in most client libraries."""
 
     @classmethod
     def generate(cls, rng: random.Random) -> RequestMonitoring:
@@ -100,7 +102,8 @@ class RequestMonitoring:
     def export(self, labels: Mapping[str, str], counters: RequestCounters) -> Iterator[Scraped]:
         """Yield the counters under the team's names."""
         for (path, status), count in counters.requests.items():
-            yield self.counter, {**labels, "path": path, self.status_label: status}, count
+            if count or not self.is_lazy:
+                yield self.counter, {**labels, "path": path, self.status_label: status}, count
         for bound, count in counters.buckets.items() if self.is_objective else ():
             yield f"{self.histogram}_bucket", {**labels, "le": bound}, count
         yield f"{self.histogram}_count", labels, counters.buckets["+Inf"]
