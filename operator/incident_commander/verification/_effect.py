@@ -48,9 +48,12 @@ def adds_capacity(attempt: Attempt, after: WorkloadState) -> bool:
 
 
 def _has_lost_pods(before: WorkloadState, after: WorkloadState) -> bool:
-    """Compare a failing revision with the same revision with other resources, which may not fit on any node."""
-    worked = before.updated_serving + (before.flapping if after.failure == NOT_STARTED else 0)
-    return not after.updated_serving and after.serving + after.flapping < min(worked, after.desired)
+    """Compare a failing revision with the same revision with other resources, which may not fit on any node.
+
+    Pods that started and then failed do fit, and an undo would only add the original failure to theirs.
+    """
+    worked = before.updated_serving + before.flapping
+    return after.failure == NOT_STARTED and after.serving + after.flapping < min(worked, after.desired)
 
 
 def _is_resize(attempt: Attempt) -> bool:

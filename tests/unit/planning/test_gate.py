@@ -71,6 +71,8 @@ SCALE, REVERT = build_step("ScaleWorkload", "/spec/replicas", "3"), build_step("
         (RESIZE, state(3), state(2), None, "Unchanged"),
         (RESIZE, state(0, CRASH, flapping=3), state(0, "NotStarted"), None, "Worse"),
         (RESIZE, state(0, CRASH, flapping=3), state(0, CRASH), None, "Unchanged"),
+        (RESIZE, state(2, CRASH), state(0, CRASH), None, "Unchanged"),
+        (RESIZE, state(2, CRASH), state(0, "NotStarted"), None, "Worse"),
         (SCALE, state(3), state(5, desired=5), "Worse", "Unchanged"),
         (SCALE, state(0, desired=0), state(2), None, "Better"),
     ],
