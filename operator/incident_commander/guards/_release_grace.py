@@ -31,7 +31,7 @@ def check_release_grace(inputs: GuardInput) -> GuardVerdict:
     until = released_at + timedelta(seconds=seconds) + (_RECOVERY_TIME if has_resumed else timedelta())
     if inputs.now >= until:
         return allow("GracePeriodExpired")
-    is_harmful = any(map(has_measured_harm, inputs.incident.status.hypotheses))
+    is_harmful = any(has_measured_harm(h) for h in inputs.incident.status.hypotheses if h.cause is inputs.plan.cause)
     if is_harmful or not (has_resumed or _is_contained(history, inputs)):
         return allow("ServiceAffected")
     return deny(

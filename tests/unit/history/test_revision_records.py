@@ -185,13 +185,13 @@ def test_a_daemon_set_is_assessed_from_its_own_status_fields(ready, updated, exp
     assert list(parse_log(stored["data"]["daemon"]).templates.values()) == [expected]
 
 
-async def plan_rollback(app, cause, *, recorded=True, **facts):
+async def plan_rollback(app, cause, *, recorded=True, others=(), **facts):
     """Return the approval reason of a rollback, and whether the grace period allows it."""
     situation, now = await app.read(recorded=recorded), app.world.clock.now()
     step = CATALOGUE[ActionName.ROLLBACK_ROLLOUT].plan(situation, {}, bounds=Bounds(), issued_at=now, step_name="back")
     plan = Plan.model_construct(steps=[step], issued_at=now, cause=cause)
     hypothesis = Hypothesis.model_construct(cause=cause, facts=facts)
-    incident = Incident.model_construct(status=IncidentStatus.model_construct(hypotheses=[hypothesis]))
+    incident = Incident.model_construct(status=IncidentStatus.model_construct(hypotheses=[hypothesis, *others]))
     inputs = GuardInput(now, incident, plan, step, situation.target, build_policy(Mode.AUTO), related=situation.related)
     return explain_unproven_revision(plan, hypothesis, {str(step.target): situation}), check_release_grace(
         inputs
@@ -206,6 +206,8 @@ async def test_harm_is_a_failure_without_a_grace_period():
     assert await plan_rollback(app, Cause.APPLICATION_ERROR) == (None, True)
     app.release("bad")
     assert await plan_rollback(app, Cause.CRASH_AFTER_ROLLOUT) == (None, False)
+    earlier_harm = Hypothesis.model_construct(cause=Cause.HARMFUL_CHANGE, facts={"measuredHarm": "true"})
+    assert await plan_rollback(app, Cause.CRASH_AFTER_ROLLOUT, others=[earlier_harm]) == (None, False)
     assert await plan_rollback(app, Cause.CRASH_AFTER_ROLLOUT, measuredHarm="true") == (None, True)
 
 
