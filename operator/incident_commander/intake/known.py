@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
+from incident_commander.api._failure import OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, Outcome, Phase, StepOutcome
 from incident_commander.api.names import LABEL_RESTORED, LABEL_TARGET_HASH
@@ -216,6 +217,10 @@ def _is_alert_due(status: Mapping[str, Any], alerts: Iterable[StoredAlert]) -> b
     finished_at = fields.moment(status, "finishedAt")
     if finished_at is None or status.get("phase") != Phase.ESCALATED or fields.text(status, "problem", "healthySince"):
         return False
+    changed_at, mode = fields.moment(status, "failure", "changedAt"), fields.text(status, "failure", "identity", "mode")
+    fixed_at = fields.moment(status, "verification", "startedAt")
+    if changed_at and fixed_at and changed_at > fixed_at and mode != OutageMode.ALERT_ONLY:
+        return all(alert.starts_at <= finished_at for alert in alerts)  # The pods showed a new failure first.
     has_failed = any(
         check.get("result") == CheckResult.FAIL for check in fields.items(status, "verification", "checks")
     )
