@@ -130,6 +130,9 @@ class ResponseMonitor:
             return
         old, new = event.old, event.object
         has_new_cause = dig(old, "status", "hypotheses") != dig(new, "status", "hypotheses")
+        # During a Job, the stored hypotheses remain those of its plan, and only the page has the new diagnosis.
+        before, after = (dig(incident, "status", "timeline", -1, "message") or "" for incident in (old, new))
+        has_new_cause |= bool(dig(old, "status", "failure", "suspected")) and before != after and "Diagnosis: " in after
         if dig(old, "status", "phase") == "Diagnosing" or has_new_cause or self._has_judged_own_change(event):
             self._diagnosed_at[uid_of(new)] = self._clock.elapsed()
         if dig(new, "spec", "claim") not in (None, dig(old, "spec", "claim")):
