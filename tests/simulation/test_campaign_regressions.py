@@ -169,3 +169,27 @@ def test_a_bad_release_during_a_shared_outage_gets_its_own_page():
     release = SecondEvent("release-with-errors", service.key, "Diagnosing", 60)
     trace = run_without_violations(Trial(5000085, (service,), (fault,), second_events=(release,)))
     assert "its latest release may have added a fault" in trace
+
+
+def test_a_rollback_that_fails_requests_is_undone_while_their_alert_is_still_pending():
+    service = ServiceSpec("shop", "checkout", replicas=2)
+    fault = Fault("slow-release-with-broken-predecessor", service.key, 665)
+    trace = run_without_violations(Trial(5000228, (service,), (fault,)))
+    assert "made the service worse and was undone" in trace
+    assert "ServiceRecovered" not in trace
+
+
+def test_errors_that_begin_during_a_verification_page_before_its_end():
+    service = ServiceSpec("market", "payments", replicas=2, traits=("recreate",))
+    errors = SecondEvent("broken-previous-release", service.key, "Verifying", 240)
+    trial = Trial(5000305, (service,), (Fault("crashing-release", service.key, 714),), second_events=(errors,))
+    assert "could not be verified: a failure began after the fix" in run_without_violations(trial)
+
+
+def test_the_late_alert_of_a_failure_that_verification_found_does_not_page_again():
+    service = ServiceSpec("shop", "cart", "StatefulSet", 2, ("ordered",))
+    hang = SecondEvent("deadlock", service.key, "AwaitingApproval", 30)
+    trial = Trial(5000204, (service,), (Fault("crashing-release", service.key, 702),), second_events=(hang,))
+    trace = run_without_violations(trial)
+    assert trace.index("(Escalated)") < trace.index("KubeStatefulSetReplicasMismatch started")
+    assert trace.count("AlertReceived") == 1

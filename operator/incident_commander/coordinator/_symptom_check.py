@@ -15,7 +15,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound
 from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.pods import MEASURED_KINDS
-from incident_commander.evidence._symptoms.gather import measure_symptoms
+from incident_commander.evidence._symptoms.gather import measure_pending_symptoms, measure_symptoms
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.recovery import Course
 from incident_commander.evidence._symptoms.regressions import measure_regressions
@@ -33,9 +33,15 @@ from incident_commander.verification._service.harm import (
     measure_before,
     measure_latest,
 )
-from incident_commander.verification._symptom import FixTimes, SymptomVerdict, build_check, judge_symptoms
+from incident_commander.verification._symptom import (
+    FixTimes,
+    SymptomVerdict,
+    build_check,
+    find_new_failure,
+    judge_symptoms,
+)
 from incident_commander.verification.delivery import estimate_delivery
-from incident_commander.verification.observation import Observation
+from incident_commander.verification.observation import NewFailure, Observation
 
 _SYNC_NOTICE_DELAY = timedelta(minutes=1)
 """How long a merged fix may have been deployed before the executor notices."""
@@ -93,32 +99,38 @@ async def observe_symptoms(
     now: datetime,
     *,
     is_overtaken: bool,
-) -> SymptomVerdict | None:
-    """Judge the attempt on the alerts' series, or return None if only the alerts' state can judge it.
+) -> tuple[SymptomVerdict | None, NewFailure | None]:
+    """Judge the attempt on the alerts' series, and look in them for a failure that began after it.
 
+    There is no verdict if only the alerts' state can judge the attempt.
     ``is_overtaken`` means that another client has changed the workload since. Raises ``ClusterError``.
     """
     plan, alerts = incident.status.plan, incident.spec.alerts
     if plan is None or not alerts or (are_all_detected(alerts) and not any(map(is_regression, alerts))):
-        return None
+        return None, None
+    new_failure = None
     problem = "it has no data, or has not returned to its baseline"
     try:
         if metrics is None:
             raise MetricsUnavailable("no Prometheus is configured")
         tenant = await _read_tenant(cluster, incident)
         symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
+        measured = [alert for alert in alerts if any(s.fingerprint == alert.fingerprint for s in symptoms)]
+        pending = await measure_pending_symptoms(metrics, measured, incident.spec.target_ref, tenant, now)
+        symptoms += [s for s in pending if s.step and s.step.first_bad_at > (attempt.finished_at or now).timestamp()]
         symptoms += await measure_regressions(cluster, metrics, alerts, tenant.namespace, now)
     except MetricsUnavailable as error:
         symptoms, problem = [], str(error)
     if symptoms:
         times = await _read_times(cluster, plan, attempt, is_overtaken)
+        new_failure = find_new_failure(symptoms, alerts, times, now)
         if verdict := judge_symptoms(symptoms, plan.verification, times, now):
-            return verdict
+            return verdict, new_failure
     proven = (h for h in incident.status.hypotheses if h.cause is plan.cause and h.facts.get(MEASURED_HARM))
     if any(LAST_WORKING_STATE not in h.facts or any(c.path == SYMPTOM_QUERY for c in h.evidence) for h in proven):
         message = f"the series that showed the harm does not confirm a recovery: {problem}"
-        return SymptomVerdict(build_check(Course.UNKNOWN, message))
-    return None
+        return SymptomVerdict(build_check(Course.UNKNOWN, message)), new_failure
+    return None, new_failure
 
 
 async def _read_tenant(cluster: Cluster, incident: Incident) -> Tenant:

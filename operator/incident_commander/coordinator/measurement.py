@@ -139,9 +139,11 @@ async def _add_measurements(
     if not (is_overtaken or observation.scaled_to_zero or CHANGE_IN_PLACE in observation.failing):
         service = await observe_service(cluster, metrics, incident, attempt, now)
     checks, has_failed = service.checks, observation.failed_permanently or bool(service.failing)
-    if (plan is not None and plan.verification.alert_resolved) and (
-        symptom := await observe_symptoms(cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken)
-    ):
+    symptom = None
+    if plan is not None and plan.verification.alert_resolved:
+        symptom, failure = await observe_symptoms(cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken)
+        observation = replace(observation, new_failure=failure)
+    if symptom:
         checks, has_failed = (symptom.check, *checks), has_failed or symptom.is_decisive
         outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
         alerts = [alert for alert in alerts if alert.name not in outdated]

@@ -10,11 +10,12 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.pod_history import may_have_served
 from incident_commander.ports import Object
 
-_MAX_WAIT = timedelta(minutes=5)
+_MAX_WAIT = timedelta(minutes=4)
+"""Leaves a minute of the page deadline for polling and delivery."""
 
 
 def has_lasting_outage(alerts: Sequence[Alert], members: Sequence[Object], since: datetime, now: datetime) -> bool:
-    """Return True if an alert since the fix has fired for five minutes, pods are unready and none is starting."""
+    """Return True if an alert since the fix has fired for four minutes, pods are unready and none is starting."""
     is_overdue = any(a.status is AlertStatus.FIRING and since < a.starts_at <= now - _MAX_WAIT for a in alerts)
     unready = [pod for pod in members if not (pods.is_ready(pod) or pods.is_terminating(pod) or pods.is_finished(pod))]
     is_starting = any(fields.text(pod, "spec", "nodeName") and not may_have_served(pod) for pod in unready)

@@ -6,11 +6,12 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
-from incident_commander.api.incident import Check, CheckResult
+from incident_commander.api.incident import Alert, AlertStatus, Check, CheckResult
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence._symptoms.recovery import Course, Recovery, assess_recovery
 from incident_commander.evidence._symptoms.steps import average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.verification.observation import NewFailure
 
 SYMPTOM_RECOVERED = "SymptomRecovered"
 _DECISIVE_AFTER = {Course.WORSE: 0.5, Course.UNCHANGED: 0.75}
@@ -18,6 +19,8 @@ _DECISIVE_AFTER = {Course.WORSE: 0.5, Course.UNCHANGED: 0.75}
 _MEASUREMENT_SECONDS, _MAX_EARLIER_ASSESSMENTS = 60, 20
 _EARLY_SECONDS, _SAMPLE_SECONDS = 180, 15
 _MIN_LASTING_LEVEL = 0.8
+_MAX_SILENT_TIME = timedelta(minutes=3)
+"""Leaves time for the next measurement and the delivery before the page deadline."""
 _WORST_FIRST = (Course.WORSE, Course.UNCHANGED, Course.BETTER, Course.UNKNOWN, Course.RECOVERED)
 _RESULTS = {Course.RECOVERED: CheckResult.PASS, Course.UNKNOWN: CheckResult.INCONCLUSIVE}
 
@@ -85,6 +88,26 @@ def judge_symptoms(
         frozenset(outdated),
         course in _DECISIVE_AFTER and elapsed >= _DECISIVE_AFTER[course] * plan.window_seconds,
     )
+
+
+def find_new_failure(
+    symptoms: Iterable[Symptom], alerts: Iterable[Alert], times: FixTimes, now: datetime
+) -> NewFailure | None:
+    """Return an ongoing symptom that was absent at some time since the fix, preferably an overdue one."""
+    firing_since = {alert.fingerprint: alert.starts_at for alert in alerts if alert.status is AlertStatus.FIRING}
+    failures = []
+    for symptom in symptoms:
+        if symptom.step is None or not (symptom.quantity.is_service_level and symptom.is_ongoing(now)):
+            continue
+        if (recovery := _assess(symptom, times, now)) is None:
+            is_new, message = symptom.step.first_bad_at > times.written_at.timestamp(), symptom.describe()
+        else:
+            is_bad, message = recovery.course not in (Course.RECOVERED, Course.UNKNOWN), recovery.message
+            is_new = is_bad and Course.RECOVERED in _list_earlier_courses(symptom, times, now)
+        if is_new:
+            is_overdue = times.written_at < firing_since.get(symptom.fingerprint, now) <= now - _MAX_SILENT_TIME
+            failures.append(NewFailure(f"a failure began after the fix: {message}", is_overdue))
+    return max(failures, key=lambda failure: failure.is_overdue, default=None)
 
 
 def _assess(symptom: Symptom, times: FixTimes, now: datetime) -> Recovery | None:

@@ -67,6 +67,8 @@ def _judge_harm(plan: VerificationPlan, observation: Observation, remaining: tim
         return Verdict(CheckResult.INCONCLUSIVE, message)
     if reason == ServiceReason.UNSETTLED and remaining + INCONCLUSIVE_GRACE_PERIOD > timedelta():
         return _poll_again(plan, remaining + INCONCLUSIVE_GRACE_PERIOD, message)
+    if (failure := observation.new_failure) and failure.is_overdue and not observation.failed_permanently:
+        return Verdict(CheckResult.INCONCLUSIVE, failure.message)
     return None
 
 

@@ -28,6 +28,14 @@ _COMPARE: dict[str, Callable[[Decimal, Decimal], bool]] = {
 
 
 @dataclass(frozen=True, slots=True)
+class NewFailure:
+    """Errors or latency that began, or came back, after the fix. An overdue one has to page now."""
+
+    message: str
+    is_overdue: bool
+
+
+@dataclass(frozen=True, slots=True)
 class Observation:
     """All checks of one poll. ``failed_permanently``: waiting longer cannot make the workload healthy."""
 
@@ -53,6 +61,7 @@ class Observation:
     """The present results of the checks that count only at the end of the window."""
     is_complete: bool = False
     """Whether the poll also queried Prometheus. Most polls during the window only read the pods."""
+    new_failure: NewFailure | None = None
 
     def result(self, name: str) -> CheckResult | None:
         """Return the result of the named check, or None if it did not run."""

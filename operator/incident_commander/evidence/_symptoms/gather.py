@@ -13,7 +13,9 @@ from itertools import islice
 from incident_commander.api.detection import is_detected
 from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.api.meta import TargetRef
 from incident_commander.errors import MetricsUnavailable
+from incident_commander.evidence import queries
 from incident_commander.evidence._promql_syntax import (
     Aggregate,
     Matcher,
@@ -84,6 +86,27 @@ async def measure_symptoms(
         groups = await asyncio.gather(*(_read_services(reader, readings) for readings in distinct))
         symptoms += [other for group in groups for other in group if (other.promql, other.labels) not in known]
     return symptoms, gaps
+
+
+async def measure_pending_symptoms(
+    metrics: Metrics, alerts: Sequence[Alert], target: TargetRef | None, tenant: Tenant, now: datetime
+) -> list[Symptom]:
+    """Return the symptoms of other rules that are pending for the alerts' objects. Raises ``MetricsUnavailable``."""
+    pending, names = [], {alert.name for alert in alerts}
+    for alert in alerts:
+        subject = queries.select_object_labels(alert.labels, target)
+        if all("namespace" in label for label in subject):
+            continue
+        matchers = ",".join(queries.equals(*pair) for pair in {**subject, "alertstate": "pending"}.items())
+        for series in await metrics.query(queries.expression("pending_alerts", f"ALERTS{{{matchers}}}"), now):
+            labels = {name: value for name, value in series.labels.items() if name not in (METRIC_NAME, "alertstate")}
+            # Any label, such as a host, may distinguish two services behind one exporter.
+            differing = {name for name, value in identify(labels).items() if alert.labels.get(name, value) != value}
+            if labels.get("alertname") not in names and differing <= {"alertname", "severity"}:
+                update = {"fingerprint": "", "labels": labels, "starts_at": now, "generator_url": ""}
+                pending.append(alert.model_copy(update=update))
+    symptoms, _ = await measure_symptoms(metrics, pending, tenant, now, split=False)
+    return symptoms
 
 
 def _plan(

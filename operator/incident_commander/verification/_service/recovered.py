@@ -34,6 +34,8 @@ def report_recovery(
 
     The evidence must be what showed the failure: a series, else failing pods, else the alerts and the plan's queries.
     """
+    if observation.new_failure:
+        return RecoveryReport(False, observation.new_failure.message)
     checks = {
         check.name: check for check in (*observation.checks, *observation.previews) if check.name != CHANGE_IN_PLACE
     }
