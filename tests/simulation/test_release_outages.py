@@ -43,7 +43,7 @@ async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False)
     users = Service(world, "shop", "users", lambda _: Behaviour(requests_per_second={"web": 5}), ("1",), 1)
     for service in (api, web, users):
         service.deploy()
-    await system.engine.run(seconds=370)
+    await system.engine.run(seconds=380)  # The alert then coincides with the first sample of the error rate.
     for service in (api, web) if also_web else (api,):
         service.roll_out(tag="2")
     return system, world.clock.now()
