@@ -93,7 +93,7 @@ async def stop_fixes(world, namespace=None):
 
 @pytest.mark.parametrize(
     ("new", "old", "has_known_metrics", "seconds"),
-    [(SLOW, DOWN, True, 200), (SLOW, DOWN, False, 330), (FLAKY, {"delay_seconds": 2.0}, True, 380)],
+    [(SLOW, DOWN, True, 150), (SLOW, DOWN, False, 330), (FLAKY, {"delay_seconds": 2.0}, True, 380)],
     ids=["errors", "errors in own metrics", "latency"],
 )
 async def test_a_rollback_that_clears_its_alert_but_harms_users_is_undone(new, old, has_known_metrics, seconds):

@@ -68,7 +68,8 @@ async def observe_service(
         callers = [replace(c, released_at=None) if c.pods.workload.short_ref in written else c for c in history.callers]
         times = await _read_times(cluster, plan, attempt, is_overtaken=False)
         delivered_at = times.delivered_at and max(times.delivered_at, began_at)
-        change = Change(began_at, delivered_at, attempt.before, adds_capacity(attempt, history.target.pods))
+        is_scale_up = adds_capacity(attempt, history.target.pods)
+        change = Change(began_at, delivered_at, attempt.before, is_scale_up, times.rolled_out_at)
         observation = Observation((), service_before=measure_before(history, change), service=measure_latest(history))
         if check := check_service(replace(history, callers=callers), change):
             return replace(observation, checks=(check,))
@@ -157,6 +158,7 @@ async def _read_times(cluster: Cluster, plan: Plan, attempt: Attempt, is_overtak
         ]
     except NotFound:
         return FixTimes(written_at, settled_at, None)
-    return FixTimes(
-        written_at, settled_at, None if is_overtaken else estimate_delivery(attempt, situations, settled_at)
-    )
+    if is_overtaken:
+        return FixTimes(written_at, settled_at, None)
+    rolled_out_at = estimate_delivery(attempt, situations, written_at) if len(situations) == len(plan.steps) else None
+    return FixTimes(written_at, settled_at, estimate_delivery(attempt, situations, settled_at), rolled_out_at)

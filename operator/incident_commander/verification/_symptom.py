@@ -32,6 +32,8 @@ class FixTimes:
     written_at: datetime
     settled_at: datetime
     delivered_at: datetime | None
+    rolled_out_at: datetime | None = None
+    """Like ``delivered_at``, without the settling time. None unless every step replaces pods."""
 
 
 @dataclass(frozen=True, slots=True)

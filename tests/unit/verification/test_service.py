@@ -143,3 +143,26 @@ def test_a_failing_rollout_beside_serving_pods_is_named():
     stuck = build_pods(failure="ErrImagePull").model_copy(update={"updated_serving": 0})
     measures = (ServiceHistory(WRITE, WorkloadHistory(pods)).measure(WRITE, WRITE) for pods in (build_pods(), stuck))
     assert "ErrImagePull" in compare_service(*measures).message
+
+
+@pytest.mark.parametrize(
+    ("failing", "settle", "rollout", "decided_at"),
+    [
+        ([1] * 8, 60, 2, 105),
+        ([1] * 8, 180, 2, 210),
+        ([1] * 8, 60, 55, 150),
+        ([0.5] * 8, 60, 2, 150),
+        ([1, 1, 1] + [0] * 5, 60, 2, None),
+        ([1, 1, 1, 0.6] + [0] * 4, 60, 2, None),
+    ],
+    ids=["outage", "long settling time", "slow rollout", "partial", "dip of 70 s", "dip of 88 s"],
+)
+def test_an_outage_does_not_wait_for_the_settling_time_and_then_for_a_dip(failing, settle, rollout, decided_at):
+    """One slow pod with 3 requests/s is replaced, and the new pod is first scraped 10 s after the write."""
+    start, counts = WRITE.timestamp(), (34, 98, 78, 106, 67, 84, 90, 90)
+    intervals = [Interval(start + at, "old", 82, 0, 42, 82) for at in range(-305, 0, 30)]
+    intervals += [Interval(start + 10 + 30 * n, "new", c, c * failing[n], 0, c) for n, c in enumerate(counts)]
+    target = WorkloadHistory(build_pods(), [RequestSeries(SOURCE, intervals)])
+    change = Change(WRITE, WRITE + timedelta(seconds=settle), rolled_out_at=WRITE + timedelta(seconds=rollout))
+    polls = {at: ServiceHistory(WRITE + timedelta(seconds=at), target) for at in range(15, 240, 15)}
+    assert next((at for at in polls if check_service(polls[at], change).reason == "Worse"), None) == decided_at

@@ -22,6 +22,7 @@ _MAX_ONSET_DELAY = timedelta(minutes=3)
 _MIN_DRIFT = 1.2
 """The factor by which harm must change in a minute to count as fading or growing."""
 _MIN_LOAD_GROWTH = 1.25
+_OUTAGE_ERROR_RATIO = 0.9
 
 
 class ServiceReason(enum.StrEnum):
@@ -54,6 +55,8 @@ class Change:
     """When it had reached the pods. None while outdated pods still serve."""
     pods_before: WorkloadState | None = None
     adds_capacity: bool = False
+    rolled_out_at: datetime | None = None
+    """When its new pods were serving. ``delivered_at`` also waits for the plan's settling time."""
 
 
 def build_service_check(reason: ServiceReason, message: str) -> Check:
@@ -144,7 +147,20 @@ def _is_lasting(history: ServiceHistory, change: Change, harm: Difference, onset
         _measure_previous_cost(history, change, harm) > _MIN_DRIFT * harm.cost
         or (newest is not None and newest.trend in (Trend.UNCHANGED, Trend.BETTER))
     )
-    return now - max(onset + _STEP, change.delivered_at or onset) >= grace and not is_fading
+    due_at = max(onset + _STEP, change.delivered_at or onset) + grace
+    if change.delivered_at and change.rolled_out_at and _is_outage(history, harm):
+        # The dip and the settling time overlap, but the latest scrape must follow the settling time.
+        due_at = max(max(onset, change.rolled_out_at) + grace, change.delivered_at + _STEP)
+    return now >= due_at and not is_fading
+
+
+def _is_outage(history: ServiceHistory, harm: Difference) -> bool:
+    """Return True if nearly every request in the latest scrape failed."""
+    return any(
+        (workload.name, counts.source) == (harm.workload, harm.source) and counts.error_ratio >= _OUTAGE_ERROR_RATIO
+        for workload in history.measure(history.now - _STEP, history.now).workloads
+        for counts in workload.requests
+    )
 
 
 def _measure_previous_cost(history: ServiceHistory, change: Change, harm: Difference) -> float:
