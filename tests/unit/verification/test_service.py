@@ -166,3 +166,9 @@ def test_an_outage_does_not_wait_for_the_settling_time_and_then_for_a_dip(failin
     change = Change(WRITE, WRITE + timedelta(seconds=settle), rolled_out_at=WRITE + timedelta(seconds=rollout))
     polls = {at: ServiceHistory(WRITE + timedelta(seconds=at), target) for at in range(15, 240, 15)}
     assert next((at for at in polls if check_service(polls[at], change).reason == "Worse"), None) == decided_at
+
+
+def test_the_wait_is_not_shortened_while_recreated_pods_are_starting():
+    target = replace(serve(errors=step(0, 1)), pods=build_pods(serving=0))
+    change = Change(WRITE, WRITE + timedelta(seconds=60), build_pods(), rolled_out_at=WRITE)
+    assert check_service(ServiceHistory(WRITE + timedelta(seconds=120), target), change).reason == "Unsettled"

@@ -155,8 +155,8 @@ def _is_lasting(history: ServiceHistory, change: Change, harm: Difference, onset
 
 
 def _is_outage(history: ServiceHistory, harm: Difference) -> bool:
-    """Return True if nearly every request in the latest scrape failed."""
-    return any(
+    """Return True if nearly every request in the latest scrape failed, although pods with the write are serving."""
+    return history.target.pods.updated_serving > 0 and any(
         (workload.name, counts.source) == (harm.workload, harm.source) and counts.error_ratio >= _OUTAGE_ERROR_RATIO
         for workload in history.measure(history.now - _STEP, history.now).workloads
         for counts in workload.requests
