@@ -19,6 +19,7 @@ _DECISIVE_AFTER = {Course.WORSE: 0.5, Course.UNCHANGED: 0.75}
 _MEASUREMENT_SECONDS, _MAX_EARLIER_ASSESSMENTS = 60, 20
 _EARLY_SECONDS, _SAMPLE_SECONDS = 180, 15
 _MIN_LASTING_LEVEL = 0.8
+_MIN_ERROR_INCREASE, _MIN_FAILED_REQUESTS = 0.03, 5
 _MAX_SILENT_TIME = timedelta(minutes=3)
 """Leaves time for the next measurement and the delivery before the page deadline."""
 _WORST_FIRST = (Course.WORSE, Course.UNCHANGED, Course.BETTER, Course.UNKNOWN, Course.RECOVERED)
@@ -130,6 +131,10 @@ def _began_with_fix(symptom: Symptom, times: FixTimes, now: datetime) -> bool:
     visible_at = times.delivered_at.timestamp() + symptom.scrape_seconds
     current = average(symptom.points, end - symptom.scrape_seconds)
     if current is None or step.first_bad_at <= times.written_at.timestamp():
+        return False
+    increase, rate = current - step.before, average(symptom.traffic or (), visible_at)
+    are_few = rate is not None and increase * rate * (end - visible_at) < _MIN_FAILED_REQUESTS
+    if increase < _MIN_ERROR_INCREASE or are_few:
         return False
     peak = max(step.scale(value) for at, value in symptom.points if at >= step.first_bad_at)
     is_lasting = end >= visible_at + 2 * symptom.window_seconds and step.scale(current) >= _MIN_LASTING_LEVEL * peak

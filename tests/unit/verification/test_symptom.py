@@ -1,5 +1,6 @@
 """How the series after a fix decides the SymptomRecovered check."""
 
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -68,3 +69,20 @@ def test_series_is_measured_from_the_first_minutes_to_the_last_quarter(poll):
     plan = PLAN.model_copy(update={"poll_seconds": poll})
     due = [at for at in range(1, 600, poll) if is_measurement_due(plan, timedelta(seconds=at))]
     assert 60 <= due[0] <= 150 <= 450 <= due[-1]
+
+
+@pytest.mark.parametrize(
+    ("ratio", "traffic", "course"),
+    [
+        (0.2, 10, "Worse"),
+        (1, 0.05, "Worse"),
+        (0.005, 10, "Recovered"),
+        (0.3, 0.05, "Recovered"),
+    ],
+    ids=["harm", "outage of a quiet service", "strict rule", "three requests"],
+)
+def test_errors_that_begin_with_a_working_fix_fail_it_only_if_they_are_harm(ratio, traffic, course):
+    errors = build_symptom([ratio] * 3, traffic)
+    points = tuple((at, value * (at > FIX.timestamp())) for at, value in errors.points)
+    pending = replace(errors, fingerprint="", threshold=0.001, points=points)
+    assert judge(build_symptom([0] * 3, quantity=Quantity.LATENCY), pending).check.reason == course
