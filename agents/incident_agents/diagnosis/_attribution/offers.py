@@ -22,6 +22,7 @@ from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure
 from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
 from incident_agents.diagnosis.workload import RECENT_ROLLOUT, Workload
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
@@ -132,6 +133,9 @@ def _is_timing_enough(
         # A wrong setting looks like a fault of the dependency that it is about.
         keys = {difference.key for edit in change.edits for difference in list_differences(edit)}
         rival = rival if not keys or "image" in keys else None
+    if rival and rival.cause is Cause.NETWORK_POLICY_BLOCKS and change.kind is ChangeKind.NETWORK_POLICY:
+        # Policies add up, so the one that blocks need not be the one that stopped allowing.
+        rival = rival if change.main_edit.verb == "created" else None
     if rival or suspect.counter_evidence or not outage.symptom.quantity.is_service_level:
         return False
     if any(w.active_pods and not w.ready for w in case.workloads if w.ref in change.workloads & outage.path - broken):
