@@ -193,3 +193,14 @@ def test_the_late_alert_of_a_failure_that_verification_found_does_not_page_again
     trace = run_without_violations(trial)
     assert trace.index("(Escalated)") < trace.index("KubeStatefulSetReplicasMismatch started")
     assert trace.count("AlertReceived") == 1
+
+
+async def test_a_release_that_overwrites_a_fix_and_keeps_its_alert_firing_is_diagnosed():
+    service = ServiceSpec("billing", "reviews", replicas=2)
+    fault = Fault("harmful-release-then-harmless-edit", service.key, 717)
+    release = SecondEvent("release-with-errors", service.key, "Verifying", 40)
+    trial = Trial(5000505, (service,), (fault,), (Activity("approve", service.key, 0),), second_events=(release,))
+    system = Simulation(replace(trial, policy={"actions": ["RevertChange"]}), Inputs()).system
+    await system.engine.run(seconds=1150)
+    reasons = [entry.reason for entry in system.incidents()[0].status.timeline]
+    assert reasons.index("PlanApplied") < reasons.index("FailureChanged")

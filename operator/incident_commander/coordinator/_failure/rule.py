@@ -13,7 +13,7 @@ from datetime import datetime, timedelta
 from incident_commander.api._failure import CurrentFailure, FailureIdentity, OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_detected
-from incident_commander.api.incident import Incident, Outcome, Phase
+from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothesis
 from incident_commander.coordinator._failure.identity import (
@@ -32,6 +32,7 @@ from incident_commander.coordinator.view import View
 from incident_commander.evidence.health.crashing import FAILURE_GRACE_PERIOD
 from incident_commander.intake.naming import short_hash
 from incident_commander.intake.severity import get_severity
+from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 from incident_commander.verification.cause import is_cause_check_requested
 
 _ALERT_WAIT = timedelta(minutes=3)
@@ -132,6 +133,9 @@ def _has_release_failed(view: View, symptoms: Symptoms) -> bool:
         return False
     if symptoms.new_harm and view.now - released_at <= _MAX_HARM_DELAY:
         return True
+    series = view.observation.result(SYMPTOM_RECOVERED) if view.observation else None
+    if series not in (None, CheckResult.PASS) and _has_alert_outlasted_release(view):
+        return True  # The release has overtaken the fix that is being verified.
     since = max(released_at, view.incident.status.started_at or released_at)
     alerts = [alert for alert in list_firing(view.incident) if alert.starts_at > since]
     if symptoms.is_release_failing:
