@@ -204,3 +204,20 @@ async def test_a_release_that_overwrites_a_fix_and_keeps_its_alert_firing_is_dia
     await system.engine.run(seconds=1150)
     reasons = [entry.reason for entry in system.incidents()[0].status.timeline]
     assert reasons.index("PlanApplied") < reasons.index("FailureChanged")
+
+
+def test_errors_since_a_fix_page_although_a_release_has_overwritten_it():
+    service = ServiceSpec("billing", "payments", replicas=2)
+    fault = Fault("slow-release-with-broken-predecessor", service.key, 708)
+    release = SecondEvent("release-with-errors", service.key, "Verifying", 150)
+    trace = run_without_violations(Trial(5000765, (service,), (fault,), second_events=(release,)))
+    assert "ChangedSince: the target is still unhealthy (a failure began after the fix" in trace
+
+
+async def test_a_deleted_allow_policy_is_offered_although_the_deny_policy_is_the_diagnosis():
+    service = ServiceSpec("orders", "catalogue", replicas=2)
+    trial = Trial(5000578, (service,), (Fault("deleted-network-policy", service.key, 708),), reverts_objects=True)
+    system = Simulation(replace(trial, policy={"actions": ["RevertChange"]}), Inputs()).system
+    await system.engine.run(seconds=1120)
+    (status,) = (incident.status for incident in system.incidents())
+    assert (status.hypotheses[0].cause, status.phase) == ("NetworkPolicyBlocks", "AwaitingApproval")

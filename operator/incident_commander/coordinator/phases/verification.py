@@ -264,22 +264,22 @@ def _handle_external_change(
 ) -> Transition:
     """Finish verification after another client overwrote the change, without undoing it or reporting a fix.
 
-    Escalate only if the workload does not recover within two verification windows.
+    Escalate only if the workload does not recover within two verification windows, or a new failure has to page.
     """
     if view.incident.status.recovery:
         _track_recovery(draft, plan, verification, observation)
     window = timedelta(seconds=plan.verification.window_seconds)
     elapsed = view.now - (verification.started_at or view.now)
     failing = [c for c in observation.checks if c.name != CHANGE_IN_PLACE and c.result is not CheckResult.PASS]
-    if not observation.failed_permanently and (elapsed < window or (failing and elapsed < 2 * window)):
+    overdue = failure.message if (failure := observation.new_failure) and failure.is_overdue else ""
+    if not (observation.failed_permanently or overdue) and (elapsed < window or (failing and elapsed < 2 * window)):
         return _record_progress(draft, verification, observation, settled=True).build(
             float(plan.verification.poll_seconds)
         )
     verdict = Verdict(CheckResult.INCONCLUSIVE, observation.changed_since)
     _record_verdict(draft, verification, list(observation.checks), verdict)
     draft.condition(ConditionType.VERIFIED, None, Reason.CHANGED_SINCE, verdict.message)
-    if failing:
-        failures = format_checks(failing)
+    if failures := overdue or format_checks(failing):
         message = (
             f"the target is still unhealthy ({failures}). The fix was not undone because {verdict.message}. Review "
             "that change"
