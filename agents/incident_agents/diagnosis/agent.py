@@ -11,6 +11,7 @@ from incident_agents.diagnosis.vote import vote
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.log_evidence import redact_diagnosis
 from incident_commander.api.causes import Cause
+from incident_commander.api.detection import is_regression
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
@@ -25,6 +26,8 @@ _MIN_CONFIDENCE_CHANGE = 5
 Adviser = Callable[[str, Evidence, Diagnosis], Awaitable[list[RuleMatch]]]
 """Returns a namespace's advice on a finished diagnosis."""
 
+_SCRAPE_WAIT_MARGIN = timedelta(seconds=12)
+"""The wait for another scrape ends this long before the diagnosis is due, which allows for one requeue."""
 _PUBLISH_MARGIN = timedelta(seconds=45)
 """Unreadable logs are retried until this long before the follow-up diagnosis is due."""
 
@@ -42,7 +45,7 @@ class DiagnosisAgent:
     async def speak(self, case: Case) -> Diagnosis | None:
         """Return a diagnosis to publish, or None if there is nothing new.
 
-        The first is published immediately, and updated until it names a cause to act on. One more is published
+        The first waits at most for a scrape, and is updated until it names a cause to act on. One more is published
         after a remediation, when verification requests it.
         """
         before = (
@@ -58,6 +61,8 @@ class DiagnosisAgent:
         if previous_top is not None and _is_actionable(previous_top):
             return None
         evidence, diagnosis = await self._source.diagnosis(case.incident)
+        if _needs_another_scrape(case, evidence, diagnosis):
+            return None
         diagnosis = redact_diagnosis(case, evidence, diagnosis)
         # "All alerts are benign" applies only to the alerts that the Incident had at the time.
         alerts_changed = (
@@ -107,6 +112,15 @@ class DiagnosisAgent:
 
 def _get_top_hypothesis(diagnosis: Diagnosis) -> Hypothesis | None:
     return diagnosis.hypotheses[0] if diagnosis.hypotheses else None
+
+
+def _needs_another_scrape(case: Case, evidence: Evidence, diagnosis: Diagnosis) -> bool:
+    """Return True if there is time to confirm a change's harm. Release analysis has already confirmed a regression."""
+    top, incident = _get_top_hypothesis(diagnosis), case.incident
+    if top is None or top.cause is not Cause.HARMFUL_CHANGE or any(map(is_regression, incident.spec.alerts)):
+        return False
+    has_time = (incident.status.deadline or case.now) - case.now > _SCRAPE_WAIT_MARGIN
+    return has_time and any(symptom.fingerprint and symptom.may_be_one_scrape for symptom in evidence.symptoms)
 
 
 def _is_actionable(hypothesis: Hypothesis) -> bool:

@@ -24,6 +24,7 @@ from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
 from incident_commander.api.causes import Cause
+from incident_commander.api.detection import is_regression
 from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence._workloads.calls import find_configured_calls
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
@@ -159,6 +160,8 @@ def _apply_caveats(case: Case, outage: Outage, suspect: Suspect) -> Suspect:
     )
     caveats += _iter_newer_indirect_callers(case, outage, suspect.change)
     caveats += _iter_hidden_dependencies(case, outage)
+    if outage.symptom.may_be_one_scrape and not any(map(is_regression, case.source_alerts)):
+        caveats.append("one bad scrape could explain it, as in a brief warm-up")
     return replace(suspect, standing=Standing.PLAUSIBLE, reason=caveats[0]) if caveats else suspect
 
 

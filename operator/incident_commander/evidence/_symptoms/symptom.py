@@ -20,6 +20,7 @@ _BASELINE_SECONDS = 300
 _MIN_ONGOING_LEVEL = 0.25
 _MIN_RATIO_INCREASE, _MIN_SLOWDOWN_FACTOR = 0.02, 2.0
 _TOTAL_ERROR_RATIO = 0.99
+_MAX_CONFIRMATION_SECONDS = 90
 _REQUEST_SECONDS = 10
 """A request is counted only when it ends, which may be after retries or a timeout."""
 
@@ -102,6 +103,14 @@ class Symptom:
         if self.quantity is Quantity.AVAILABILITY:
             return latest == 0
         return self.quantity is Quantity.ERROR_RATIO and latest >= _TOTAL_ERROR_RATIO
+
+    @property
+    def may_be_one_scrape(self) -> bool:
+        """Whether one bad scrape could explain the step. It raises a rate until it leaves the rate's window."""
+        if self.step is None:
+            return False
+        lag = self.scrape_seconds if self.is_total_failure else self.window_seconds - self.scrape_seconds
+        return self.points[-1][0] - self.step.first_bad_at < min(lag, _MAX_CONFIRMATION_SECONDS)
 
     def is_ongoing(self, now: datetime) -> bool:
         """Return True if the series made a material step and has not come back."""
