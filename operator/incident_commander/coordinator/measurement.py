@@ -45,7 +45,7 @@ from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification._new_outage import has_lasting_outage
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
-from incident_commander.verification.delivery import is_fix_untested
+from incident_commander.verification.delivery import is_awaiting_first_pod, is_fix_untested
 from incident_commander.verification.observation import (
     CHANGE_IN_PLACE,
     WORKLOAD_HEALTHY,
@@ -267,6 +267,7 @@ def _add_health_check(
             progress=trend,
             released_by=_find_later_releaser(obj, objects, since),
             has_new_ready_pod=started,
+            is_starting=is_awaiting_first_pod(list_pods(obj, objects)),
         )
     return replace(
         observation,

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
 from incident_commander.api.incident import Alert, AlertStatus, Check, CheckResult
 from incident_commander.api.plan import VerificationPlan
+from incident_commander.evidence._service.comparison import score_latency
 from incident_commander.evidence._symptoms.recovery import Course, Recovery, assess_recovery
 from incident_commander.evidence._symptoms.steps import average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
@@ -20,6 +21,8 @@ _MEASUREMENT_SECONDS, _MAX_EARLIER_ASSESSMENTS = 60, 20
 _EARLY_SECONDS, _SAMPLE_SECONDS = 180, 15
 _MIN_LASTING_LEVEL = 0.8
 _MIN_ERROR_INCREASE, _MIN_FAILED_REQUESTS = 0.03, 5
+_SLOW_REQUEST_COST = 0.5
+"""A slow request of unknown duration counts as this much of a failure."""
 _MAX_SILENT_TIME = timedelta(minutes=3)
 """Leaves time for the next measurement and the delivery before the page deadline."""
 _WORST_FIRST = (Course.WORSE, Course.UNCHANGED, Course.BETTER, Course.UNKNOWN, Course.RECOVERED)
@@ -61,7 +64,7 @@ def build_check(course: Course, message: str) -> Check:
 
 
 def judge_symptoms(
-    symptoms: Iterable[Symptom], plan: VerificationPlan, times: FixTimes, now: datetime
+    symptoms: Sequence[Symptom], plan: VerificationPlan, times: FixTimes, now: datetime
 ) -> SymptomVerdict | None:
     """Combine the symptoms that stepped before the fix, or return None if there is none.
 
@@ -70,7 +73,8 @@ def judge_symptoms(
     recoveries, outdated = [], set()
     for symptom in symptoms:
         recovery = _assess(symptom, times, now)
-        if recovery is None and _began_with_fix(symptom, times, now):
+        is_harm = recovery is None and not symptom.is_refusal and _began_with_fix(symptom, times, now)
+        if is_harm and not any(_is_outweighed(symptom, other, times) for other in symptoms):
             return SymptomVerdict(build_check(Course.WORSE, f"with the fix, {symptom.describe()}"), is_decisive=True)
         if recovery is None or not (symptom.quantity.is_service_level or recovery.course is Course.RECOVERED):
             continue
@@ -96,7 +100,7 @@ def judge_symptoms(
 def find_new_failure(
     symptoms: Iterable[Symptom], alerts: Iterable[Alert], times: FixTimes, now: datetime
 ) -> NewFailure | None:
-    """Return an ongoing symptom that was absent at some time since the fix, preferably an overdue one."""
+    """Return an ongoing symptom that is new since the fix or consists of 4xx, preferably an overdue one."""
     firing_since = {alert.fingerprint: alert.starts_at for alert in alerts if alert.status is AlertStatus.FIRING}
     failures = []
     for symptom in symptoms:
@@ -109,7 +113,11 @@ def find_new_failure(
             is_new = is_bad and Course.RECOVERED in _list_earlier_courses(symptom, times, now)
         if is_new:
             is_overdue = times.written_at < firing_since.get(symptom.fingerprint, now) <= now - _MAX_SILENT_TIME
+            is_overdue = is_overdue or (recovery is None and _began_with_fix(symptom, times, now))
             failures.append(NewFailure(f"a failure began after the fix: {message}", is_overdue))
+        elif symptom.is_refusal and recovery is not None and recovery.course in _DECISIVE_AFTER:
+            is_overdue = (times.delivered_at or now) <= now - _MAX_SILENT_TIME
+            failures.append(NewFailure(f"requests get client errors (4xx) after the fix: {message}", is_overdue))
     return max(failures, key=lambda failure: failure.is_overdue, default=None)
 
 
@@ -141,6 +149,27 @@ def _began_with_fix(symptom: Symptom, times: FixTimes, now: datetime) -> bool:
     return step.last_normal_at <= visible_at and is_lasting and symptom.is_ongoing(now)
 
 
+def _is_outweighed(errors: Symptom, other: Symptom, times: FixTimes) -> bool:
+    """Return True if the other symptom's improvement since the fix is worth at least the new errors."""
+    at = times.written_at.timestamp()
+    loss, gain = -_measure_gain(errors, at), _measure_gain(other, at)
+    harmed, helped = (average(s.traffic or (), at - s.window_seconds, at) for s in (errors, other))
+    return gain > 0 and (gain * helped >= loss * harmed if harmed and helped else gain >= loss)
+
+
+def _measure_gain(symptom: Symptom, since: float) -> float:
+    """Return the fraction of requests that no longer fail. Slow requests count as partial failures."""
+    earlier = [value for at, value in symptom.points if 0 <= since - at <= symptom.window_seconds]
+    if not earlier or not symptom.quantity.is_service_level:
+        return 0.0
+    before, current = max(earlier) if symptom.sign > 0 else min(earlier), symptom.points[-1][1]
+    if symptom.quantity is Quantity.LATENCY:
+        return score_latency(1000 * current) - score_latency(1000 * before)
+    if symptom.quantity is Quantity.PER_REQUEST:
+        return _SLOW_REQUEST_COST * (1 - current / before) if before else 0.0
+    return symptom.sign * (before - current) * (_SLOW_REQUEST_COST if symptom.quantity is Quantity.SLOW_RATIO else 1)
+
+
 def _attribute_to_fix(
     symptom: Symptom, recovery: Recovery, earlier: list[Course], times: FixTimes, now: datetime
 ) -> Recovery:
@@ -149,6 +178,8 @@ def _attribute_to_fix(
         return Recovery(Course.BETTER, f"{recovery.message}, although it had recovered after the fix")
     if recovery.course not in _DECISIVE_AFTER:
         return recovery
+    if symptom.is_refusal:
+        return Recovery(Course.UNKNOWN, f"{recovery.message}, but these are client errors (4xx), which may be intended")
     delivered = times.delivered_at and assess_recovery(symptom, times.written_at, times.delivered_at, now)
     return delivered or Recovery(Course.UNKNOWN, f"{recovery.message}, but not all pods are known to run the fix")
 

@@ -13,6 +13,7 @@ from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence.config_state import has_started_since, readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, find, list_pods
+from incident_commander.evidence.kube.pod_history import may_have_served
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander.ports import Object
 
@@ -39,18 +40,34 @@ def is_fix_untested(attempt: Attempt, plan: VerificationPlan, target: TargetRef,
 
 
 def estimate_delivery(attempt: Attempt, rollouts: Sequence[Situation], settled_at: datetime) -> datetime | None:
-    """Return since when most serving pods have run with the change, or None while an outdated pod still serves."""
+    """Return since when most serving pods have run with the change, or None while the rollout has yet to serve."""
     times = [settled_at]
     if any(step.target.kind == "ConfigMap" for step in attempt.steps):
         times.append((attempt.finished_at or attempt.started_at) + _VOLUME_SYNC_DELAY)
     for rollout in rollouts:
         history = list_revisions(rollout.target, rollout.related)
-        ready = list(filter(pods.is_ready, list_pods(rollout.target, rollout.related)))
+        members = list_pods(rollout.target, rollout.related)
+        if is_awaiting_first_pod(members):
+            return None
+        ready = list(filter(pods.is_ready, members))
         if any(is_in_newest_revision(pod, rollout.target, history) is False for pod in ready):
             return None
         ready_since = sorted(readiness_changed_at(pod) or settled_at for pod in ready)
         times += ready_since[len(ready) // 2 :][:1]
     return max(times)
+
+
+def is_awaiting_first_pod(members: Sequence[Object]) -> bool:
+    """Return True if no pod is Ready yet, but one is starting normally or the old ones are still terminating."""
+    live = [pod for pod in members if not (pods.is_terminating(pod) or pods.is_finished(pod))]
+    if not live:
+        return any(map(pods.is_terminating, members))
+    return not any(map(pods.is_ready, live)) and any(map(_is_starting, live))
+
+
+def _is_starting(pod: Object) -> bool:
+    has_failed = any(p.reason != "NotReady" or p.exit_code is not None for p in pods.find_container_problems(pod))
+    return bool(fields.text(pod, "spec", "nodeName")) and not (has_failed or may_have_served(pod))
 
 
 def _has_failed_with_change(pod: Object, attempt: Attempt, plan: VerificationPlan) -> bool:

@@ -60,7 +60,9 @@ def _judge_harm(plan: VerificationPlan, observation: Observation, remaining: tim
     reason = observation.reason(SERVICE_NOT_WORSE)
     if reason == ServiceReason.WORSE:
         return Verdict(CheckResult.FAIL, _format_checks(observation, CheckResult.FAIL))
-    if observation.failing & {WORKLOAD_HEALTHY, BYSTANDERS_HEALTHY}:
+    # A slow start does not fail the fix, but the requests that it loses must still page.
+    is_slow_start = observation.is_starting and not observation.failed_permanently and reason == ServiceReason.DEGRADED
+    if observation.failing & {WORKLOAD_HEALTHY, BYSTANDERS_HEALTHY} and not is_slow_start:
         return None
     message = format_checks(check for check in observation.checks if check.name == SERVICE_NOT_WORSE)
     if reason == ServiceReason.DEGRADED:

@@ -62,6 +62,8 @@ class Observation:
     is_complete: bool = False
     """Whether the poll also queried Prometheus. Most polls during the window only read the pods."""
     new_failure: NewFailure | None = None
+    is_starting: bool = False
+    """Whether the workload waits for its first Ready pod, which has not failed."""
 
     def result(self, name: str) -> CheckResult | None:
         """Return the result of the named check, or None if it did not run."""

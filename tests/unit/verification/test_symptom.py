@@ -7,7 +7,7 @@ import pytest
 
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.verification._symptom import FixTimes, is_measurement_due, judge_symptoms
+from incident_commander.verification._symptom import FixTimes, find_new_failure, is_measurement_due, judge_symptoms
 
 FIX = datetime(2026, 1, 1, tzinfo=UTC)
 PLAN = VerificationPlan(window_seconds=600)
@@ -86,3 +86,15 @@ def test_errors_that_begin_with_a_working_fix_fail_it_only_if_they_are_harm(rati
     points = tuple((at, value * (at > FIX.timestamp())) for at, value in errors.points)
     pending = replace(errors, fingerprint="", threshold=0.001, points=points)
     assert judge(build_symptom([0] * 3, quantity=Quantity.LATENCY), pending).check.reason == course
+
+
+@pytest.mark.parametrize(
+    ("cured", "ratio", "is_undone"),
+    [(Quantity.ERROR_RATIO, 0.1, False), (Quantity.ERROR_RATIO, 0.6, True), (Quantity.SLOW_RATIO, 0.1, False)],
+)
+def test_new_errors_page_but_fail_a_fix_only_if_they_outweigh_what_it_cured(cured, ratio, is_undone):
+    errors = build_symptom([ratio] * 3)
+    points = tuple((at, value * (at > FIX.timestamp())) for at, value in errors.points)
+    symptoms = build_symptom([0] * 3, quantity=cured), replace(errors, fingerprint="", points=points)
+    assert judge(*symptoms).is_decisive is is_undone
+    assert find_new_failure(symptoms, [], FixTimes(FIX, FIX, FIX), FIX + timedelta(minutes=3)).is_overdue

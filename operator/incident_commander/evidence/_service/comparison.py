@@ -175,7 +175,12 @@ def _weigh(signal: RequestSignal, *samples: tuple[float, int]) -> float:
 
 def _score(counts: RequestCounts) -> float:
     """Rate the mean request from 0 (failed) to 1 (succeeded instantly)."""
-    return (1 - counts.error_ratio) / (1 + (counts.latency_milliseconds or 0) / _HALF_VALUE_MILLISECONDS)
+    return (1 - counts.error_ratio) * score_latency(counts.latency_milliseconds or 0)
+
+
+def score_latency(milliseconds: float) -> float:
+    """Rate a successful response from 1 (instant) towards 0 (as bad as a failure)."""
+    return 1 / (1 + milliseconds / _HALF_VALUE_MILLISECONDS)
 
 
 def _describe(name: str, aspect: Aspect, old: RequestCounts, new: RequestCounts) -> str:

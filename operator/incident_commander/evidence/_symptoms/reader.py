@@ -95,9 +95,11 @@ class SymptomReader:
         )
         if not _is_plausible(symptom) or _mixes_clusters(inputs, results):
             symptom = replace(symptom, quantity=Quantity.GAUGE)
-        if not splits or (step := symptom.step) is None:
+        if (step := symptom.step) is None:
             return symptom
         symptom = replace(symptom, is_refusal=await self._is_client_shift(symptom, step, value, own))
+        if not splits:
+            return symptom
         by_label = {}
         for label in _select_split_labels(value, own(inputs))[:splits]:
             groups: dict[str, list[Series]] = {}
@@ -112,13 +114,15 @@ class SymptomReader:
     async def _is_client_shift(
         self, symptom: Symptom, step: Step, value: Node, own: Callable[[list[Series]], list[Series]]
     ) -> bool:
-        """Return True if less than half of a step in failures remains without client errors."""
+        """Return True if less than half of a step in failures remains without client errors, overall or lately."""
+        recent = max(step.first_bad_at, symptom.points[-1][0] - symptom.window_seconds)
+        starts = (step.first_bad_at, recent) if symptom.is_ongoing(self._now) else (step.first_bad_at,)
         selectors = [Selector(selector.matchers) for selector in tree.list_selectors(value)]
         if symptom.metric == PROBE_SUCCESS:
             named = (m._replace(value=PROBE_STATUS) if m.value == PROBE_SUCCESS else m for m in selectors[0].matchers)
             results = own(await self.query(Selector(tuple(named))))
-            codes = [v for s in results for at, v in s.points if at >= step.first_bad_at and not 200 <= v < 400]
-            return 2 * sum(400 <= code < 500 for code in codes) > len(codes)
+            failed = [(at, float(400 <= v < 500)) for s in results for at, v in s.points if not 200 <= v < 400]
+            return any((average(failed, start) or 0) > 0.5 for start in starts)
         if symptom.quantity not in (Quantity.ERROR_RATIO, Quantity.SLOW_RATIO):
             return False
         if is_client_error_metric(symptom.metric):
@@ -130,10 +134,10 @@ class SymptomReader:
             return False
         without = tree.add_matchers(value, *(matcher._replace(operator="!~") for matcher in present))
         rest, whole = (
-            (average(points, step.first_bad_at) or 0) - (get_baseline(points, step) or 0)
+            [(average(points, start) or 0) - (get_baseline(points, step) or 0) for start in starts]
             for points in (_combine(own(await self.query(without)), max), symptom.points)
         )
-        return rest < whole / 2
+        return any(part < total / 2 for part, total in zip(rest, whole, strict=True))
 
     async def read_services(self, condition: Condition) -> list[Symptom]:
         """Measure each service in the condition's result, split by replica."""
