@@ -113,12 +113,21 @@ def find_new_failure(
             is_new = is_bad and Course.RECOVERED in _list_earlier_courses(symptom, times, now)
         if is_new:
             is_overdue = times.written_at < firing_since.get(symptom.fingerprint, now) <= now - _MAX_SILENT_TIME
+            is_overdue = is_overdue and not _may_yet_fail_fix(symptom, times, now)
             is_overdue = is_overdue or (recovery is None and _began_with_fix(symptom, times, now))
             failures.append(NewFailure(f"a failure began after the fix: {message}", is_overdue))
         elif symptom.is_refusal and recovery is not None and recovery.course in _DECISIVE_AFTER:
             is_overdue = (times.delivered_at or now) <= now - _MAX_SILENT_TIME
             failures.append(NewFailure(f"requests get client errors (4xx) after the fix: {message}", is_overdue))
     return max(failures, key=lambda failure: failure.is_overdue, default=None)
+
+
+def _may_yet_fail_fix(symptom: Symptom, times: FixTimes, now: datetime) -> bool:
+    """Return True while errors from the rollout are too recent for an undo, which ending the window would prevent."""
+    if symptom.step is None or times.delivered_at is None or symptom.quantity is not Quantity.ERROR_RATIO:
+        return False
+    visible_at = times.delivered_at.timestamp() + symptom.scrape_seconds
+    return symptom.step.last_normal_at <= visible_at and now.timestamp() < visible_at + 2 * symptom.window_seconds
 
 
 def _assess(symptom: Symptom, times: FixTimes, now: datetime) -> Recovery | None:

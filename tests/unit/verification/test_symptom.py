@@ -5,6 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander.api.incident import Alert
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.verification._symptom import FixTimes, find_new_failure, is_measurement_due, judge_symptoms
@@ -98,3 +99,12 @@ def test_new_errors_page_but_fail_a_fix_only_if_they_outweigh_what_it_cured(cure
     symptoms = build_symptom([0] * 3, quantity=cured), replace(errors, fingerprint="", points=points)
     assert judge(*symptoms).is_decisive is is_undone
     assert find_new_failure(symptoms, [], FixTimes(FIX, FIX, FIX), FIX + timedelta(minutes=3)).is_overdue
+
+
+@pytest.mark.parametrize(("delivered_at", "is_overdue"), [(None, True), (FIX + timedelta(minutes=3), False)])
+def test_the_page_for_new_errors_does_not_prevent_the_undo_of_a_slow_rollout(delivered_at, is_overdue):
+    errors = build_symptom([1] * 4)
+    errors = replace(errors, points=tuple((at, value * (at > FIX.timestamp())) for at, value in errors.points))
+    alert = Alert(fingerprint="alert", status="firing", starts_at=FIX + timedelta(seconds=45))
+    failure = find_new_failure([errors], [alert], FixTimes(FIX, FIX, delivered_at), FIX + timedelta(minutes=4))
+    assert failure.is_overdue is is_overdue
