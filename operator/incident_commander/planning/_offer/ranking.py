@@ -12,6 +12,7 @@ from incident_commander.planning._change_steps import FACT_BY_ACTION, FAILURE_LI
 
 Ranked = tuple[Hypothesis, Runbook, Plan]
 _REVERTS = {ActionName.ROLLBACK_ROLLOUT, ActionName.ABORT_ROLLOUT, ActionName.REVERT_CHANGE, ActionName.SET_ENV}
+_POD_REPLACEMENTS = {ActionName.RESTART_ROLLOUT, ActionName.EVICT_POD, ActionName.DELETE_POD}
 
 
 def insert_offer(plans: Sequence[Ranked], offered: Sequence[Ranked], hypotheses: Sequence[Hypothesis]) -> list[Ranked]:
@@ -36,8 +37,8 @@ def _is_outranked(fix: Plan, offer: Hypothesis, revert: Plan) -> bool:
         needs_user = "revertCommand" in offer.facts and offer.facts.keys().isdisjoint(FACT_BY_ACTION.values())
         return needs_user and FAILURE_LINK in offer.facts and not is_revert
     written, reverted = _list_fields(fix), _list_fields(revert)
+    workloads = {target for target, path in reverted if path.startswith("/spec/template")}
     if is_revert:
-        workloads = {target for target, path in reverted if path.startswith("/spec/template")}
         is_bulk = len(workloads) >= MIN_BULK_WORKLOADS and not any(path.endswith("/image") for _, path in reverted)
         is_elsewhere = {target for target, _ in written}.isdisjoint(target for target, _ in reverted)
         keeps_more = reverted < written and any(get_span(step) for step in revert.steps)
@@ -47,6 +48,9 @@ def _is_outranked(fix: Plan, offer: Hypothesis, revert: Plan) -> bool:
         return is_bulk or (is_better and bool(fix.approval_reason))
     if FAILURE_LINK in offer.facts or written & reverted:
         return True
+    only_replaces_pods = not fix.is_symptom_only and all(step.action in _POD_REPLACEMENTS for step in fix.steps)
+    if only_replaces_pods and str(fix.object) in workloads and offer.facts.get("readyReplicas") == "0":
+        return True  # The new pods would come from the template with which no pod works.
     return bool(fix.approval_reason) and not fix.is_symptom_only
 
 
