@@ -72,7 +72,9 @@ def _is_prerequisite(edit: ObjectEdit, timeline: Sequence[Change]) -> bool:
         return False
     others = (other for change in timeline for other in change.edits if other.verb not in ("created", "restarted"))
     users = edit.workloads | edit.callers
-    return any(other.at >= edit.at - _MAX_SETUP_DURATION and other.workloads & users for other in others)
+    # Pods that were rolled out before an optional ConfigMap existed ran without it.
+    since = edit.at - (_MAX_BULK_DURATION if edit.kind is ChangeKind.CONFIG else _MAX_SETUP_DURATION)
+    return any(other.at >= since and other.workloads & users for other in others)
 
 
 def _merge_bulk_edits(changes: Sequence[Change]) -> Iterator[Change]:
