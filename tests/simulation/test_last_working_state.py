@@ -38,7 +38,8 @@ def application(context: Context) -> Behaviour:
     if context.env.get("POOL") == "0":
         return Behaviour(exit_after=1, exit=Exit(1, ("panic: empty pool",)))
     lines = ("Applying orders.0042_split_address... OK",) if container.get("args") == ["upgrade"] else ()
-    return Behaviour(start_lines=lines, error_ratio=float(context.tag == "2"), port=8080, has_steady_cpu=True)
+    fails = context.tag == "2" or context.env.get("BACKEND") == "none"
+    return Behaviour(start_lines=lines, error_ratio=float(fails), port=8080, has_steady_cpu=True)
 
 
 @pytest.fixture(autouse=True)
@@ -265,10 +266,10 @@ async def test_second_deployment_behind_the_service_is_scaled_to_zero():
     assert site.world.api.get(kinds.DEPLOYMENT, "shop", "next")["spec"]["replicas"] == 0
 
 
-def add_client(kind, *args):
+def add_client(kind, *args, pod=None, **settings):
     def add(site):
         labels, container = {"app": "export"}, {"name": "export", "image": f"{site.api.repository}:1", "args": [*args]}
-        template = {"metadata": {"labels": labels}, "spec": {"containers": [container]}}
+        template = {"metadata": {"labels": labels}, "spec": {"containers": [container | settings], **(pod or {})}}
         spec = {"selector": {"matchLabels": labels}, "template": template}
         if kind == kinds.CRON_JOB:
             template["spec"]["restartPolicy"] = "Never"
@@ -487,6 +488,19 @@ async def test_new_config_map_that_was_optional_is_deleted():
     await site.approve("RevertChange ConfigMap/overrides", "RestartRollout Deployment/api")
 
 
+async def test_earlier_release_does_not_hide_a_new_optional_config_map():
+    site = Site(container={"envFrom": [{"configMapRef": {"name": "overrides", "optional": True}}]})
+
+    def override(site):
+        site.create(kinds.CONFIG_MAP, "overrides", data={"BACKEND": "none"})
+        site.world.clock.after(5, site.lose_pods)
+
+    status = await site.run(lambda s: s.release(env=[ZONE]), override, pause=210)
+    assert list_writes(status) == ["RevertChange ConfigMap/overrides", "RestartRollout Deployment/api"], describe(
+        status
+    )
+
+
 @pytest.mark.parametrize("name", ["cache", "unused"])
 async def test_new_service_is_suspected_only_if_it_has_a_caller(name):
     site = Site(address={"API_URL": "http://api", "CACHE_URL": "http://cache"})
@@ -534,3 +548,57 @@ async def test_deleted_target_escalates_only_if_its_alert_followed_the_deletion(
         assert not (status.problem and status.problem.recovered_at)
     else:
         assert status.message == "the target was deleted; nothing was changed"
+
+
+async def test_template_that_no_pod_works_with_is_restored_instead_of_restarted():
+    site = Site()
+    status = await site.run(lambda s: s.recreate(ports=[{"name": "http", "containerPort": 9090}]))
+    assert status.cause == Cause.APP_NOT_ANSWERING, describe(status)
+    await site.approve(RESTORE)
+
+
+@pytest.mark.parametrize("labels", [{}, {"team": "orders"}], ids=["last edit", "earlier edit"])
+async def test_error_of_an_ingress_controller_does_not_clear_an_edit_of_its_backend(labels):
+    site = Site(address={"ZONE": "east"})
+    site.release(workload="web", args=["--providers.kubernetesIngress"])
+    site.create(kinds.INGRESS, "api", spec={"defaultBackend": {"service": {"name": "api", "port": {"number": 80}}}})
+    await site.system.engine.run(seconds=700)
+    for _, container in site.world.kubelet.running():  # An ingress controller logs no address of its backend.
+        container.behaviour = replace(container.behaviour, upstreams=())
+    status = await site.run(
+        lambda s: s.patch(kinds.SERVICE, spec={"selector": {"track": "next"}}),
+        lambda s: s.fail_requests("ERR Skipping service: no endpoints found serviceName=api", name="web"),
+        lambda s: labels and s.patch(kinds.SERVICE, metadata={"labels": labels}),
+        pause=10,
+    )
+    assert (status.phase, list_writes(status)) == (Phase.AWAITING_APPROVAL, ["RevertChange Service/api"]), describe(
+        status
+    )
+
+
+def report_api_down(site):
+    """Open an Incident for an alert that has no series to date the failure."""
+    labels = {"alertname": "ApiDown", "namespace": "shop", "service": "api"}
+    alert = {"fingerprint": "1" * 16, "status": "firing", "labels": labels}
+    alert["startsAt"] = f"{site.world.clock.now():%FT%TZ}"
+    target = kinds.DEPLOYMENT.body(namespace="shop", name="api")
+    site.create(kinds.INCIDENT, "down", spec={"severity": "Critical", "targetRef": target, "alerts": [alert]})
+
+
+@pytest.mark.parametrize(
+    ("fail", "read_only"), [(Site.fail_requests, False), (report_api_down, False), (Site.fail_requests, True)]
+)
+async def test_stopping_a_new_writer_of_the_same_volume_is_offered(fail, read_only):
+    pod = {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
+    mount = {"name": "data", "mountPath": "/data"}
+    site = Site(pod=pod, container={"volumeMounts": [mount]}, restore_last_working_state=True)
+    spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
+    site.create(kinds.PERSISTENT_VOLUME_CLAIM, "data", spec=spec | {"volumeName": "data"})
+    claim = site.world.api.get(kinds.PERSISTENT_VOLUME_CLAIM, "shop", "data")
+    site.world.api.change_status(
+        kinds.PERSISTENT_VOLUME_CLAIM, claim, {"phase": "Bound", "capacity": {"storage": "1Gi"}}
+    )
+    await site.system.engine.run(seconds=700)
+    status = await site.run(add_client(kinds.DEPLOYMENT, pod=pod, volumeMounts=[mount | {"readOnly": read_only}]), fail)
+    assert status.phase is (Phase.ESCALATED if read_only else Phase.AWAITING_APPROVAL), describe(status)
+    assert read_only or list_writes(status) == ["RevertChange Deployment/export"]

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from incident_agents.diagnosis._attribution.breakdowns import Breakdown, find_breakdown, score_breakdown
 from incident_agents.diagnosis._attribution.candidates import list_candidates, list_timeline, merge_changes
-from incident_agents.diagnosis._attribution.clients import iter_new_clients
+from incident_agents.diagnosis._attribution.clients import iter_new_clients, iter_new_writers
 from incident_agents.diagnosis._attribution.effects import is_minor, list_differences
 from incident_agents.diagnosis._attribution.findings import build_change_finding, choose_workload, identify_change
 from incident_agents.diagnosis._attribution.links import find_link, logs_another_error
@@ -104,7 +104,11 @@ def _iter_offers(case: Case, findings: Sequence[Finding]) -> Iterator[Offer]:
         if outage.symptom.quantity.is_service_level and not (on_path or is_explained):
             yield from (Offer(suspect, outage.workload, outage) for suspect in iter_new_clients(case, outage))
     if not outages and (confident or case.is_alert_triggered):
-        yield from _iter_undated_offers(case, [w for w in workloads if w.ref not in broken], findings)
+        running = [workload for workload in workloads if workload.ref not in broken]
+        yield from (linked := list(_iter_undated_offers(case, running, findings)))
+        if case.is_alert_triggered and not (linked or broken):
+            for workload in (workload for workload in running if workload.ref in targets):
+                yield from (Offer(suspect, workload, None) for suspect in iter_new_writers(case, {workload.ref}))
 
 
 def _iter_outage_offers(case: Case, outage: Outage, findings: Sequence[Finding], broken: set[str]) -> Iterator[Offer]:
@@ -113,14 +117,23 @@ def _iter_outage_offers(case: Case, outage: Outage, findings: Sequence[Finding],
         suspect = replace(scored, link=find_link(case, change, outage.path - broken, findings))
         if broken & outage.path and suspect.standing is Standing.MEASURED:
             suspect = replace(suspect, standing=Standing.PLAUSIBLE, reason="")
+        if _is_callers_error(suspect.rival, change):
+            suspect = replace(suspect, rival=None)
         is_before = change.at.timestamp() <= outage.onset[1]
         if is_before if suspect.link else _is_timing_enough(case, outage, suspect, findings, broken):
             is_edited = (
-                change.main_edit.verb not in ("created", "deleted")
+                (change.main_edit.verb not in ("created", "deleted") or change.kind is ChangeKind.CONFIG)
                 and not change.callers
                 and not change.main_edit.is_shared
             )
             yield Offer(suspect, (choose_workload(case, change) if is_edited else None) or outage.workload, outage)
+
+
+def _is_callers_error(finding: Finding | None, change: Change) -> bool:
+    """Return True for an error that a changed Service's caller logs. It may be the effect, so it clears nothing."""
+    if finding is None or change.kind is not ChangeKind.SERVICE:
+        return False
+    return finding.cause is Cause.APPLICATION_ERROR and str(finding.object) in change.callers
 
 
 def _is_timing_enough(
