@@ -10,8 +10,8 @@ from tests.simulation import test_service_measure
 from tests.simulation.test_service_measure import DOWN, FLAKY, SLOW, Store
 
 
-@pytest.mark.parametrize("startup_seconds", [220, 900])
-async def test_a_rollback_stays_while_its_recreated_pods_start(startup_seconds, monkeypatch):
+@pytest.mark.parametrize(("startup_seconds", "tag"), [(220, "1"), (90_000, "2")])
+async def test_a_rollback_stays_only_if_its_recreated_pods_start(startup_seconds, tag, monkeypatch):
     monkeypatch.setattr(test_service_measure, "RequestMonitoring", lambda: RequestMonitoring(is_proxy=True))
     store = Store()
     await store.wait(30)
@@ -27,7 +27,7 @@ async def test_a_rollback_stays_while_its_recreated_pods_start(startup_seconds, 
     await store.until(lambda: store.tag == "1", 60)
     await store.wait(320)
     has_paged = any(notice.event == "Escalated" for notice in store.notices)
-    assert (store.tag, has_paged) == ("1", startup_seconds > 300), store.fixing.status.message
+    assert (store.tag, has_paged) == (tag, tag == "2"), store.fixing.status.message
 
 
 @pytest.mark.parametrize("fault", [SLOW, FLAKY], ids=["another rule", "the same rule"])

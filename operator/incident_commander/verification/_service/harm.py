@@ -180,7 +180,9 @@ def _explain_doubt(history: ServiceHistory, change: Change, harm: Difference) ->
     before, latest, pods = measure_before(history, change), measure_latest(history), change.pods_before
     if pods is not None and pods.failure and not pods.updated_serving + pods.flapping:
         return "no pod served with the state before the fix"
-    if change.delivered_at is None and not history.target.pods.updated_serving:
+    current = history.target.pods
+    has_lost_all_pods = pods is not None and pods.serving > 0 and not current.serving + current.flapping
+    if change.delivered_at is None and not (current.updated_serving or has_lost_all_pods):
         return "no serving pod runs the fix"
     for gain in _compare_requests(before, latest):
         if gain.trend is Trend.BETTER and gain.workload != harm.workload and -gain.cost > harm.cost:
