@@ -602,3 +602,19 @@ async def test_stopping_a_new_writer_of_the_same_volume_is_offered(fail, read_on
     status = await site.run(add_client(kinds.DEPLOYMENT, pod=pod, volumeMounts=[mount | {"readOnly": read_only}]), fail)
     assert status.phase is (Phase.ESCALATED if read_only else Phase.AWAITING_APPROVAL), describe(status)
     assert read_only or list_writes(status) == ["RevertChange Deployment/export"]
+
+
+async def test_backends_error_clears_its_proxy_although_it_knows_the_proxys_address():
+    site = Site()
+    site.world.set_config("shop", "api", {"app.ini": "[server]\nROOT_URL = http://web/\n"})
+    site.world.set_config("shop", "web", {"proxy.cfg": "defaults\n  timeout client 30s\n"})
+    volumes = [{"name": "config", "configMap": {"name": "web"}}]
+    site.release({"volumes": volumes}, "web", volumeMounts=[{"name": "config", "mountPath": "/etc/proxy"}])
+    await site.system.engine.run(seconds=700)
+    status = await site.run(
+        lambda s: s.patch(kinds.CONFIG_MAP, "web", data={"proxy.cfg": "defaults\n  timeout client 45s\n"}),
+        lambda s: s.fail_requests("ERROR no such table: orders"),
+        pause=25,
+    )
+    assert (status.phase, status.execution.attempts) == (Phase.ESCALATED, []), describe(status)
+    assert "incident revert" not in status.message, describe(status)

@@ -332,6 +332,10 @@ def _is_rival(case: Case, outage: Outage, change: Change, finding: Finding) -> b
     callers = touched.union(*(transitive_callers(graph, ref) for ref in change.workloads))
     if finding.depends_on & touched or finding.cause is Cause.DEPENDENCY_ADDRESS_WRONG:
         return False
+    if finding.cause is Cause.APPLICATION_ERROR:
+        # A backend that knows its public URL seems to call its proxy, but the alert's requests reach it afterwards.
+        in_front = transitive_callees(graph | dict.fromkeys(touched, frozenset[str]()), outage.workload.ref)
+        callers -= transitive_callees(graph, outage.workload.ref) - in_front - touched - {outage.workload.ref}
     if str(finding.object) not in callers:
         is_own_part = (
             str(finding.object).startswith(("Service/", "Ingress/", "Horizontal")) and finding.affected & touched
