@@ -455,6 +455,10 @@ async def test_escalation_says_that_a_secrets_old_value_is_missing():
 HARMLESS = {
     "quota": (lambda s: add_quota(s, "40"), Site.fail_requests),
     "client of another service": (add_client(kinds.DEPLOYMENT, "http://mail"), Site.fail_requests),
+    "earlier raised limit": (
+        lambda s: s.release(workload="web", resources={"limits": {"memory": "2Gi"}}),
+        lambda s: s.world.clock.after(120, s.fail_requests),
+    ),
     "dns": (edit_dns, Site.fail_requests),
     "unread config": (lambda s: s.delete(kinds.CONFIG_MAP), Site.fail_requests),
     "later release": (

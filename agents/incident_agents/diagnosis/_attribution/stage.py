@@ -8,6 +8,7 @@ from datetime import timedelta
 
 from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, has_lowered_limit
 from incident_agents.diagnosis._attribution.candidates import is_bulk_edit
+from incident_agents.diagnosis._attribution.effects import is_minor
 from incident_agents.diagnosis._attribution.findings import build_change_finding
 from incident_agents.diagnosis._attribution.offers import Offer, add_runner_up, build_offer_finding, choose_offer
 from incident_agents.diagnosis._attribution.outages import Outage, find_outages
@@ -178,7 +179,7 @@ def _is_healthy(case: Case, ref: str) -> bool:
 
 
 def _explain(case: Case, outage: Outage, suspects: Sequence[Suspect], ranked: Sequence[Finding]) -> Finding | None:
-    revertible = (suspect for suspect in suspects if _is_revertible(case, suspect))
+    revertible = (s for s in suspects if _is_revertible(case, s) and not (s.counter_evidence and is_minor(s.change)))
     suspect = next((s for s in revertible if plan_revert(case, s.change, None).is_last_edit), None)
     finding = _build_finding(case, outage, suspect, ranked) if suspect else None
     if suspect is None or suspect.standing < Standing.PLAUSIBLE:
