@@ -200,7 +200,7 @@ spec:
                         description: >-
                           The object to act on: the Incident's Target, the Object in the hypothesis, the affected Pod, the
                           recently changed ConfigMap, or the Deployment that blocks a drain. Change repeats the step for each
-                          object of a HarmfulChange that the action takes back, which may be none.
+                          object of a HarmfulChange that the action reverts, which may be none.
                         type: string
                         enum: [Target, Object, Pod, ConfigMap, Deployment, Change]
                         default: Target

@@ -85,7 +85,7 @@ class RunbookStep(Model):
     )
     """The object to act on: the Incident's Target, the Object in the hypothesis, the affected Pod, the recently changed
     ConfigMap, or the Deployment that blocks a drain. Change repeats the step for each object of a HarmfulChange that
-    the action takes back, which may be none.
+    the action reverts, which may be none.
 
     Serialised as ``actOn``, because YAML 1.1 (kubectl, PyYAML) parses a bare ``on`` as a boolean.
     """

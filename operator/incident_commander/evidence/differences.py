@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from difflib import SequenceMatcher
+from itertools import zip_longest
 from typing import Any, NamedTuple
 
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
@@ -41,6 +42,23 @@ class Difference(NamedTuple):
                 return citing.redact_and_truncate(f"{self.key}: ConfigMap or Secret content changed", 2 * MAX_TEXT)
             return self._format_values(f"annotation {self.key}")
         return self._format_values(_POD_SPEC_PREFIX.sub("", self.path))
+
+    def format_excerpt(self) -> str:
+        """Describe the difference, shortening long values to the part where they begin to differ."""
+        values = [citing.format_setting(self.path, v) for v in (self.before, self.after) if v is not None]
+        if max(map(len, values), default=0) <= MAX_TEXT:
+            return str(self)
+        label = citing.redact_and_truncate(_POD_SPEC_PREFIX.sub("", self.path))
+        if len(values) == 1:
+            excerpt = f"{values[0][:MAX_TEXT]}…"
+            return f"{label}: {excerpt} (new)" if self.before is None else f"{label}: removed, it was {excerpt}"
+        if values[0] == values[1]:
+            return f"{label}: a long value changed; see -o json"
+        first = next(index for index, (was, now) in enumerate(zip_longest(*values)) if was != now)
+        start = max(0, first - MAX_TEXT // 2)
+        end = min(start + MAX_TEXT, citing.MAX_VALUE - 1)
+        old, new = (f"{'…' if start else ''}{value[start:end]}{'…' if value[end:] else ''}" for value in values)
+        return f"{label}: {old} → {new}"
 
     def mask_values(self) -> Difference:
         """Return the difference without configuration values that are not clearly harmless."""

@@ -107,7 +107,7 @@ def list_restored_targets(hypotheses: Iterable[Hypothesis]) -> list[TargetRef]:
 
 
 def expand_step(step: RunbookStep, hypothesis: Hypothesis) -> Iterable[tuple[RunbookStep, TargetRef]]:
-    """Yield a copy of the step for each object of the change that its action takes back."""
+    """Yield a copy of the step for each object of the change that its action reverts."""
     for index, reversal in enumerate(decode_reversals(hypothesis, step.action)):
         parameters = reversal.parameters | step.parameters
         yield number_step(step, index).model_copy(update={"parameters": parameters}), reversal.target

@@ -13,6 +13,7 @@ from incident_commander.api.role import Role
 from incident_commander.bundles.bundle import Bundle
 from incident_commander.cli.apps import full_app
 from incident_commander.cli.work.session import Connection, Session
+from incident_commander.evidence.differences import Difference
 from incident_commander.guards.attempt_record import to_text
 from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP
 from incident_rehearsal.behaviour import Behaviour
@@ -75,6 +76,19 @@ def test_what_the_operator_took_back_is_told_as_the_persons_wish():
     assert "Deployment/shop/web  reverted for ann@example.org by Incident Commander" in night.says()
     change, *_ = json.loads(night.says("deployment/web", "-o", "json"))["changes"]
     assert (change["tool"], change["undoneFor"]) == ("Incident Commander", "ann@example.org")
+
+
+def test_piped_output_keeps_the_id_on_the_line_of_its_object():
+    night = Night()
+    night.world.api.create(CONFIG_MAP, "shop", {"metadata": {"name": "long-" * 20 + "name"}})
+    night.world.clock.advance(60)
+    assert any("ConfigMap/shop/long-" in line and " ID " in line for line in night.says().splitlines())
+
+
+@pytest.mark.parametrize(("length", "expected"), [(0, "… → [2, 80"), (30, "80, 2, 80"), (500, "see -o json")])
+def test_long_values_are_shown_where_they_differ(length, expected):
+    before, after = ([80] * length + [port] + [80] * 30 for port in (1, 2))
+    assert expected in Difference("spec.ports", "ports", before, after).format_excerpt()
 
 
 def test_a_restart_is_no_change_of_the_program():

@@ -77,10 +77,22 @@ def test_a_later_edit_of_another_line_is_kept(site):
 def test_a_field_that_changed_since_needs_both_changes(site):
     site.edit(BAD)
     site.edit(BAD.replace("0", "1"))
-    later, earlier, *_ = site.find_ids("cm")
-    assert "changed again" in site.revert(earlier, code=1)
-    site.revert(earlier, later)
-    assert site.settings == GOOD
+    site.edit(BAD.replace("0", "1") + "\ncolour: blue")
+    _, later, earlier, *_ = site.find_ids("cm")
+    output = " ".join(site.revert(earlier, code=1).split())
+    assert "changed again" in output
+    assert f"revert {earlier} {later} -n shop" in output
+    assert "Waiting up to 2m" in site.revert(earlier, later)
+    assert site.settings == GOOD + "\ncolour: blue"
+
+
+@pytest.mark.parametrize("spec", [{}, {"selector": {"app": "web"}}])
+def test_only_a_service_without_a_selector_loses_its_endpoints(site, spec):
+    site.world.api.create(kinds.SERVICE, "shop", {"metadata": {"name": "db"}, "spec": {"ports": [{"port": 80}]} | spec})
+    assert "Deleted Service/shop/db" in site.revert(*site.find_ids("svc/db"))
+    output = site.undo()
+    assert "Created Service/shop/db" in output
+    assert ("not rebuilt" in output) == (not spec)
 
 
 @pytest.mark.parametrize(

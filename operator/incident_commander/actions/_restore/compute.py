@@ -78,11 +78,15 @@ class Restore:
     def hazards(self) -> list[str]:
         """Warnings for the user who confirms the write."""
         lacks_keys = self.method is Method.CREATE and any(is_within(path, "/data") for path in self.skipped)
+        spec = fields.mapping(self.result, "spec")
+        is_new_service = self.method is Method.CREATE and self.kind.kind == "Service"
+        lacks_endpoints = is_new_service and not spec.get("selector") and spec.get("type") != "ExternalName"
         hazards = [
             f"not restored: {format_paths(self.skipped)}" if self.skipped else "",
             "those keys will be missing, so waiting pods may start with default settings" if lacks_keys else "",
             "the deletion may have been deliberate" if self.method is Method.CREATE else "",
             get_rules(self.kind.kind).hazards.get(self.method, ""),
+            "it has no selector, so its endpoints are not rebuilt" if lacks_endpoints else "",
         ]
         return list(filter(None, hazards))
 

@@ -133,7 +133,7 @@ RULES: Mapping[str, KindRules] = {
         assigned=("/spec/clusterIP", "/spec/clusterIPs", "/spec/healthCheckNodePort"),
         hazards={
             Method.CREATE: "its cluster and load balancer addresses may change, and running pods keep the old address"
-            " in *_SERVICE_HOST; without a selector, its endpoints are not rebuilt",
+            " in *_SERVICE_HOST",
             Method.DELETE: "its addresses and endpoints are released, and an undo does not bring them back",
         },
     ),

@@ -62,6 +62,33 @@ def combine_changes(live: Object | None, changes: Sequence[ObjectChange], object
     return restore
 
 
+def find_blocking_ids(
+    live: Object | None, requested: Sequence[ObjectChange], history: Sequence[ObjectChange], objects: Objects
+) -> list[str]:
+    """Return the IDs of the later changes that a refused revert must include. Empty if including them does not help."""
+    newest = {change.id: change for change in reversed(history)}  # A repeated edit's ID means its last occurrence.
+    candidates = [c for c in history if newest[c.id] is c and not c.unavailable]
+    own = {change.id for change in requested}
+
+    def can_revert(extra: set[str]) -> bool:
+        try:
+            combine_changes(live, [change for change in candidates if change.id in own | extra], objects)
+        except RestoreRefused:
+            return False
+        return True
+
+    ids = [change.id for change in candidates]
+    if not own.issubset(ids):
+        return []
+    needed = set(ids[: ids.index(requested[-1].id)]) - own
+    if not can_revert(needed):
+        return []
+    for id_ in reversed(ids):
+        if id_ in needed and can_revert(needed - {id_}):
+            needed.remove(id_)
+    return [id_ for id_ in ids if id_ in needed]
+
+
 def sort_writes(restores: Sequence[Restore]) -> list[Restore]:
     """Order the writes so that an object exists, and is permitted, before another uses it."""
     return sorted(restores, key=lambda restore: (restore.kind in LONG_RUNNING_KINDS, restore.kind not in _FIRST))

@@ -11,6 +11,7 @@ from datetime import datetime
 from pathlib import Path
 
 from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused
+from incident_commander.actions._restore.table import Method
 from incident_commander.actions.fields import read
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef, format_time
@@ -27,14 +28,16 @@ from incident_commander.cli.work.span import parse_duration_option
 from incident_commander.errors import ClusterError, Forbidden, MetricsUnavailable, NotFound
 from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence.dependants import find_dependants
-from incident_commander.evidence.edited import ObjectChange
+from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
-from incident_commander.ports import Object, PatchType
+from incident_commander.ports import Object, PatchType, Version
 
+_History = dict[str, Sequence[Version]]
+_VERBS = {Method.CREATE: "Created", Method.DELETE: "Deleted"}
 _FIELD_MANAGER = "kubectl-incident-revert"
 _MAX_CHANGES, _MAX_MEASURED_WORKLOADS = 50, 20
 _EXIT_CODES = {recovery.Result.RECOVERED: ExitCode.DONE, recovery.Result.INCONCLUSIVE: ExitCode.UNDECIDED}
@@ -61,12 +64,12 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
     path = options.undo_file or Path(f"revert-{ctx.now():%Y%m%dT%H%M%SZ}.json")
     if path.exists():
         raise CommandError(f"save the undo file {path}", "it exists", "choose another --undo-file", ExitCode.USAGE)
-    changes = await _read_changes(ctx, options)
+    changes, history = await _read_changes(ctx, options)
     changed_at = min(change.version.at for change in changes)
     namespaces = {change.version.namespace or ctx.namespace for change in changes}
     incidents = await _find_incidents(ctx, options.ids, namespaces, changed_at)
     objects = await _read_objects(ctx, namespaces | set(map(fields.namespace, incidents)))
-    restores = await _compute_writes(ctx, changes, objects, is_undo=options.undo is not None)
+    restores = await _compute_writes(ctx, changes, history, objects, is_undo=options.undo is not None)
     needed = plan.list_follow_ups(restores, objects, changed_at)
     follow_ups = [f for f in needed if options.restart or f.obstacle or not f.is_restart]
     for change in changes:
@@ -89,22 +92,24 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
         await _apply(ctx, restores, follow_ups, path)
         result, message = recovery.Result.INCONCLUSIVE, f"the service was not measured: {unmeasured}"
         if not unmeasured:
+            ctx.out.print(styled(f"Waiting up to {options.timeout} for a recovery. Ctrl-C keeps the revert."))
             result, message = await recovery.wait_for_recovery(ctx, metrics, baselines, incidents, max_wait)
-    ctx.out.print(styled(f"{result}: {message}. Your change stays in place.", "bold"), soft_wrap=True)
+    ctx.out.print(styled(f"{result}: {message}. The revert stays in place.", "bold"), soft_wrap=True)
     if metrics is None and not unmeasured:
         ctx.out.print(styled("Errors and latency were not measured, because --prometheus-url is not set."))
     return _EXIT_CODES.get(result, ExitCode.REGRESSED)
 
 
-async def _read_changes(ctx: CommandContext, options: Options) -> list[ObjectChange]:
-    """Return the requested changes, newest first."""
+async def _read_changes(ctx: CommandContext, options: Options) -> tuple[list[ObjectChange], _History]:
+    """Return the requested changes and their objects' versions, newest first."""
     if bool(options.ids) == bool(options.undo) or len(options.ids) > _MAX_CHANGES:
         problem = f"name either 1 to {_MAX_CHANGES} change IDs, or --undo FILE"
         raise CommandError("revert", problem, f"`{ctx.program} changes {ctx.flag()}` lists the IDs", ExitCode.USAGE)
     if options.undo:
-        return load_changes(options.undo)
-    changes = [(await read_confirmed_change(ctx, id_, options.operator_namespace))[0] for id_ in set(options.ids)]
-    return sorted(changes, key=lambda change: (change.version.at, change.version.order, change.ref), reverse=True)
+        return load_changes(options.undo), {}
+    confirmed = [await read_confirmed_change(ctx, id_, options.operator_namespace) for id_ in set(options.ids)]
+    changes = sorted((c for c, _ in confirmed), key=lambda c: (c.version.at, c.version.order, c.ref), reverse=True)
+    return changes, {change.ref: versions for change, versions in confirmed}
 
 
 async def _find_incidents(
@@ -136,7 +141,7 @@ async def _read_objects(ctx: CommandContext, namespaces: Collection[str]) -> Obj
 
 
 async def _compute_writes(
-    ctx: CommandContext, changes: Sequence[ObjectChange], objects: Objects, *, is_undo: bool
+    ctx: CommandContext, changes: Sequence[ObjectChange], history: _History, objects: Objects, *, is_undo: bool
 ) -> list[Restore]:
     restores = []
     for ref in dict.fromkeys(change.ref for change in changes):
@@ -152,6 +157,9 @@ async def _compute_writes(
         except RestoreRefused as refusal:
             if refusal.obstacle is not Obstacle.NOTHING_TO_CHANGE:
                 advice = f"nothing was written; `{ctx.program} changes {ctx.flag()}` shows the object's history"
+                if later := plan.find_blocking_ids(live, own, list_edits(history.get(ref, ())), objects):
+                    command = " ".join([ctx.program, "revert", *(change.id for change in changes), *later, ctx.flag()])
+                    advice = f"nothing was written; to also revert the later {', '.join(later)}, run `{command}`"
                 raise ctx.build_error(str(refusal), advice) from refusal
             ctx.out.print(styled(f"Note: {refusal}."), soft_wrap=True)
     if not restores:
@@ -194,7 +202,7 @@ async def _apply(
         stored = await _write(ctx, restore)
         if restore.live is None:  # The response to a patch may include edits by others, which an undo must keep.
             writes[index].after = stored
-        ctx.out.print(styled(f"Reverted {reference(plan.get_subject(restore))}."))
+        ctx.out.print(styled(f"{_VERBS.get(restore.method, 'Reverted')} {reference(plan.get_subject(restore))}."))
     save_writes(path, writes)
     for follow_up in follow_ups:
         await _annotate(ctx, follow_up)

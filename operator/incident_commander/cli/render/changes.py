@@ -35,7 +35,8 @@ class ChangesView:
                 styled(edit.ref, "bold"),
                 styled(f"  {_describe_edit(edit)}"),
                 styled(f"  ID {edit.id}", "dim"),
-                overflow="fold",
+                overflow="fold" if console.is_terminal else "ignore",
+                no_wrap=not console.is_terminal,
             )
             for line in _render_fields(edit):
                 yield Padding(line, (0, 0, 0, 4))
@@ -61,6 +62,6 @@ def _render_fields(edit: ObjectChange) -> Iterator[Text]:
         yield styled(f"cannot be reverted: {edit.obstacle}", "dim")
     differences = edit.differences if edit.change_type != "Restarted" else []
     for difference in differences[:_MAX_FIELDS]:
-        yield styled(str(difference))
+        yield styled(difference.format_excerpt())
     if len(differences) > _MAX_FIELDS:
         yield styled(f"and {len(differences) - _MAX_FIELDS} more fields; see -o json", "dim")

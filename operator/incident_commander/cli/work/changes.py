@@ -56,7 +56,8 @@ async def print_changes(
         print_data(ctx.out, {"changes": [edit.to_json() for edit in entries], "notes": list(notes)}, output)
         return
     ctx.out.print(
-        ChangesView(entries, ctx.now()) if entries else styled(_describe_no_changes(ctx, object_filter, since))
+        ChangesView(entries, ctx.now()) if entries else styled(_describe_no_changes(ctx, object_filter, since)),
+        crop=False,
     )
     if any(edit.revert_command for edit in entries):
         ctx.out.print()
