@@ -96,6 +96,9 @@ def _iter_offers(case: Case, findings: Sequence[Finding]) -> Iterator[Offer]:
         if is_target or (case.symptom_at or case.now) - breakdown.onset <= 2 * MAX_ALERT_DELAY:
             broken.add(breakdown.workload.ref)
             for suspect in score_breakdown(case, breakdown, findings):
+                edit = suspect.change.main_edit
+                if edit.kind is ChangeKind.SERVICE and edit.verb == "created" and not suspect.link:
+                    continue  # Pods that cannot use a new Service could not do so before it existed either.
                 if is_target or suspect.change.at.timestamp() <= latest:
                     is_explained = True
                     yield Offer(suspect, breakdown.workload, breakdown)
