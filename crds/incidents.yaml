@@ -794,7 +794,7 @@ spec:
                       facts:
                         description: Parameters that runbooks may refer to as ${facts.NAME}.
                         type: object
-                        maxProperties: 40
+                        maxProperties: 42
                         additionalProperties: {type: string, maxLength: 256}
                       analyser:
                         description: Name of the analyser that produced the hypothesis.

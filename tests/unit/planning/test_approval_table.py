@@ -14,7 +14,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
-from incident_commander.compat import _approval as compat
+from incident_commander.compat import remediation as compat
 from incident_commander.errors import Refusal
 from incident_commander.evidence._workloads.revisions_order import identify_template
 from incident_commander.evidence.dependants import Dependant
