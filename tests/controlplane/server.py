@@ -151,7 +151,9 @@ class ControlPlane:
         """Every request answered since that position, each once: verb, user, objectRef, responseStatus, no bodies."""
         self._settle_audit_log()
         with self._audit_log.open("rb") as log:
-            log.seek(since)
+            if since:  # The position may lie inside an entry that was still being written.
+                log.seek(since - 1)
+                log.readline()
             for line in log:
                 if line.endswith(b"\n") and b"/version?audit-settled=" not in line:
                     yield json.loads(line)
