@@ -149,7 +149,7 @@ def _is_timing_enough(
         # A wrong setting looks like a fault of the dependency that it is about.
         keys = {difference.key for edit in change.edits for difference in list_differences(edit)}
         rival = rival if not keys or "image" in keys else None
-    if rival and rival.cause is Cause.NETWORK_POLICY_BLOCKS and change.kind is ChangeKind.NETWORK_POLICY:
+    if rival and str(rival.object).startswith("NetworkPolicy/") and change.kind is ChangeKind.NETWORK_POLICY:
         # Policies add up, so the one that blocks need not be the one that stopped allowing.
         rival = rival if change.main_edit.verb == "created" else None
     if rival or suspect.counter_evidence or not outage.symptom.quantity.is_service_level:

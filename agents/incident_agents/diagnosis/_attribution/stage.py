@@ -57,7 +57,8 @@ def discount_idle_autoscalers(case: Case, findings: Sequence[Finding]) -> list[F
     measured = {ref for outage in outages for ref in _list_measured(case, outage)}
 
     def is_idle(finding: Finding) -> bool:
-        lacks_metrics = finding.cause is Cause.HPA_CANNOT_SCALE and finding.facts.get("reason", "").endswith("Metric")
+        is_autoscaler = str(finding.object).startswith("HorizontalPodAutoscaler/")
+        lacks_metrics = is_autoscaler and finding.facts.get("reason", "").endswith("Metric")
         return lacks_metrics and bool(finding.affected & measured) and not any(explains(finding, f) for f in findings)
 
     return [replace(f, confidence=min(f.confidence, MAX_REMARK_CONFIDENCE)) if is_idle(f) else f for f in findings]
