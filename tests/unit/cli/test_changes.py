@@ -7,7 +7,7 @@ import pytest
 from typer.testing import CliRunner
 
 from incident_commander.api.incident import StepOutcome
-from incident_commander.api.kinds import CONFIG_MAP, DEPLOYMENT, INCIDENT
+from incident_commander.api.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, CONFIG_MAP, DEPLOYMENT, INCIDENT
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR as EXECUTOR
 from incident_commander.api.role import Role
 from incident_commander.bundles.bundle import Bundle
@@ -144,3 +144,18 @@ def test_a_bundle_takes_the_journal_along(tmp_path, monkeypatch):
     broken = Bundle(tmp_path / "b")
     assert broken.versions() == ()
     assert "changes.json: 2 of its entries are not valid object versions" in broken.findings()
+
+
+def test_a_namespaces_table_omits_cluster_rbac_that_none_of_its_workloads_use():
+    night = Night()
+    for name in ("shop", "bank"):
+        subjects = [{"kind": "ServiceAccount", "namespace": name, "name": "default"}]
+        binding = {"roleRef": {"kind": "ClusterRole", "name": name}, "subjects": subjects}
+        for kind, body in ((CLUSTER_ROLE_BINDING, binding), (CLUSTER_ROLE, {"rules": []})):
+            night.world.api.create(kind, None, {"metadata": {"name": name}, **body})
+    night.world.clock.advance(60)
+    table = night.says()
+    assert all(text in table for text in ("ClusterRole/shop", "ClusterRoleBinding/shop", "-A"))
+    assert "bank" not in table
+    for options in (["-A"], ["clusterrole"], ["-o", "json"]):
+        assert "bank" in night.says(*options)

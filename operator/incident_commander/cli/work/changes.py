@@ -48,7 +48,8 @@ async def print_changes(
     namespace = None if ctx.all_namespaces else ctx.namespace
     ctx.set_operation("read the change journal")
     start = ctx.now() - period
-    versions, notes, _ = await _read_timeline(ctx, namespace, start, operator_namespace)
+    is_overview = object_filter is None and output is Output.TABLE
+    versions, notes, _ = await _read_timeline(ctx, namespace, start, operator_namespace, all_rbac=not is_overview)
     if object_filter is not None:
         versions = _filter_versions(ctx, versions, object_filter)
     entries = list_edits(versions, start)
@@ -104,11 +105,13 @@ async def read_confirmed_change(
 
 
 async def _read_timeline(
-    ctx: CommandContext, namespace: str | None, start: datetime, operator_namespace: str
+    ctx: CommandContext, namespace: str | None, start: datetime, operator_namespace: str, *, all_rbac: bool = True
 ) -> Timeline:
     journal = AttributedHistory(ctx.cluster, ctx.now, operator_namespace)
     try:
-        return await read_timeline(journal, ctx.cluster, ctx.now, namespace, start, sleep=asyncio.sleep)
+        return await read_timeline(
+            journal, ctx.cluster, ctx.now, namespace, start, sleep=asyncio.sleep, all_rbac=all_rbac
+        )
     except Forbidden as error:
         advice = (
             f"request access: `kubectl create rolebinding NAME -n {namespace} --clusterrole={VIEWER_ROLE} --user=YOU`"

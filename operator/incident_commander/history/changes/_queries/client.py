@@ -10,15 +10,17 @@ from typing import NamedTuple
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 
 from incident_commander.api._change_query import CHANGE_QUERY, JournalResponse
-from incident_commander.api.kinds import SELF_SUBJECT_REVIEW
+from incident_commander.api.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, SELF_SUBJECT_REVIEW
 from incident_commander.api.meta import format_time
 from incident_commander.api.role import Role
 from incident_commander.errors import Conflict, Forbidden, NotFound, Unavailable
+from incident_commander.evidence._workloads.edits import EditReader
+from incident_commander.evidence.edited import list_edits
 from incident_commander.evidence.kube import fields
 from incident_commander.history.changes._queries.encryption import decrypt
 from incident_commander.history.changes._queries.gather import read_namespace
 from incident_commander.history.changes.memory import Memory
-from incident_commander.history.changes.store import Part
+from incident_commander.history.changes.store import Part, get_key
 from incident_commander.history.changes.watched import WRITERS
 from incident_commander.ports import Cluster, Version
 
@@ -53,6 +55,7 @@ async def read_timeline(
     since: datetime,
     *,
     sleep: _Sleep,
+    all_rbac: bool = True,
 ) -> Timeline:
     """Read the timeline of a namespace, or of all. Raises ``ClusterError``.
 
@@ -63,7 +66,8 @@ async def read_timeline(
     responses = _Responses(cluster, now, namespace)
     try:
         evidence = await read_namespace(journal, cluster, namespace, since, now())
-        return Timeline(evidence.versions, await journal.findings(since), journal)
+        timeline = Timeline(evidence.versions, await journal.findings(since), journal)
+        return timeline if all_rbac else _omit_unrelated_rbac(timeline, EditReader(evidence, since), since)
     except Forbidden as refusal:
         try:
             responses.parts = await _query(cluster, namespace, since, sleep)
@@ -79,6 +83,19 @@ async def read_timeline(
         "kinds that you may not list are omitted or shown without content",
     ]
     return Timeline(await responses.since(None, since), notes, responses)
+
+
+def _omit_unrelated_rbac(timeline: Timeline, reader: EditReader, since: datetime) -> Timeline:
+    """Replace the changes to cluster-wide RBAC that applies to none of the namespace's workloads with a note."""
+    rbac = [version for version in timeline.versions if version.kind in (CLUSTER_ROLE, CLUSTER_ROLE_BINDING)]
+    changed, related = (
+        {get_key(e.version) for e in edits} for edits in (list_edits(rbac, since), reader.list_recorded())
+    )
+    if not (omitted := changed - related):
+        return timeline
+    note = "changes to cluster-wide RBAC that no workload here uses are omitted; -A shows them"
+    versions = [version for version in timeline.versions if get_key(version) not in omitted]
+    return Timeline(versions, [*timeline.notes, note], timeline.journal)
 
 
 async def _query(cluster: Cluster, namespace: str, since: datetime, sleep: _Sleep) -> dict[Role, Part]:
