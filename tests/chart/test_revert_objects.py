@@ -28,10 +28,12 @@ from incident_commander.evidence.situation import read_situation
 from incident_commander.executor.record import _build_intent
 from incident_commander.executor.write import already_written, write
 from incident_commander.settings import PREFIX, Settings
+from tests.chart.routes import CRD, ROUTE_STORIES
 from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane
 from tests.functional.installed import MERGE_PATCH, Installed, install, wait
 from tests.unit.actions.recorded import STORIES, History, get_settings, service, workload
+from tests.unit.gitops.test_rendered_change import URL, RenderedSite
 
 VARIABLE = f"{PREFIX}REVERT_OBJECTS"
 MARKED = {"name": "new", "annotations": {ANNOTATION_MADE_BY: "1"}}
@@ -70,7 +72,7 @@ def cluster(control_plane_assets):
             plane.request("POST", kinds.NAMESPACE.path(), kinds.NAMESPACE.body(metadata=metadata))
         for name in ("default", "kube-system"):
             plane.request("PATCH", kinds.NAMESPACE.path(None, name), {"metadata": {"labels": labels}}, MERGE_PATCH)
-        manifests = yaml.dump_all(render_revert_objects())
+        manifests = yaml.dump_all([CRD, *render_revert_objects()])
         applied = installed.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=manifests)
         assert applied.returncode == 0, applied.stderr
         request = ("POST", kinds.SERVICE.path("other"), service(80) | {"metadata": MARKED})
@@ -105,7 +107,7 @@ async def test_the_executor_writes_recognises_and_undoes_every_restore(cluster):
         clients = [await KubernetesCluster.connect(str(path)) for path in (cluster.plane.kubeconfig, *accounts)]
         for client in clients:
             stack.push_async_callback(client.close)
-        for story, (kind, states) in STORIES.items():
+        for story, (kind, states) in (STORIES | ROUTE_STORIES).items():
             await restore_and_undo(*clients, kind, states, story.split()[0])
 
 
@@ -123,8 +125,32 @@ def test_the_retry_annotation_reaches_the_replica_set(cluster):
     assert len(list_replica_sets()) == 1
 
 
-async def restore_and_undo(admin, executor, verifier, kind, states, name):
-    history, clock = History(), SystemClock()
+@pytest.mark.apiserver
+@pytest.mark.parametrize(
+    ("name", "kind", "states"),
+    [
+        ("edits", *ROUTE_STORIES["edited HTTPRoute"]),
+        ("again", *ROUTE_STORIES["replaced HTTPRoute"]),
+        ("port", kinds.SERVICE, [{"spec": {"ports": [{"port": port}]}} for port in (80, 81)]),
+    ],
+)
+async def test_a_restore_through_git_yields_the_first_manifest_despite_server_defaults(cluster, name, kind, states):
+    site = RenderedSite({"prod/other.yaml": "kind: ConfigMap\nmetadata: {name: other}"})
+    texts = [state and yaml.safe_dump(kind.body(metadata={"name": name}, **state)) for state in states]
+    for text in texts:
+        site.push({"prod/it.yaml": text})
+    admin = await KubernetesCluster.connect(str(cluster.plane.kubeconfig))
+    try:
+        step, site.web = await plan_restore(admin, admin, History(), kind, states, name)
+    finally:
+        await admin.close()
+    site.track(site.web, name, {"source": {"repoURL": URL, "path": "prod"}})
+    assert [edit.after.decode() for edit in (await site.compute(step)).edits] == texts[:1]
+
+
+async def plan_restore(admin, executor, history, kind, states, name):
+    """Make the changes, and return the step that reverts them and the changed object."""
+    clock = SystemClock()
     span = await history.play(admin, clock, kind, states, name=name)
     ref = TargetRef(api_version=kind.api_version, kind=kind.kind, namespace="shop", name=name)
     broken = await fetch_object(admin, get_address(ref))
@@ -132,6 +158,13 @@ async def restore_and_undo(admin, executor, verifier, kind, states, name):
     step = CATALOGUE[ActionName.REVERT_CHANGE].plan(
         situation, {"versions": str(span)}, bounds=Bounds(), issued_at=clock.now(), step_name="s"
     )
+    return step, broken
+
+
+async def restore_and_undo(admin, executor, verifier, kind, states, name):
+    history, clock = History(), SystemClock()
+    step, broken = await plan_restore(admin, executor, history, kind, states, name)
+    ref = step.target
 
     async def attempt(request):
         """Retry as the executor does, because controllers keep updating the status."""

@@ -34,6 +34,20 @@ _API_DEFAULTS: dict[str | int, tuple[object, ...]] = {
     "terminationMessagePolicy": ("File",),
     "timeoutSeconds": (1,),
 }
+_SPEC_DEFAULTS = {
+    r"suspend": False,
+    r"type": "ClusterIP",
+    r"strategy/type": "RollingUpdate",
+    r"strategy/rollingUpdate/max(Surge|Unavailable)": "25%",
+    r"parentRefs/[^/]+/group": "gateway.networking.k8s.io",
+    r"parentRefs/[^/]+/kind": "Gateway",
+    r"rules/[^/]+/backendRefs/[^/]+/kind": "Service",
+    r"rules/[^/]+/backendRefs/[^/]+/weight": 1,
+    r"rules/[^/]+/matches/\d+/path/type": "PathPrefix",
+    r"rules/[^/]+/matches/0/path/value": "/",
+    r"rules/[^/]+/matches/\d+/(headers|queryParams)/[^/]+/type": "Exact",
+}
+"""Defaults of fields whose name alone is ambiguous, by their path below ``spec``."""
 _CLUSTER_SCOPED = re.compile(
     r"Cluster(Role\w*|Issuer)|\w+(Class|WebhookConfiguration)|Namespace|CustomResourceDefinition"
 )
@@ -94,7 +108,11 @@ def has_value(rendered: Fields, keys: Keys, stored: object) -> bool:
     if value is None and keys[-1] == "serviceAccount":
         value = rendered.get((*keys[:-1], "serviceAccountName"))
     if keys[0] == "spec" and value is None:
-        return stored in (None, "", *_API_DEFAULTS.get(keys[-1], ()))
+        path = "/".join(map(str, keys[1:]))
+        defaults = [default for pattern, default in _SPEC_DEFAULTS.items() if re.fullmatch(pattern, path)]
+        if keys[-1] == "targetPort":
+            defaults.append(rendered.get((*keys[:-1], "port")))
+        return stored in (None, "", *defaults, *_API_DEFAULTS.get(keys[-1], ()))
     if keys[0] == "spec" and stored is None:
         return value == "" or (not value and bool(_OMITTED_IF_ZERO.fullmatch(str(keys[-1]))))
     return is_equal(keys, value, stored)
