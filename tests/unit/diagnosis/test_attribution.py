@@ -2,14 +2,18 @@
 
 import random
 from dataclasses import replace
+from datetime import timedelta
 from urllib.parse import quote_plus
 
 import pytest
 
 from incident_agents.diagnosis._attribution.caveats import iter_caveats
-from incident_agents.diagnosis.engine import diagnose, run_diagnosis
+from incident_agents.diagnosis._attribution.offers import choose_offer
+from incident_agents.diagnosis.engine import build_case, diagnose, run_diagnosis
+from incident_agents.diagnosis.finding import Finding
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
+from incident_commander.api.detection import SOURCE_LABELS, DetectedFailure
 from incident_commander.api.incident import Alert, Incident
 from incident_commander.evidence._symptoms.calls import iter_implied_calls
 from incident_commander.evidence._symptoms.recording import decode_symptoms, encode_symptoms
@@ -17,6 +21,7 @@ from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.relevance import assess_relevance
+from incident_commander.ports import Version
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
@@ -332,6 +337,59 @@ async def test_a_change_that_trades_latency_for_errors_may_be_a_mitigation():
     shop.web.roll_out(tag="failing")
     hypotheses = await shop.diagnose()
     assert ("mitigation" in hypotheses[0].summary, authorises_revert(hypotheses)) == (True, False)
+
+
+async def test_latency_that_falls_because_requests_fail_is_no_mitigation():
+    shop = Shop()
+    shop.wait(300)
+    released_at = shop.world.clock.now().timestamp()
+    shop.outside["web"] = {"error_ratio": 1.0}
+    shop.web.roll_out(tag="failing")
+    evidence = await shop.gather()
+    errors = evidence.symptoms[0]
+
+    def is_automatic(failures, seconds, **overrides):
+        points = [(t, 0.1 if t < released_at - 120 else 1 if t <= released_at else seconds) for t, _ in errors.points]
+        latency = replace(errors, fingerprint="", quantity=Quantity.LATENCY, threshold=None, points=points, splits={})
+        measured = replace(evidence, symptoms=(replace(failures, splits={}), replace(latency, **overrides)))
+        return authorises_revert(diagnose(measured, None, evidence.captured_at).hypotheses)
+
+    checks = [(at, float(not ratio)) for at, ratio in errors.points]
+    probe = replace(errors, quantity=Quantity.AVAILABILITY, sign=-1, threshold=0.5, points=checks, traffic=None)
+    partial = replace(errors, points=[(at, 0.7 * ratio) for at, ratio in errors.points])
+    assert is_automatic(probe, 0.002)
+    assert is_automatic(errors, 0.002)
+    assert is_automatic(partial, 0.3)
+    assert not is_automatic(partial, 0.05), "the successful requests got faster too"
+    assert not is_automatic(probe, 0.002, labels={**errors.labels, "route": "/cart"}), "other requests got faster"
+    assert not is_automatic(probe, 0.002, threshold=0.5), "the release was made during an outage"
+
+    web, api = ({"namespace": "shop", "job": name} for name in ("web", "api"))
+    assert not is_automatic(probe, 0.002, labels=web), "a rule's probe may cover only one route"
+    detected = {**SOURCE_LABELS, "alertname": DetectedFailure.REGRESSION, "deployment": "web"}
+    evidence = replace(evidence, alerts=[a.model_copy(update={"labels": a.labels | detected}) for a in evidence.alerts])
+    assert is_automatic(probe, 0.002, labels=web)
+    assert not is_automatic(probe, 0.002, labels=api), "the release relieved a dependency"
+
+
+@pytest.mark.parametrize("is_deleted", [True, False])
+async def test_a_default_deny_policy_clears_a_created_policy_but_not_a_deleted_one(is_deleted):
+    shop = Shop()
+    at = shop.world.clock.now()
+    shop.degrade("web")
+    evidence = await shop.gather()
+    spec = {"podSelector": evidence.find(kinds.DEPLOYMENT, "shop", "api")["spec"]["selector"], "ingress": [{}]}
+    created = Version(kinds.NETWORK_POLICY, "shop", "allow", "uid", at, "kubectl", {"spec": spec}, "1", created=True)
+    deleted = [replace(created, content=None, digest="", created=False), replace(created, at=at - timedelta(days=3))]
+    case = build_case(replace(evidence, versions=deleted if is_deleted else [created]), None, evidence.captured_at)
+    deny = build_target_ref(kinds.NETWORK_POLICY.body(metadata={"name": "default-deny", "namespace": "shop"}))
+    affected = frozenset({"Deployment/shop/web"})
+    blocks = Finding(
+        cause=Cause.NETWORK_POLICY_BLOCKS, object=deny, confidence=80, summary="", evidence=(), affected=affected
+    )
+    offer = choose_offer(case, [])
+    assert offer.change.main_edit.object.name == "allow"
+    assert (choose_offer(case, [blocks]) is not None) is is_deleted
 
 
 async def test_a_new_pod_that_is_slow_is_not_replaced():

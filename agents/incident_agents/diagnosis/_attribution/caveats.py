@@ -8,9 +8,11 @@ from datetime import datetime
 from itertools import pairwise
 from math import sqrt
 
-from incident_agents.diagnosis._attribution.outages import Outage
+from incident_agents.diagnosis._attribution.outages import Outage, Reading
+from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
+from incident_commander.api.detection import is_regression
 from incident_commander.evidence._symptoms.steps import Step, average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 
@@ -20,6 +22,8 @@ _MIN_DECLINE, _MIN_DECLINING_SAMPLES, _MAX_REBOUND = 0.03, 3, 0.1
 _MAX_REFILL_SECONDS = 900
 """After this long without any recovery, a cold start no longer explains slowness."""
 _MIN_ERROR_RATIO_DECREASE = 0.05
+_MAX_REMAINING_LATENCY = 0.8
+"""Successful requests are faster if they take less than this fraction of their earlier time."""
 _OUTAGE_SECONDS, _CHRONIC_SECONDS = 60, 3600
 
 
@@ -56,16 +60,38 @@ def was_in_outage(symptom: Symptom, at: float) -> bool:
     return recent == {True} and False in longer
 
 
-def has_recovered_since(symptom: Symptom, at: datetime) -> bool:
+def has_recovered_since(case: Case, outage: Outage, reading: Reading, at: datetime) -> bool:
     """Return True if the series was degraded at that time and has fallen by half. This needs no threshold."""
+    symptom = reading.symptom
     earlier = replace(symptom, points=[point for point in symptom.points if point[0] <= at.timestamp()])
     before, current = average(earlier.points, at.timestamp() - _OUTAGE_SECONDS), symptom.points[-1][1]
     if before is None or symptom.sign < 0 or current >= before / 2:
         return False
     if symptom.quantity is Quantity.ERROR_RATIO:
         return before - current >= _MIN_ERROR_RATIO_DECREASE
-    # Fast failures also lower latency, so it must have risen first.
-    return earlier.is_ongoing(at)
+    # Fast failures also lower latency, so it must have risen first, and fallen further than they explain.
+    same_requests = (other.symptom for other in outage.stepped if _has_same_requests(case, reading, other))
+    served = min(map(_measure_remaining_successes, same_requests), default=1.0)
+    return earlier.is_ongoing(at) and current < _MAX_REMAINING_LATENCY * served * before
+
+
+def _has_same_requests(case: Case, latency: Reading, failures: Reading) -> bool:
+    """Compare by labels. The series that is read beside a regression alert's is labelled only with its workload."""
+    labels = latency.symptom.labels
+    is_detected = any(is_regression(a) and a.fingerprint == failures.symptom.fingerprint for a in case.source_alerts)
+    if is_detected and labels.keys() == {"namespace", "job"}:
+        return latency.subject == failures.subject
+    return bool(labels) and labels == failures.symptom.labels
+
+
+def _measure_remaining_successes(symptom: Symptom) -> float:
+    """Return the success ratio as a fraction of that before the step, or 1 if the series does not count failures."""
+    if symptom.step is None or symptom.quantity not in (Quantity.ERROR_RATIO, Quantity.AVAILABILITY):
+        return 1.0
+    before, current = symptom.step.before, symptom.points[-1][1]
+    if symptom.quantity is Quantity.ERROR_RATIO:
+        before, current = 1 - before, 1 - current
+    return current / before if before > 0 else 1.0
 
 
 def _is_fading(symptom: Symptom, step: Step) -> bool:

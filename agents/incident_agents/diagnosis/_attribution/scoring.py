@@ -147,7 +147,7 @@ def _apply_caveats(case: Case, outage: Outage, suspect: Suspect) -> Suspect:
     caveats += (
         f"it may be a mitigation: {reading.symptom.noun} at {reading.subject} improved with it"
         for reading in outage.compared
-        if reading.subject in outage.path and has_recovered_since(reading.symptom, suspect.change.at)
+        if reading.subject in outage.path and has_recovered_since(case, outage, reading, suspect.change.at)
     )
     if suspect.change.kind is not ChangeKind.RESTART:
         restarted = {str(edit.object) for edit in suspect.change.edits if edit.revision} & outage.path
