@@ -559,6 +559,28 @@ spec:
                     Length of spec.alerts when the Incident ended unresolved or began to wait. Further alerts can reopen it.
                   type: integer
                   minimum: 0
+                fixProposal:
+                  description: The FixProposal that the agents are asked to plan, instead of the Runbooks.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  required: [author, name, reason, uid]
+                  properties:
+                    name:
+                      description: Name of the FixProposal.
+                      type: string
+                      maxLength: 256
+                    uid:
+                      description: Its UID, which identifies its immutable steps.
+                      type: string
+                      maxLength: 256
+                    author:
+                      description: The user who submitted it.
+                      type: string
+                      maxLength: 256
+                    reason:
+                      description: The author's reason, redacted. It is untrusted text.
+                      type: string
+                      maxLength: 1024
                 cascade:
                   description: The root Incident that caused this one, and that this one waits or waited for.
                   type: object
@@ -1077,6 +1099,28 @@ spec:
                                 description: Decimal number as text (no floats are stored).
                                 type: string
                                 pattern: ^-?[0-9]+(\.[0-9]+)?$
+                    fixProposal:
+                      description: The FixProposal that the steps come from, instead of a Runbook.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [author, name, reason, uid]
+                      properties:
+                        name:
+                          description: Name of the FixProposal.
+                          type: string
+                          maxLength: 256
+                        uid:
+                          description: Its UID, which identifies its immutable steps.
+                          type: string
+                          maxLength: 256
+                        author:
+                          description: The user who submitted it.
+                          type: string
+                          maxLength: 256
+                        reason:
+                          description: The author's reason, redacted. It is untrusted text.
+                          type: string
+                          maxLength: 1024
                     object:
                       description: The object that the runbook was applied to.
                       type: object
@@ -1888,6 +1932,28 @@ spec:
                                     description: Decimal number as text (no floats are stored).
                                     type: string
                                     pattern: ^-?[0-9]+(\.[0-9]+)?$
+                        fixProposal:
+                          description: The FixProposal that the steps come from, instead of a Runbook.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [author, name, reason, uid]
+                          properties:
+                            name:
+                              description: Name of the FixProposal.
+                              type: string
+                              maxLength: 256
+                            uid:
+                              description: Its UID, which identifies its immutable steps.
+                              type: string
+                              maxLength: 256
+                            author:
+                              description: The user who submitted it.
+                              type: string
+                              maxLength: 256
+                            reason:
+                              description: The author's reason, redacted. It is untrusted text.
+                              type: string
+                              maxLength: 1024
                         object:
                           description: The object that the runbook was applied to.
                           type: object

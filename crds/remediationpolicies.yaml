@@ -135,6 +135,13 @@ spec:
                     enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                       UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume, DeleteJob,
                       RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, GitOpsProposal, Escalate]
+                autoProposers:
+                  description: >-
+                    Users whose low-risk FixProposals mode Auto runs without approval, such as system:serviceaccount:shop:ci.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: set
+                  items: {type: string, maxLength: 256}
                 autoRunbooks:
                   description: >-
                     Runbooks whose custom fixes mode Auto runs without approval, each as NAME@DIGEST from its approval request.

@@ -8,6 +8,7 @@ from typing import Any
 from generators.crds.schema import structural
 from incident_commander.api import kinds
 from incident_commander.api._change_query import CHANGE_QUERY, ChangeQuery
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
 from incident_commander.api.agent import Agent
 from incident_commander.api.diagnosis_rule import DiagnosisRule
 from incident_commander.api.incident import Incident
@@ -181,6 +182,18 @@ RESOURCES = (
             Column("Accepted", 'status.conditions[?(@.type=="Accepted")].status', "Whether the rule is valid."),
         ),
         wide=(Column("Message", 'status.conditions[?(@.type=="Accepted")].message', "Why the rule is invalid."),),
+    ),
+    Resource(
+        FIX_PROPOSAL,
+        FixProposal,
+        "fix",
+        columns=(
+            Column("Author", "spec.author", "The proposer."),
+            Column("Incident", "status.incident", "The Incident that handles the fix."),
+            Column("Phase", "status.phase", "Progress."),
+            Column("Verdict", "status.verdict", "The result."),
+        ),
+        wide=(Column("Message", "status.message", "Details of the phase or verdict."),),
     ),
     Resource(
         CHANGE_QUERY,

@@ -234,6 +234,8 @@ class Settings:
     """CUSTOM_RESOURCE_FIELDS: The chart value ``customResourceFields`` as JSON, for the executor and the agents."""
     revert_objects: bool = False
     """REVERT_OBJECTS: The chart value ``executor.revertObjects``, for the executor and the agents."""
+    fix_proposals: bool = False
+    """FIX_PROPOSALS: Whether FixProposals are accepted. The chart value is ``fixProposals.enabled``."""
 
     @classmethod
     def from_environment(cls, environment: Mapping[str, str]) -> Settings:
@@ -275,6 +277,7 @@ class Settings:
             prometheus_shared=shared == "true",
             disabled_actions=_parse_actions(text("DISABLED_ACTIONS") or ""),
             custom_fields=_parse_custom_fields(text("CUSTOM_RESOURCE_FIELDS") or ""),
+            fix_proposals=one_of("FIX_PROPOSALS", "false", "true") == "true",
             revert_objects=one_of("REVERT_OBJECTS", "false", "true") == "true",
             investigate_automatically=one_of("INVESTIGATE_AUTOMATICALLY", "true", "false") == "true",
             changes=one_of("CHANGES", "true", "false") == "true",

@@ -43,6 +43,7 @@ from incident_commander.api.plan import (
     MAX_STEPS,
     ActionName,
     FieldValue,
+    FixProposalRef,
     Operation,
     Plan,
     Verb,
@@ -796,6 +797,8 @@ class IncidentStatus(Model):
     """For the Alert column: name of the first alert."""
     handled_alerts: Annotated[int, Field(ge=0)] | None = None
     """Length of spec.alerts when the Incident ended unresolved or began to wait. Further alerts can reopen it."""
+    fix_proposal: FixProposalRef | None = None
+    """The FixProposal that the agents are asked to plan, instead of the Runbooks."""
     cascade: Cascade | None = None
     related: RelatedIncident | None = None
     root_uid: ShortText | None = None

@@ -307,6 +307,19 @@ class MatchedSymptom(Model):
         return " and ".join((f"{self.alert} is firing", *checks))
 
 
+class FixProposalRef(Model):
+    """A FixProposal in the Incident's namespace."""
+
+    name: ShortText
+    """Name of the FixProposal."""
+    uid: ShortText
+    """Its UID, which identifies its immutable steps."""
+    author: ShortText
+    """The user who submitted it."""
+    reason: Text
+    """The author's reason, redacted. It is untrusted text."""
+
+
 class Plan(Model):
     """A candidate remediation."""
 
@@ -321,6 +334,8 @@ class Plan(Model):
     cause: Cause
     """The cause that the plan addresses. Unknown if the Runbook matched only a symptom."""
     symptom: MatchedSymptom | None = None
+    fix_proposal: FixProposalRef | None = None
+    """The FixProposal that the steps come from, instead of a Runbook."""
     object: TargetRef
     """The object that the runbook was applied to."""
     steps: Annotated[list[Step], Field(min_length=1, max_length=MAX_STEPS)]

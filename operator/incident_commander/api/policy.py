@@ -244,6 +244,8 @@ class RemediationPolicySpec(Model):
     match: PolicyMatch = PolicyMatch()
     actions: Annotated[list[ActionName], Field(max_length=32)] = []
     """Allowed actions. If empty, only Escalate is allowed."""
+    auto_proposers: Annotated[list[ShortText], Field(max_length=64)] | None = None
+    """Users whose low-risk FixProposals mode Auto runs without approval, such as system:serviceaccount:shop:ci."""
     auto_runbooks: (
         Annotated[
             list[Annotated[str, Field(max_length=286, pattern="^[a-z0-9.-]+@[0-9a-f]{32}$")]], Field(max_length=64)

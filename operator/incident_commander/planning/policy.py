@@ -149,6 +149,7 @@ def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> R
         mode=min(left.mode, right.mode, key=_STRICTEST_FIRST.index),
         prevention=min(left.prevention, right.prevention, key=_STRICTEST_FIRST.index),
         actions=[name for name in ActionName if name in left.actions and name in right.actions],
+        auto_proposers=sorted({*(left.auto_proposers or ())} & {*(right.auto_proposers or ())}) or None,
         auto_runbooks=sorted({*(left.auto_runbooks or ())} & {*(right.auto_runbooks or ())}) or None,
         min_confidence=max(left.min_confidence, right.min_confidence),
         limits=_merge_limits(left.limits, right.limits),

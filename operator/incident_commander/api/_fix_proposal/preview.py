@@ -1,0 +1,44 @@
+"""The response to a preview of a FixProposal. All text is redacted."""
+
+from __future__ import annotations
+
+from pydantic import Field
+
+from incident_commander.api.blast_radius import BlastRadius
+from incident_commander.api.meta import Model
+
+
+class PreviewedStep(Model):
+    """The effect of one step."""
+
+    target: str
+    summary: str
+    diff: str
+    """Unified diff of the object as YAML. Empty if the step patches nothing."""
+    undo: str
+    """How the step is undone, or why it cannot be."""
+
+
+class PreviewRefusal(Model):
+    """A reason why the fix would be refused."""
+
+    reason: str
+    message: str
+
+
+class FixPreview(Model):
+    """The operator's treatment of a FixProposal, if it were submitted now."""
+
+    refusals: list[PreviewRefusal] = Field(default_factory=list)
+    """Empty if the fix can be submitted."""
+    incident: str | None = None
+    """The Incident that would handle the fix. None if one would be opened."""
+    steps: list[PreviewedStep] = Field(default_factory=list)
+    blast_radius: BlastRadius | None = None
+    passed_guards: list[str] = Field(default_factory=list)
+    checks: list[str] = Field(default_factory=list)
+    """How the fix would be verified."""
+    approval: str | None = None
+    """Why a user must approve, and with which permissions. None if the fix would run without approval."""
+    notes: list[str] = Field(default_factory=list)
+    """Further consequences, such as a guard's delay or delivery through Git."""
