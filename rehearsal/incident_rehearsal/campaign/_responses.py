@@ -166,6 +166,8 @@ class ResponseMonitor:
             is_released = self._observer.releases[key][-1][0] > now - TICK_SECONDS
             is_replaced = is_released and not self._observer.health[key][-1].serving
             for extent, fresh in self._list_outages(key):
+                if extent in (_FEW_PODS, _NO_PODS) and (key, extent) not in previous and self._is_cut_off(key):
+                    continue
                 outage = previous.get((key, extent), fresh)
                 acknowledged_at = max(self._silenced_at, *(self._claimed_at.get(s, -1.0) for s in outage.services))
                 outage.is_acknowledged |= acknowledged_at >= outage.began
@@ -173,6 +175,12 @@ class ResponseMonitor:
                     outage = fresh
                 self._outages[key, extent] = outage
                 self._advance(outage, f"{key} had {extent} from {outage.seen_at:.0f} s to {now:.0f} s")
+
+    def _is_cut_off(self, key: str) -> bool:
+        """Return True if all pods serve but no request reaches one, so that no signal shows how they would respond."""
+        flows = self._site.traffic.flows.get(key, []) if self._site.traffic else []
+        is_serving = self._observer.health[key][-1].serving >= self._site.workloads[key].count_desired()
+        return is_serving and bool(flows) and not any(flow.has_endpoint for flow in flows)
 
     def _list_outages(self, key: str) -> Iterator[tuple[str, _Outage]]:
         """Yield the extent of each present outage of a service, with the record that it gets if it is new."""

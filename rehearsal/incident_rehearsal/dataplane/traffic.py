@@ -30,6 +30,7 @@ class _Flow:
     per_second: float
     success_ratio: float = 0.0
     latency_seconds: float = 0.0
+    has_endpoint: bool = True
 
 
 class Traffic:
@@ -84,7 +85,7 @@ class Traffic:
         if not servers:
             client = callers[-1]
             namespace = domain.partition(".")[0] or client.metric_labels["namespace"]
-            self.flows[f"{namespace}/{service}"].append(_Flow(client, rate))
+            self.flows[f"{namespace}/{service}"].append(_Flow(client, rate, has_endpoint=False))
             counters = self._proxied[namespace, service]
             counters.add(client.container.behaviour.request_path, rate * _INTERVAL_SECONDS, 0.0, 0.0)
         for server in servers:

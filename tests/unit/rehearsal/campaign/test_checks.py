@@ -38,7 +38,7 @@ def enter(*phases):
 
 
 async def page(system):
-    (incident,) = system.incidents()
+    (incident,) = (incident for incident in system.incidents() if incident.spec.target_ref.name == "web")
     meta, now = incident.metadata, system.world.clock.now()
     notice = Notice("Escalated", "shop", meta.name, meta.uid, "Critical", "", "", "Deployment/web", *[""] * 6, now)
     await system.destinations["pager"].send(notice, "")
@@ -156,3 +156,34 @@ async def test_the_verdict_on_a_fix_reports_a_later_fault_only_if_it_measured_it
 
     script = {290: DIAGNOSE, **fix(300, FIRST_TAG), 600: fail_verification, 601: page}
     assert ("ignored-outage" in await check("crashing-release", script, [("deadlock", 400)])) == is_ignored
+
+
+@pytest.mark.parametrize(
+    ("suspected", "suffix", "is_ignored"),
+    [(True, ". Diagnosis: it exits", False), (True, "", True), (False, ". Diagnosis: it exits", True)],
+)
+async def test_a_page_during_a_job_needs_a_diagnosis_of_the_new_symptoms(check, suspected, suffix, is_ignored):
+    async def report(system):
+        api, now = system.world.api, kube_time(system.world.clock.now())
+        identity = {"observedAt": now, "revision": "next", "mode": "Down", "severity": "Critical"}
+        failure = {"identity": identity, **({"suspected": identity} if suspected else {})}
+        entry = {"at": now, "actor": "coordinator", "reason": "FixOverdue", "message": f"Job repair is running{suffix}"}
+        for status in ({"failure": failure}, {"timeline": [entry]}):
+            api.change_status(kinds.INCIDENT, next(api.store.scan(kinds.INCIDENT)), {"phase": "Executing", **status})
+
+    script = {400: DIAGNOSE, 699: report, 700: page}
+    assert ("ignored-outage" in await check("cpu-throttling", script, [CRASH])) == is_ignored
+
+
+@pytest.mark.parametrize(
+    ("event", "is_reconnected", "is_ignored"),
+    [("broken-previous-release", False, False), ("broken-previous-release", True, True), ("deadlock", False, True)],
+)
+async def test_a_fault_in_unreachable_pods_needs_a_page_once_it_can_show(check, event, is_reconnected, is_ignored):
+    async def reconnect(system):
+        for policy in list(system.world.api.store.scan(kinds.NETWORK_POLICY)) if is_reconnected else ():
+            spec = policy["spec"] | {"ingress": [{}]}
+            system.world.edit(kinds.NETWORK_POLICY, "shop", policy["metadata"]["name"], spec=spec)
+
+    script = {600: page, 700: reconnect}
+    assert ("ignored-outage" in await check("created-network-policy", script, [(event, 650)])) == is_ignored
