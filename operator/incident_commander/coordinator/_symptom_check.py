@@ -114,7 +114,7 @@ async def observe_symptoms(
     try:
         if metrics is None:
             raise MetricsUnavailable("no Prometheus is configured")
-        tenant = await _read_tenant(cluster, incident)
+        tenant = await read_tenant(cluster, incident)
         symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
         measured = [alert for alert in alerts if any(s.fingerprint == alert.fingerprint for s in symptoms)]
         pending = await measure_pending_symptoms(metrics, measured, incident.spec.target_ref, tenant, now)
@@ -134,7 +134,7 @@ async def observe_symptoms(
     return None, new_failure
 
 
-async def _read_tenant(cluster: Cluster, incident: Incident) -> Tenant:
+async def read_tenant(cluster: Cluster, incident: Incident) -> Tenant:
     target = incident.spec.target_ref
     namespace = (target.namespace if target else None) or incident.metadata.namespace or ""
     addressed: list[Object] = []

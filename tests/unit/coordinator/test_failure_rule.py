@@ -1,16 +1,24 @@
 """Which symptoms are a different failure."""
 
 import random
+from unittest.mock import AsyncMock
 
 import pytest
 
 from incident_commander.api._failure import CurrentFailure, OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, Claim, Outcome, Phase, Snooze
+from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
+from incident_commander.coordinator._failure import alert_series
 from incident_commander.coordinator._failure.identity import Symptoms, identify_baseline
-from incident_commander.coordinator._failure.rule import follow_failure
+from incident_commander.coordinator._failure.rule import diagnose_failing_release, follow_failure
+from incident_commander.coordinator.phases.again import may_still_recur
+from incident_commander.coordinator.phases.outcome import escalate
+from incident_commander.coordinator.transition import Draft
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.verification.observation import Observation
 from tests.unit.coordinator.board import NOW, Board, later
 
 ALERT_ONLY, DEGRADED, DOWN = OutageMode
@@ -120,3 +128,58 @@ def test_alternating_states_and_refiring_alerts_are_one_failure(seed):
             fire(board, "Down", at, **CLAIM)
         assert not is_new(board, rng.choice(list(OutageMode)), at=at)
     assert board.status.timeline == timeline
+
+
+@pytest.mark.parametrize(("revision", "phase"), [("next", Phase.DIAGNOSING), ("first", Phase.ESCALATED)])
+def test_a_failing_release_that_overwrote_the_fix_is_diagnosed_before_it_pages(revision, phase):
+    board = wait_in(Phase.VERIFYING, DOWN)
+    symptoms = Symptoms(identify(board, DOWN, revision), is_release_failing=True)
+    view = board.view(symptoms=symptoms, observation=Observation((), changed_since="helm changed it"))
+    escalation = escalate(Draft(board.incident, NOW), Reason.CHANGED_SINCE, "still unhealthy")
+    assert diagnose_failing_release(view, escalation).status.phase is phase
+
+
+@pytest.mark.parametrize(("at", "expected"), [(700, True), (1300, False)])
+def test_the_final_check_keeps_the_page_of_a_recent_alert_open(at, expected):
+    board = wait_in(Phase.AWAITING_APPROVAL, DOWN)
+    paged = board.status.timeline[-1].model_copy(update={"phase": Phase.AWAITING_APPROVAL})
+    board.status = board.status.model_copy(update={"timeline": [paged]})
+    fire(board, "CrashLooping")
+    assert may_still_recur(board.view(now=later(at), is_final_check=True)) is expected
+
+
+def serve_error_ratio(monkeypatch, levels):
+    """Serve a series up to 600 s. ``levels`` maps each time to the value from then on."""
+    levels = {-900: 0.0, **levels}
+    points = tuple((later(at).timestamp(), levels[max(t for t in levels if t <= at)]) for at in range(-900, 601, 15))
+    symptom = Symptom("f2", "orders_total", "", Quantity.ERROR_RATIO, 1, 0.05, 15, 60, points)
+    monkeypatch.setattr(alert_series, "_read_series", AsyncMock(return_value=[symptom]))
+
+
+@pytest.mark.parametrize(("levels", "expected"), [({330: 0.8}, True), ({}, False), ({330: 0.8, 450: 0.1}, False)])
+async def test_an_alerts_series_shows_the_lasting_harm_of_a_release(monkeypatch, levels, expected):
+    serve_error_ratio(monkeypatch, {0: 0.1, **levels})
+    view = Board().view(now=later(600))
+    assert bool(await alert_series.describe_release_harm(None, None, view, later(300))) is expected
+
+
+@pytest.mark.parametrize(
+    ("levels", "ready_at", "expected"), [({}, 400, True), ({460: 0}, 400, False), ({}, 570, False)]
+)
+async def test_a_late_alert_is_new_harm_only_if_recovered_pods_fail_requests(monkeypatch, levels, ready_at, expected):
+    serve_error_ratio(monkeypatch, {0: 1.0, **levels})
+    board = wait_in(Phase.ESCALATED, DOWN)
+    fire(board, "Errors")
+    view, known = board.view(now=later(600)), board.status.failure
+    assert bool(await alert_series.describe_harm_after_recovery(None, None, view, known, later(ready_at))) is expected
+
+
+@pytest.mark.parametrize("changed_at", [None, NOW])
+async def test_an_alert_that_fires_again_for_recovered_pods_is_new_harm_once(monkeypatch, changed_at):
+    serve_error_ratio(monkeypatch, {0: 1.0})
+    board = Board()
+    fire(board, "Errors")
+    known, view = CurrentFailure(identity=identify(board, DOWN), changed_at=changed_at), board.view(now=later(600))
+    assert bool(await alert_series.describe_harm_after_recovery(None, None, view, known, later(400))) != bool(
+        changed_at
+    )

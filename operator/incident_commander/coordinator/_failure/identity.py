@@ -48,6 +48,8 @@ class Symptoms:
     """The latest time at which any failing pod stopped being ready without exiting."""
     new_harm: str = ""
     """How requests fare worse than they ever did in the known failure. Empty if they do not or were not measured."""
+    ready_since: datetime | None = None
+    """When the last pod became ready, if all are."""
 
 
 def list_firing(incident: Incident) -> list[Alert]:
@@ -88,6 +90,7 @@ def observe_symptoms(incident: Incident, target: Object, related: Objects, now: 
         len(updated) < len(members),
         relapsed_at,
         stalled_at,
+        ready_since=max(filter(None, map(readiness_changed_at, members)), default=None) if is_ready else None,
     )
 
 

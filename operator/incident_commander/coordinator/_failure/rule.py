@@ -40,7 +40,7 @@ _ALERT_WAIT = timedelta(minutes=3)
 _MIN_ALERT_DELAY = timedelta(seconds=30)
 """An alert that starts sooner after a release was evaluated on the previous revision's samples."""
 _FAILING_RELEASE = "a new revision is failing"
-_MAX_HARM_DELAY = timedelta(minutes=15)
+MAX_HARM_DELAY = timedelta(minutes=15)
 """Harm that shows later than this after a release needs a diagnosis to be a different failure."""
 _MEMORY_CAUSES = frozenset({Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
 _MIN_CHECK_INTERVAL = timedelta(seconds=30)
@@ -83,11 +83,9 @@ def diagnose_failing_release(view: View, transition: Transition) -> Transition:
     The release's own alert would otherwise open a second Incident, which pages again.
     """
     status, symptoms, after = view.incident.status, view.symptoms, transition.status
-    is_unverified = (status.phase, after.phase, after.outcome) == (
-        Phase.VERIFYING,
-        Phase.ESCALATED,
-        Outcome.INCONCLUSIVE,
-    )
+    is_overwritten = view.observation is not None and bool(view.observation.changed_since)
+    is_escalating = (status.phase, after.phase) == (Phase.VERIFYING, Phase.ESCALATED)
+    is_unverified = is_escalating and (after.outcome is Outcome.INCONCLUSIVE or is_overwritten)
     if not is_unverified or status.failure is None or symptoms is None or not symptoms.is_release_failing:
         return transition
     if symptoms.identity.revision in (status.failure.identity.revision, status.failure.fix_revision):
@@ -131,7 +129,7 @@ def _has_release_failed(view: View, symptoms: Symptoms) -> bool:
     """Return True if the newest revision fails by itself. A hotfix that is still starting does not."""
     if (released_at := symptoms.released_at) is None:
         return False
-    if symptoms.new_harm and view.now - released_at <= _MAX_HARM_DELAY:
+    if symptoms.new_harm and view.now - released_at <= MAX_HARM_DELAY:
         return True
     series = view.observation.result(SYMPTOM_RECOVERED) if view.observation else None
     if series not in (None, CheckResult.PASS) and _has_alert_outlasted_release(view):

@@ -11,8 +11,10 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import LABEL_ARCHIVED, LABEL_TARGET_HASH, NOT_ARCHIVED
 from incident_commander.api.paging import Problem
+from incident_commander.coordinator._failure.alert_series import describe_harm_after_recovery, describe_release_harm
 from incident_commander.coordinator._failure.identity import (
     MIN_RECOVERY_TIME,
+    Symptoms,
     has_new_alert,
     has_outage_ended,
     identify_baseline,
@@ -84,7 +86,8 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
     if is_silenced and not has_new_alert(symptoms.identity, failure.identity):
         return view  # The silence may cover maintenance. An alert that it does not match still arrives.
     if metrics is not None and (is_released or incident.status.phase is not Phase.VERIFYING) and ready_pods(target):
-        symptoms = replace(symptoms, new_harm=await _measure_new_harm(cluster, metrics, view, failure, is_released))
+        harm = await _measure_new_harm(cluster, metrics, view, failure, is_released)
+        symptoms = replace(symptoms, new_harm=harm or await _measure_alerts(cluster, metrics, view, failure, symptoms))
     observed = replace(view, symptoms=symptoms)
     if incident.status.phase.terminal and follow_failure(observed) and await _has_successor(cluster, incident):
         return view
@@ -103,6 +106,21 @@ async def _measure_new_harm(
     start = max(start, view.now - _MAX_HARM_HISTORY)
     history = await try_read_service(cluster, metrics, view.incident.spec.target_ref, start, view.now)
     return describe_new_harm(history, start, max(known_at, view.now - _MAX_HARM_AGE)) if history else ""
+
+
+async def _measure_alerts(
+    cluster: Cluster, metrics: Metrics, view: View, failure: CurrentFailure, symptoms: Symptoms
+) -> str:
+    """Look for new harm in the alerts' series while all pods are ready. Verification reads those series itself."""
+    known, target = failure.identity, view.target_object
+    if target is None or not symptoms.is_ready or view.incident.status.phase is Phase.VERIFYING:
+        return ""
+    if known.mode is not OutageMode.ALERT_ONLY and has_new_alert(symptoms.identity, known):
+        with_pods = observe_symptoms(view.incident, target, await _read_related(cluster, target), view.now)
+        return await describe_harm_after_recovery(cluster, metrics, view, failure, with_pods.ready_since)
+    if symptoms.identity.revision in (known.revision, failure.fix_revision):
+        return ""
+    return await describe_release_harm(cluster, metrics, view, symptoms.released_at)
 
 
 async def record_failure(cluster: Cluster, view: View, transition: Transition) -> Transition:

@@ -158,8 +158,10 @@ def may_still_recur(view: View) -> bool:
 
 
 def _is_webhook_due(view: View) -> bool:
-    """Return True if the detection agent saw the symptom end, but Alertmanager has yet to report when it did."""
+    """Return True if an agent or the final check saw the symptom end, but Alertmanager has yet to report when."""
     starts = [alert.starts_at for alert in view.incident.spec.alerts if alert.status is AlertStatus.FIRING]
+    if view.is_final_check and any(view.now - start < RECURRENCE_WINDOW for start in starts):
+        return True
     assessment = view.get_statement(Role.DETECTION, Assessment)
     if not starts or assessment is None or assessment.state is not AlertState.GONE:
         return False

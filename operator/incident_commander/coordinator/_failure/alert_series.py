@@ -1,0 +1,64 @@
+"""Find new harm in the series behind the alerts, which may be metrics that the measure of service does not know."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from contextlib import suppress
+from datetime import datetime, timedelta
+
+from incident_commander.api._failure import CurrentFailure
+from incident_commander.api.incident import Alert
+from incident_commander.coordinator._failure.identity import list_firing
+from incident_commander.coordinator._failure.rule import MAX_HARM_DELAY
+from incident_commander.coordinator._symptom_check import read_tenant
+from incident_commander.coordinator.view import View
+from incident_commander.errors import ClusterError, MetricsUnavailable
+from incident_commander.evidence._symptoms.gather import measure_symptoms
+from incident_commander.evidence._symptoms.recovery import Course, assess_recovery
+from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.intake.naming import short_hash
+from incident_commander.ports import Cluster, Metrics
+
+_WARM_UP_TIME = timedelta(minutes=2)
+_TIMEOUT_SECONDS = 20.0
+
+
+async def describe_release_harm(cluster: Cluster, metrics: Metrics, view: View, released_at: datetime | None) -> str:
+    """Describe a series that is much worse than before a recent release, or return an empty string."""
+    if released_at is None or not _WARM_UP_TIME < view.now - released_at <= MAX_HARM_DELAY:
+        return ""
+    for symptom in await _read_series(cluster, metrics, view, list_firing(view.incident)):
+        change = assess_recovery(symptom, released_at, released_at + _WARM_UP_TIME, view.now)
+        if change is not None and change.course is Course.WORSE:
+            return f"{symptom.noun} has worsened to {symptom.format_value(symptom.points[-1][1])}"
+    return ""
+
+
+async def describe_harm_after_recovery(
+    cluster: Cluster, metrics: Metrics, view: View, failure: CurrentFailure, ready_since: datetime | None
+) -> str:
+    """Describe a new alert's series that is bad in samples from after the pods recovered, or return an empty string."""
+    if ready_since is None:
+        return ""
+    # A known alert that fires again qualifies only once, so that a flapping workload does not keep paging.
+    new = [
+        alert
+        for alert in list_firing(view.incident)
+        if short_hash(alert.name) not in failure.identity.alerts
+        or (failure.changed_at is None and alert.starts_at > ready_since)
+    ]
+    for symptom in await _read_series(cluster, metrics, view, new) if new else ():
+        if (view.now - ready_since).total_seconds() >= 2 * symptom.window_seconds and symptom.is_ongoing(view.now):
+            return f"the pods are ready again, but {symptom.noun} is {symptom.format_value(symptom.points[-1][1])}"
+    return ""
+
+
+async def _read_series(cluster: Cluster, metrics: Metrics, view: View, alerts: Sequence[Alert]) -> list[Symptom]:
+    """Return the alerts' series that show how requests are served, or none if they cannot be read."""
+    with suppress(ClusterError, MetricsUnavailable, TimeoutError):
+        async with asyncio.timeout(_TIMEOUT_SECONDS):
+            tenant = await read_tenant(cluster, view.incident)
+            symptoms, _ = await measure_symptoms(metrics, alerts, tenant, view.now, split=False)
+            return [symptom for symptom in symptoms if symptom.quantity.is_service_level and not symptom.is_refusal]
+    return []
