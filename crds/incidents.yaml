@@ -478,7 +478,8 @@ spec:
                 outcome:
                   description: Final result. Omitted while the Incident is open.
                   type: string
-                  enum: [Remediated, Prevented, SelfHealed, Recommended, Rejected, RolledBack, Inconclusive, Expired, Escalated]
+                  enum: [Remediated, Prevented, SelfHealed, Recommended, Rejected, RolledBack, Inconclusive, Expired, Escalated,
+                    NoHarm]
                 message:
                   description: One-sentence summary of the current state.
                   type: string
@@ -3875,7 +3876,7 @@ spec:
                         description: The outcome, if this entry finished the Incident.
                         type: string
                         enum: [Remediated, Prevented, SelfHealed, Recommended, Rejected, RolledBack, Inconclusive, Expired,
-                          Escalated]
+                          Escalated, NoHarm]
                 impact:
                   description: Estimated impact of the Incident. Unknown values are omitted.
                   type: object

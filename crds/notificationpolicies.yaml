@@ -106,7 +106,7 @@ spec:
                       items:
                         type: string
                         enum: [Remediated, Prevented, SelfHealed, Recommended, Rejected, RolledBack, Inconclusive, Expired,
-                          Escalated]
+                          Escalated, NoHarm]
                     predicted:
                       description: >-
                         If true, the policy selects only predictions without alerts. Otherwise it never selects them.

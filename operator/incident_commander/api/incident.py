@@ -291,6 +291,7 @@ class Outcome(enum.StrEnum):
     INCONCLUSIVE = "Inconclusive"
     EXPIRED = "Expired"
     ESCALATED = "Escalated"
+    NO_HARM = "NoHarm"
 
 
 class Member(Model):

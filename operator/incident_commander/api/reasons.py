@@ -72,6 +72,7 @@ class Reason(enum.StrEnum):
     """The attempt remains applied: the time for an automatic undo has passed and no user has requested one."""
     UNDO_REQUESTED = "UndoRequested"
     REMEDIATED = "Remediated"
+    NO_HARM = "NoHarm"
     SELF_HEALED = "SelfHealed"
     HEALTHY = "Healthy"
     RISK_PASSED = "RiskPassed"

@@ -46,7 +46,7 @@ MAX_INCIDENT = 256
 _DECIDED_PHASES = frozenset(
     {Phase.AWAITING_APPROVAL, Phase.EXECUTING, Phase.AWAITING_MERGE, Phase.VERIFYING, Phase.ROLLING_BACK}
 )
-_DECIDED_OUTCOMES = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.ROLLED_BACK})
+_DECIDED_OUTCOMES = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.NO_HARM, Outcome.ROLLED_BACK})
 _PLAN = "the plan is the one that was certified (digest recomputed)"
 _PERIOD = "the certificate had not expired when it was issued"
 _MEMBERS = "the certificate's members are the agents that had a valid key at the time"

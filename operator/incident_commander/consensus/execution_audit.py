@@ -110,7 +110,7 @@ def _check_status(certificate: Certificate, incident: Incident) -> Iterator[str]
         and is_certified_attempt(a, certificate)
         for a in attempts
     )
-    if status.outcome in (Outcome.REMEDIATED, Outcome.PREVENTED):
+    if status.outcome in (Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.NO_HARM):
         result = status.verification.result if status.verification is not None else None
         if not applied:
             yield f"the outcome is {status.outcome}, but no attempt of the certified plan was applied"

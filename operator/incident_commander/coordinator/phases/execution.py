@@ -311,7 +311,7 @@ def _finish_lifted(draft: Draft, message: str) -> Transition:
     """Restore the verified outcome. A lift completes an escalated mitigation, unless one of its alerts is firing."""
     incident = draft.incident
     outcome = next((entry.outcome for entry in reversed(incident.status.timeline) if entry.outcome), None)
-    if outcome not in (Outcome.REMEDIATED, Outcome.PREVENTED):
+    if outcome not in (Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.NO_HARM):
         if any(alert.status is AlertStatus.FIRING for alert in incident.spec.alerts):
             message += "; an alert is still firing"
             return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.LIFTED, message, resolved=False).build()

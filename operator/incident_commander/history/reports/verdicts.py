@@ -30,7 +30,7 @@ _USER_UNDO_VERDICTS: dict[CheckResult | None, tuple[str, Tone]] = {
     None: ("The fix was undone by {} before verification finished", Tone.BAD),
 }
 """Headlines for an undo requested by a user, by the preceding verification result."""
-_VERIFIED_OUTCOMES = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED})
+_VERIFIED_OUTCOMES = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.NO_HARM, Outcome.SELF_HEALED})
 
 
 def get_verdict(incident: Incident) -> tuple[str, Tone]:
