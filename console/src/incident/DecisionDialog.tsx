@@ -9,6 +9,7 @@ import { Notice } from "../design/Notice";
 import { scheduleRefresh } from "../live/refresh";
 import { ACTIONS, submitDecision, type PendingDecision } from "./actions";
 import { PlanSteps } from "./PlanSteps";
+import { ProposedFix } from "./ProposedFix";
 import { RepositoryChange } from "./RepositoryChange";
 
 const SNOOZE_SECONDS = [900, 3600, 4 * 3600, 24 * 3600];
@@ -40,6 +41,7 @@ export function DecisionDialog({ pending, onDone, onClose }: Props) {
       <Form submitLabel={ACTIONS[action].confirmLabel} onSubmit={submit} onCancel={onClose}>
         {/* The server describes a snooze of the default duration, which the user can change here. */}
         <p>{action === "Snooze" ? "Pause reminders and escalation for this Incident." : capitalize(effect)}</p>
+        {approvedPlan?.fixProposal && <ProposedFix fix={approvedPlan.fixProposal} />}
         {approvedPlan && <PlanSteps steps={approvedPlan.steps} />}
         {approvedPlan?.repository && <RepositoryChange change={approvedPlan.repository} />}
         {undoSteps && (

@@ -59,10 +59,11 @@ export default function IncidentPage() {
             <div className="split">
               <div className="stack">
                 <NotesCard incident={incident} />
+                {incident.plan?.fixProposal && <PlanCard incident={incident} />}
                 <ForecastCard incident={incident} />
                 <CauseCard incident={incident} />
                 {incident.git && <GitCard facts={incident.git} />}
-                <PlanCard incident={incident} />
+                {!incident.plan?.fixProposal && <PlanCard incident={incident} />}
                 <EvidenceCard incident={incident.summary} />
                 {incident.verification && (
                   <VerificationCard

@@ -6,6 +6,7 @@ import { capitalize, formatDuration, humanize } from "../design/format";
 import { Notice } from "../design/Notice";
 import { StatusItem } from "../design/StatusItem";
 import { PlanSteps } from "./PlanSteps";
+import { ProposedFix } from "./ProposedFix";
 import { RepositoryChange } from "./RepositoryChange";
 
 export function PlanCard({
@@ -18,7 +19,7 @@ export function PlanCard({
       ? { ...step, summary: "escalate to on-call with the advice above" }
       : step;
   return (
-    <Card title="Plan" actions={plan && <Badge>{plan.risk} risk</Badge>}>
+    <Card title={plan?.fixProposal ? "Proposed fix" : "Plan"} actions={plan && <Badge>{plan.risk} risk</Badge>}>
       {plan ? (
         <>
           {plan.proposalOnly && (
@@ -26,6 +27,7 @@ export function PlanCard({
               <strong>Proposal only.</strong> {plan.proposalReason}
             </Notice>
           )}
+          {plan.fixProposal && <ProposedFix fix={plan.fixProposal} />}
           <PlanSteps steps={plan.steps.map(shortenAdvice)} />
           {plan.repository && <RepositoryChange change={plan.repository} />}
           <Facts
@@ -33,7 +35,8 @@ export function PlanCard({
               "Blast radius": capitalize(plan.blastRadius),
               "Needs approval": plan.approvalReason,
               Verification: `Must stay healthy for ${formatDuration(plan.settleSeconds)}, within ${formatDuration(plan.verificationSeconds)}`,
-              Runbook: plan.runbook,
+              Runbook: !plan.fixProposal && plan.runbook,
+              FixProposal: plan.fixProposal?.name,
             }}
           />
         </>

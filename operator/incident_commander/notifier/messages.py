@@ -46,6 +46,7 @@ from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_changes, describe_step, describe_votes
 from incident_commander.history.words.story import describe_status
 from incident_commander.history.words.text import format_age
+from incident_commander.notifier._proposed_fix import add_proposed_fix
 from incident_commander.notifier.links import expand_links
 from incident_commander.notifier.pages import (
     ATTENTION_REASONS,
@@ -157,6 +158,8 @@ def build_notice(
         links=(*git_links, *expand_links(incident, links)),
         decisions=tuple(_list_decisions(incident, act_by)) if is_current and event != RECOVERED else (),
     )
+    if plan is not None and plan_text:
+        notice = add_proposed_fix(notice, incident, plan, now)
     return redact_for_audience(notice, incident)
 
 

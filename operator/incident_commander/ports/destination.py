@@ -58,6 +58,12 @@ class Notice:
     """True if the Incident's open page is about an earlier failure, so that its acknowledgement must not apply."""
     revert_commands: tuple[str, ...] = ()
     """The commands with which a user reverts the suspected change. They must not be truncated."""
+    proposed_by: str = ""
+    """The author of a proposed fix. ``changes`` is then its whole diff or empty, and must not be truncated."""
+    proposer_claim: str = ""
+    """The author's unchecked reason, with markup and addresses defused."""
+    diff_omitted: bool = False
+    """True if the diff of a proposed fix cannot be shown, so the message must not offer an approval."""
 
 
 class Destination(Protocol):

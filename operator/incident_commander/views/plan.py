@@ -9,6 +9,7 @@ from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.git import describe_delivery
 from incident_commander.history.words.plans import build_step_diff
+from incident_commander.views._proposed_fix import ProposedFixView, build_fix_view, build_whole_diff
 
 
 class DiffLine(Model):
@@ -56,6 +57,7 @@ class PlanView(Model):
     verification_seconds: int
     settle_seconds: int
     repository: RepositoryChangeView | None = None
+    fix_proposal: ProposedFixView | None = None
 
 
 def build_plan_view(plan: Plan) -> PlanView:
@@ -66,7 +68,8 @@ def build_plan_view(plan: Plan) -> PlanView:
         runbook=plan.runbook,
         cause=plan.cause,
         risk=plan.risk,
-        steps=[build_step_view(step) for step in plan.steps],
+        steps=[build_step_view(step, is_proposed=plan.fix_proposal is not None) for step in plan.steps],
+        fix_proposal=build_fix_view(plan),
         blast_radius=describe_blast_radius(plan),
         approval_reason=plan.approval_reason or "",
         proposal_only=plan.proposal_only,
@@ -88,14 +91,15 @@ def _build_repository_view(change: PlannedChange, delivery: Delivery | None) -> 
     return RepositoryChangeView(summary=describe_delivery(change, delivery), diff=diff)
 
 
-def build_step_view(step: Step) -> StepView:
+def build_step_view(step: Step, *, is_proposed: bool = False) -> StepView:
     """Build the view of a step. Only ``build_plan_view`` redacts credentials."""
+    hunks = build_whole_diff(step) if is_proposed else build_step_diff(step)
     return StepView(
         action=step.action,
         verb=step.verb,
         target=f"{step.target}/{step.subresource}" if step.subresource else str(step.target),
         summary=step.summary,
-        diff=[[DiffLine(mark=mark, text=text) for mark, text in hunk] for hunk in build_step_diff(step)],
+        diff=[[DiffLine(mark=mark, text=text) for mark, text in hunk] for hunk in hunks],
         can_undo=step.undo.possible,
         undo_reason=step.undo.reason,
     )

@@ -80,7 +80,10 @@ def classify_notice(notice: Notice) -> tuple[str, Stage]:
 
 @dataclass(frozen=True, slots=True)
 class Content:
-    """A notification as at most ``MAX_LINES`` lines of plain text. Each destination escapes its own markup."""
+    """A notification as at most ``MAX_LINES`` lines of plain text, plus the author, diff and reason of a proposed fix.
+
+    Each destination escapes its own markup.
+    """
 
     stage: Stage
     tone: Tone
@@ -131,7 +134,7 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
         "Blast radius": [notice.blast_radius],
         "Last change": list(notice.changed),
         "Evidence" if notice.name and notice.event != "Insights" else "": list(notice.evidence),
-        "Change": list(notice.changes),
+        "Change": [] if notice.proposed_by else list(notice.changes),
         "Votes": [notice.votes],
     }
     links = [(sanitise_line(name, 40), address) for name, address in notice.links if _is_web_url(address)][:_MAX_LINKS]
@@ -143,13 +146,22 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
         verdict=sanitise_line(f"{'TEST, ' if notice.test else ''}{title}: {subject}{location}"),
         message=message,
         next_step=next_step,
-        facts=_trim_facts(
-            facts, MAX_LINES - 1 - sum(map(bool, (message, next_step, links, footer))) - len(command_lines)
-        ),
+        facts=list_proposal_facts(notice)
+        + _trim_facts(facts, MAX_LINES - 1 - sum(map(bool, (message, next_step, links, footer))) - len(command_lines)),
         footer=sanitise_line(" · ".join(filter(None, footer))),
         commands=command_lines,
         links=tuple(links),
     )
+
+
+def list_proposal_facts(notice: Notice) -> tuple[tuple[str, str], ...]:
+    """Return the author, diff and reason of a proposed fix. The reason is last, so that it cannot displace the diff."""
+    if not notice.proposed_by:
+        return ()
+    if notice.act_by is None:  # A request for approval opens with the author.
+        return (("Proposed by", notice.proposed_by),)
+    diff = (("Change", line.replace("://", "[:]//")) for line in notice.changes)
+    return (*diff, ("Author's unchecked claim", f"“{notice.proposer_claim}”"))
 
 
 def list_commands(notice: Notice) -> list[str]:
@@ -158,7 +170,7 @@ def list_commands(notice: Notice) -> list[str]:
         return []
     arguments = f"{notice.name} -n {notice.namespace}"
     decisions = (
-        ("Approve", "Reject")
+        (("Reject",) if notice.diff_omitted else ("Approve", "Reject"))
         if notice.act_by is not None
         else tuple(filter(_COMMAND_DECISIONS.__contains__, notice.decisions))
     )

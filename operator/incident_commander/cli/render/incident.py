@@ -10,6 +10,7 @@ from rich.console import Console, ConsoleOptions, Group, RenderableType, RenderR
 from rich.table import Table
 from rich.text import Text
 
+from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_regression
 from incident_commander.api.explanation import Explanation, Part
 from incident_commander.api.incident import (
@@ -28,6 +29,7 @@ from incident_commander.api.statement import CitationKind, Hypothesis, Severity
 from incident_commander.api.stored_text import strip_check_names, strip_rejected_plans
 from incident_commander.cli.render.changes import summarize_edit
 from incident_commander.cli.render.details import iter_details
+from incident_commander.cli.render.plan import render_plan_diff
 from incident_commander.cli.render.text import format_age, format_datetime, styled, to_printable, wrap_text
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.logs.gist import extract_message
@@ -119,6 +121,8 @@ def render_incident_page(
     is_redundant = status.phase in (Phase.RESOLVED, Phase.AWAITING_APPROVAL) or is_advice_refuted(incident)
     if message and (wide or not is_redundant):
         parts.append(styled(message, limit=2000 if wide else _MAX_MESSAGE_LENGTH))
+    if status.plan is not None and status.plan.fix_proposal and not wide:
+        parts += ["", render_plan_diff(status.plan), ""]
     rows = [
         *(
             ("Marked wrong" if label == "Cause" and describe_correction(incident) else label, text)
@@ -152,6 +156,8 @@ def build_table(rows: Sequence[Row]) -> Table:
 
 def cause_rows(hypotheses: Sequence[Hypothesis], message: str = "", plan: Plan | None = None) -> Iterator[Row]:
     """Yield the top cause and its log line, unless the summary or ``message`` already quotes that line."""
+    if plan is not None and plan.fix_proposal and all(top.cause is Cause.UNKNOWN for top in hypotheses[:1]):
+        return
     if not hypotheses:
         yield "Cause", "not identified"
         return

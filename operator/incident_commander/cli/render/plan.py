@@ -18,13 +18,15 @@ _STYLE = {"": "bold", "-": "red", "+": "green"}
 
 
 def render_plan_diff(plan: Plan) -> RenderableType:
-    """Render the Runbook, risk and digest, then each step as a diff."""
+    """Render the Runbook, risk and digest, then each step as a diff. A proposed fix is never shortened."""
     view = build_plan_view(plan)
     problem = f"alert {plan.symptom.alert}" if plan.symptom and plan.is_symptom_only else view.cause
-    parts: list[RenderableType] = [
-        styled(f"{view.runbook} for {problem}, risk {view.risk}", "bold"),
-        styled(view.digest, "dim"),
-    ]
+    fix = view.fix_proposal
+    origin = f"Proposed by {fix.author}" if fix else f"{view.runbook} for {problem}"
+    parts: list[RenderableType] = [styled(f"{origin}, risk {view.risk}", "bold"), styled(view.digest, "dim")]
+    if fix:
+        claim = Padding(styled(f"“{fix.reason}”", "italic"), (0, 0, 0, 6), expand=False)
+        parts += [Text("The author's claim, which the operator has not checked:"), claim]
     checks = plan.symptom.promql if plan.symptom else ()
     parts += (styled(f"Precondition {c.name}: {c.query} {c.operator} {c.threshold}", "", 1400) for c in checks)
     if view.proposal_only:
@@ -35,7 +37,7 @@ def render_plan_diff(plan: Plan) -> RenderableType:
         undo = "can be undone" if step.can_undo else f"cannot be undone: {step.undo_reason or 'no reason given'}"
         parts.append(Text.assemble(f"{number}. ", styled(step.action, "bold cyan"), styled(f" {step.target}  {undo}")))
         summary = [styled(step.summary)] if step.summary else []
-        parts.append(Padding(Group(*summary, *_render_diff(step)), (0, 0, 0, 3), expand=False))
+        parts.append(Padding(Group(*summary, *_render_diff(step, is_whole=bool(fix))), (0, 0, 0, 3), expand=False))
     if view.repository is not None:
         parts.append(styled(view.repository.summary, "bold", len(view.repository.summary)))
         parts += [
@@ -45,16 +47,19 @@ def render_plan_diff(plan: Plan) -> RenderableType:
     if any(step.verb is not Verb.NONE for step in view.steps):
         settle = f"including {view.settle_seconds} s to settle"
         parts.append(Text(f"Verification takes {view.verification_seconds} s, {settle}.", "dim"))
+    if fix and fix.warning:
+        parts.append(styled(fix.warning, "bold yellow"))
     return Group(*parts)
 
 
-def _render_diff(step: StepView) -> Iterator[Text]:
-    shown = step.diff
-    for mark, text in ((line.mark, line.text) for part in shown[:MAX_CHANGES] for line in part):
-        yield styled(f"{mark} {text}" if mark else text, _STYLE[mark], 400)
-    if len(shown) > MAX_CHANGES:
+def _render_diff(step: StepView, *, is_whole: bool) -> Iterator[Text]:
+    shown = step.diff if is_whole else step.diff[:MAX_CHANGES]
+    for mark, text in ((line.mark, line.text) for part in shown for line in part):
+        marked = f"{mark} {text}" if mark else text
+        yield styled(marked, _STYLE[mark], len(marked) if is_whole else 400)
+    if omitted := len(step.diff) - len(shown):
         what = "lines" if step.verb is Verb.CREATE else "fields"
-        yield styled(f"… {len(shown) - MAX_CHANGES} more {what}; see them with -o yaml", "yellow")
+        yield styled(f"… {omitted} more {what}; see them with -o yaml", "yellow")
     if step.verb is Verb.NONE:
         proposed = step.action is ActionName.GITOPS_PROPOSAL
         then = "make the change in git (kubectl incident proposal)" if proposed else "the Incident is escalated"

@@ -13,6 +13,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import Plan
 from incident_commander.cli.render.incident import build_table, cause_rows
+from incident_commander.cli.render.plan import render_plan_diff
 from incident_commander.cli.render.text import format_time_of_day, styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.session import TO_VERIFY, CommandContext
@@ -60,7 +61,10 @@ async def decide(
             await check_targets(ctx.cluster, plan)
         votes = ("Votes", describe_votes(incident.status.consensus, list_members(incident)))
         warnings = [("Warning", warning) for warning in warn_about_rating(incident)]
-        ctx.out.print(build_table([*cause_rows(incident.status.hypotheses), *plan_rows(plan), votes, *warnings]))
+        if plan.fix_proposal:
+            ctx.out.print(render_plan_diff(plan), "")
+        cause = cause_rows(incident.status.hypotheses, plan=plan if plan.fix_proposal else None)
+        ctx.out.print(build_table([*cause, *plan_rows(plan), votes, *warnings]))
         if verdict is Verdict.APPROVE:
             await _verify_certificate(ctx, incident, plan)
             ctx.set_operation(f"approve the plan of Incident {incident.key}")

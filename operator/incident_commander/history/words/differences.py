@@ -6,6 +6,8 @@ import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from difflib import SequenceMatcher
+from itertools import accumulate, zip_longest
 from typing import Any
 
 from incident_commander.actions import withheld
@@ -32,6 +34,47 @@ def list_changes(operations: Sequence[Operation], pre_image: Sequence[FieldValue
 
     A field without a pre-image is shown as previously absent. Secrets are masked, because diffs get shared.
     """
+    return [
+        Change(change.path, _mask_value(change.path, change.before), _mask_value(change.path, change.after))
+        for change in _list_unmasked_changes(operations, pre_image)
+    ]
+
+
+def list_line_changes(
+    operations: Sequence[Operation], pre_image: Sequence[FieldValue], *, masks_new_values: bool
+) -> list[Change]:
+    """Return the changed fields, and of a multi-line value only the changed lines. Old values are always masked."""
+    changes = []
+    for field in _list_unmasked_changes(operations, pre_image):
+        for line in _diff_lines(field):
+            after = _to_json(withheld.mask_references(parse_recorded_value(line.after)))
+            after = _mask_value(line.path, after) if masks_new_values else after
+            changes.append(Change(line.path, _mask_value(line.path, line.before), after))
+    return changes
+
+
+def _diff_lines(change: Change) -> Iterator[Change]:
+    """Split a change of a multi-line value by line, numbered as in the new value."""
+    old, new = _split_lines(change.before), _split_lines(change.after)
+    if not old or not new or len(old) == len(new) == 1:
+        yield change
+        return
+    numbers = list(accumulate((count for _, count in new), initial=1))
+    before, after = ([text for text, _ in side] for side in (old, new))
+    for tag, old_start, old_end, start, end in SequenceMatcher(None, before, after).get_opcodes():
+        if tag != "equal":
+            for index, sides in enumerate(zip_longest(before[old_start:old_end], after[start:end]), start):
+                yield Change(f"{change.path} line {numbers[min(index, end)]}", *sides)
+
+
+def _split_lines(recorded: str | None) -> list[tuple[str | None, int]]:
+    """Return each line or withheld run of a text as JSON, with its number of lines. Other values have none."""
+    value = parse_recorded_value(recorded)
+    parts = value[withheld.KEY] if withheld.is_reference(value) else value.split("\n") if isinstance(value, str) else []
+    return [(_to_json(p), 1) if isinstance(p, str) else (_to_json({withheld.KEY: [p]}), p["lines"]) for p in parts]
+
+
+def _list_unmasked_changes(operations: Sequence[Operation], pre_image: Sequence[FieldValue]) -> list[Change]:
     before = {field.path: field.value for field in pre_image}
     names = {
         path.removesuffix(_NAME): parse_recorded_value(value) for path, value in before.items() if path.endswith(_NAME)
@@ -44,10 +87,7 @@ def list_changes(operations: Sequence[Operation], pre_image: Sequence[FieldValue
             parse_recorded_value(before.get(operation.path)),
             parse_recorded_value(new),
         )
-    return [
-        Change(change.path, _mask_value(change.path, change.before), _mask_value(change.path, change.after))
-        for change in diff
-    ]
+    return diff
 
 
 def _mask_value(path: str, value: str | None) -> str | None:

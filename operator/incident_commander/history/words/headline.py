@@ -66,6 +66,10 @@ def build_headline(incident: Incident) -> str:
     status, steps = incident.status, _list_planned_steps(incident)
     plan = f"a plan to {_describe_steps(steps, target)}" if steps else "a plan"
     change = _describe_change(incident, target)
+    if steps and status.plan is not None and (fix := status.plan.fix_proposal):
+        plan = f"a proposal by {fix.author} to {_describe_steps(steps, target)}"
+        if status.phase is Phase.AWAITING_APPROVAL:
+            return f"{problem}: {_describe_progress(incident, plan)}."
     if not status.phase.terminal:
         return f"{problem}: {change or 'nothing has been changed'}; {_describe_progress(incident, plan)}."
     if has_shared_fix(incident):
@@ -104,7 +108,9 @@ def _name_problem(incident: Incident) -> str:
 
 def _name_symptom(incident: Incident) -> str:
     alert = next((alert.name for alert in incident.spec.alerts if alert.name), "")
-    return f"Alert {alert}" if alert else "Reported problem"
+    status = incident.status
+    is_proposed = status.fix_proposal or (status.plan and status.plan.fix_proposal)
+    return f"Alert {alert}" if alert else "Proposed change" if is_proposed else "Reported problem"
 
 
 def _list_planned_steps(incident: Incident) -> list[Step]:

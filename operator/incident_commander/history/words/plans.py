@@ -103,10 +103,11 @@ def build_step_diff(step: Step | StepRecord) -> list[list[Marked]]:
         return [[("+", line) for line in yaml.safe_dump(manifest, sort_keys=True, width=70).splitlines()]]
     if step.verb is Verb.NONE and step.action is not ActionName.GITOPS_PROPOSAL:
         return []
-    return [_build_hunk(change) for change in list_changes(step.operations, step.pre_image)]
+    return [build_hunk(change) for change in list_changes(step.operations, step.pre_image)]
 
 
-def _build_hunk(change: Change) -> list[Marked]:
+def build_hunk(change: Change) -> list[Marked]:
+    """Return a field's path, old value and new value as lines of a diff."""
     sides = (("-", change.before), ("+", change.after))
     return [("", change.path), *((mark, text) for mark, text in sides if text is not None)]
 

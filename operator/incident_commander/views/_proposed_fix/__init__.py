@@ -1,0 +1,61 @@
+"""A proposed fix as its approver sees it. The reason and the new values are untrusted text. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from incident_commander.api.meta import Model
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.history.words.differences import list_line_changes
+from incident_commander.history.words.plans import Marked, build_hunk, build_step_diff
+from incident_commander.history.words.text import to_printable
+
+_RESTORING_ACTIONS = {ActionName.REVERT_CHANGE, ActionName.ROLLBACK_ROLLOUT}
+
+
+class ProposedFixView(Model):
+    """The origin of a plan that comes from a FixProposal."""
+
+    name: str
+    author: str
+    reason: str
+    """The author's unchecked claim."""
+    warning: str
+    """Set if the diff hides a new value. Commands are in backticks."""
+
+
+def build_fix_view(plan: Plan) -> ProposedFixView | None:
+    """Describe the plan's FixProposal, or return None if it comes from a Runbook."""
+    if (fix := plan.fix_proposal) is None:
+        return None
+    warning = (
+        "Some new values are redacted in this diff. Read the submitted steps before you approve: "
+        f"`kubectl get fixproposal {fix.name} -n {plan.object.namespace} -o yaml`"
+    )
+    return ProposedFixView(
+        name=fix.name,
+        author=to_printable(fix.author),
+        reason=to_printable(" ".join(redact(fix.reason).split())),
+        warning=warning if any(hides_new_values(build_whole_diff(step)) for step in plan.steps) else "",
+    )
+
+
+def build_whole_diff(step: Step, *, is_shared: bool = False) -> list[list[Marked]]:
+    """Return every change of a step as printable text.
+
+    The values that the author wrote are not masked like other configuration, unless the diff ``is_shared`` with a
+    third party. Recognisable credentials are always redacted.
+    """
+    if step.verb is Verb.PATCH or step.action is ActionName.GITOPS_PROPOSAL:
+        restores = step.restores_revision or bool(_RESTORING_ACTIONS & {step.action, step.parameters.get("action")})
+        changes = list_line_changes(step.operations, step.pre_image, masks_new_values=is_shared or restores)
+        hunks = [build_hunk(change) for change in changes]
+    else:
+        hunks = build_step_diff(step)
+    return [[(mark, to_printable(text, len(text))) for mark, text in hunk] for hunk in redact(hunks)]
+
+
+def hides_new_values(hunks: Iterable[list[Marked]]) -> bool:
+    """Return True if anything but an old value is redacted."""
+    return any(mark != "-" and "[REDACT" in text for hunk in hunks for mark, text in hunk)

@@ -1,0 +1,85 @@
+"""An approver sees a proposed fix's author, claim and whole diff, or is not offered the approval."""
+
+import json
+
+import pytest
+
+from incident_commander.actions.withheld import build_digest_reference, refer_to_shared_lines
+from incident_commander.adapters.destinations import slack, slack_app, slack_webhook, teams, webhook
+from incident_commander.api.incident import Phase, TimelineEntry
+from incident_commander.api.plan import ActionName, FieldValue, FixProposalRef, Operation
+from incident_commander.consensus.digest import plan_digest
+from incident_commander.notifier.messages import build_notice
+from incident_commander.views.detail import build_detail
+from tests.unit.cli.stage import HOSTILE, NOW, PLAN, Stage, incident, words
+
+RENDERERS = [
+    slack.slack_body,
+    slack_webhook.build_body,
+    lambda notice: slack_app._build_message(notice, True),
+    teams._build_card,
+    webhook.json_body,
+]
+
+
+def propose(data, reason="the pool is too small"):
+    """Return an Incident that awaits approval of changes to ConfigMap keys, given as (before, after)."""
+    step = {
+        "action": ActionName.SET_FIELD,
+        "parameters": {},
+        "operations": [Operation(op="add", path=f"/data/{k}", value=json.dumps(new)) for k, (_, new) in data.items()],
+        "pre_image": [FieldValue(path=f"/data/{k}", value=json.dumps(old)) for k, (old, _) in data.items()],
+    }
+    fix = FixProposalRef(name="fix-1", uid="u", author="alice", reason=reason)
+    steps = [PLAN.steps[0].model_copy(update=step)]
+    plan = PLAN.model_copy(update={"runbook": "fix-proposal", "fix_proposal": fix, "steps": steps})
+    plan = plan.model_copy(update={"digest": plan_digest(plan)})
+    approval = incident().status.approval.model_copy(update={"plan_digest": plan.digest})
+    entry = TimelineEntry(at=NOW, actor="c", reason="ApprovalRequired", phase=Phase.AWAITING_APPROVAL, serial=1)
+    return incident(of=plan, hypotheses=[], cause="Unknown", timeline=[entry], approval=approval)
+
+
+def send(render, proposed):
+    return json.dumps(render(build_notice(proposed, 1, "ApprovalRequired", NOW)), ensure_ascii=False)
+
+
+@pytest.mark.parametrize("command", [["show"], ["show", "-o", "wide"], ["approve"]])
+def test_the_terminal_shows_every_change(command):
+    data = {"a.conf": ("x=1", "\n".join(f"key{n}=2" for n in range(60))), "RUN": ("old-private", "§" * 3000)}
+    out = Stage.of(propose(data, HOSTILE)).run(*command, "web-crash", answer="n\n").out
+    assert all(part in words(out) for part in ("Proposed by alice", "has not checked", "[bold red]", "key59=2"))
+    assert out.count("§") == 3000
+    assert [part for part in ("\x1b", "\u202e", "old-private", "fix-proposal", "not identified") if part in out] == []
+
+
+@pytest.mark.parametrize("store", [lambda text, *_: text, refer_to_shared_lines])
+def test_only_the_changed_lines_of_a_file_are_shown(store):
+    old, new = "a: private\nb: 1\npool: 5\nc: 1", "a: private\nb: 1\npool: \u202e05\nc: 1"
+    plan = build_detail(propose({"app.yaml": (store(old, new, "s"), store(new, old, "s"))})).plan
+    lines = [line.mark + line.text for hunk in plan.steps[0].diff for line in hunk]
+    assert lines == ['data["app.yaml"] line 3', '-"pool: 5"', '+"pool: \\u202e05"']
+    assert not plan.fix_proposal.warning
+
+
+@pytest.mark.parametrize("value", ["postgres://app:hunter2secret@db/app", build_digest_reference("hunter2secret", "s")])
+def test_a_hidden_new_value_is_pointed_out(value):
+    detail = build_detail(propose({"DB": ("1", value)}))
+    assert "kubectl get fixproposal fix-1 -n shop" in detail.plan.fix_proposal.warning
+    assert "hunter2secret" not in detail.model_dump_json()
+
+
+@pytest.mark.parametrize("render", RENDERERS)
+def test_a_message_has_the_whole_diff_and_an_inert_claim(render):
+    active = ["<!channel>", "@here", "*safe*", "https://", "evil.example", "[ok](", ":tada:", "\u202e"]
+    text = send(render, propose({f"POOL{n}": ("5", "50") for n in range(8)}, " ".join(active) + "&" * 900))
+    assert all(f'POOL{n}: \\"5\\" → \\"50\\"' in text for n in range(8))
+    assert all(part in text for part in ("Proposed by alice", "approve", "evil[.]example"))
+    assert [part for part in active if part in text] == []
+
+
+@pytest.mark.parametrize("render", RENDERERS)
+@pytest.mark.parametrize("data", [{f"POOL{n}": ("5", "50") for n in range(9)}, {"POOL": ("5", "run this")}])
+def test_a_message_without_the_diff_offers_no_approval(render, data):
+    text = send(render, propose(data))
+    assert "Review it in the console" in text
+    assert [part for part in ("Approve", "incident approve", "POOL") if part in text] == []
