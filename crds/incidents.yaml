@@ -1173,7 +1173,8 @@ spec:
                             type: string
                             enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                               UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume,
-                              DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, GitOpsProposal, Escalate]
+                              DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject, GitOpsProposal,
+                              Escalate]
                           target:
                             description: The one object that is written to.
                             type: object
@@ -2006,8 +2007,8 @@ spec:
                                 type: string
                                 enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod,
                                   CordonNode, UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv,
-                                  ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, GitOpsProposal,
-                                  Escalate]
+                                  ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject,
+                                  GitOpsProposal, Escalate]
                               target:
                                 description: The one object that is written to.
                                 type: object
@@ -2653,7 +2654,7 @@ spec:
                                   enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod,
                                     CordonNode, UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod,
                                     SetEnv, ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField,
-                                    GitOpsProposal, Escalate]
+                                    PatchObject, GitOpsProposal, Escalate]
                                 target:
                                   description: The object that is written to.
                                   type: object

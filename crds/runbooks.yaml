@@ -189,7 +189,8 @@ spec:
                         type: string
                         enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                           UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume,
-                          DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, GitOpsProposal, Escalate]
+                          DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject, GitOpsProposal,
+                          Escalate]
                       parameters:
                         description: >-
                           Parameters of the action. Values may refer to ${facts.container}, ${target.name} or ${alert.labels.NAME}.

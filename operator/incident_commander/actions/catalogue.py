@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
+from incident_commander.actions._patch.action import PatchObject
 from incident_commander.actions._set_field import SetField
 from incident_commander.actions.abort_rollout import AbortRollout
 from incident_commander.actions.action import Action
@@ -54,6 +55,7 @@ _ALL: tuple[Action, ...] = (
     LimitTraffic(),
     RevertChange(),
     SetField(),
+    PatchObject(),
     Escalate(),
 )
 

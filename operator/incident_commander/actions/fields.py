@@ -20,6 +20,7 @@ from incident_commander.ports import Object
 
 MAX_VALUE_LENGTH = 32_768
 """Characters of canonical JSON that one field of a plan may hold (bound of the resource's schema)."""
+_QUANTITY_KEYS = ("resources", "emptyDir", "divisor", "averageValue")
 
 
 class Absent(enum.Enum):
@@ -148,7 +149,7 @@ def same(path: str, first: object, other: object) -> bool:
     Null members equal absent ones (such as a pod template's ``creationTimestamp``). Quantities under ``resources`` are
     compared numerically, because the API server stores ``1000m`` as ``1``.
     """
-    return _are_equivalent(first, other, quantities="/resources" in path)
+    return _are_equivalent(first, other, quantities="/resources" in path or "/emptyDir" in path)
 
 
 def _are_equivalent(left: object, right: object, *, quantities: bool) -> bool:
@@ -160,7 +161,9 @@ def _are_equivalent(left: object, right: object, *, quantities: bool) -> bool:
             return withheld.matches(reference, text)
     if isinstance(left, Mapping) and isinstance(right, Mapping):
         keys = sorted(left.keys() | right.keys(), key=lambda k: left.get(k) == right.get(k))  # differences first
-        return all(_are_equivalent(left.get(k), right.get(k), quantities=quantities or k == "resources") for k in keys)
+        return all(
+            _are_equivalent(left.get(k), right.get(k), quantities=quantities or k in _QUANTITY_KEYS) for k in keys
+        )
     if isinstance(left, list) and isinstance(right, list):
         return len(left) == len(right) and all(
             _are_equivalent(a, b, quantities=quantities) for a, b in zip(left, right, strict=True)

@@ -52,7 +52,7 @@ class GitOpsProposal(Action):
         return step.model_copy(
             update={
                 "action": self.name,
-                "parameters": dict(request.parameters),
+                "parameters": {"action": name} if step.is_patch else dict(request.parameters),
                 "verb": Verb.NONE,
                 "undo": Undo(possible=False, reason="nothing is written"),
                 "summary": f"propose to {owner}: {step.summary}"[:1024],

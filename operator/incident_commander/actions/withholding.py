@@ -27,8 +27,10 @@ _TEMPLATE = pointer("spec", "template")
 def protect_step(step: Step, target: Object) -> Step:
     """Return the step as a plan stores it. Raises ``Refusal`` (``LooksLikeSecret``) if it would expose a credential."""
     protected = withhold_values(step)
-    if step.target.kind in ("ConfigMap", "CronJob", "Ingress", "HTTPRoute") or (
-        get_span(step) and step.target.kind == "Service"
+    if (
+        step.is_patch
+        or step.target.kind in ("ConfigMap", "CronJob", "Ingress", "HTTPRoute")
+        or (get_span(step) and step.target.kind == "Service")
     ):
         _refuse_opaque_literals(protected)
     if reason := _find_undo_obstacle(step, protected, target):
@@ -71,6 +73,8 @@ def _withhold(step: Step, field: _Field, opposite: dict[str, object]) -> _Field:
     salt = hashlib.sha256((step.target.uid or str(step.target)).encode()).hexdigest()[:8]
     other = opposite.get(field.path)
     has_source = not field.path or (field.path.startswith(_TEMPLATE) and step.action is not ActionName.SET_FIELD)
+    if step.is_patch and field in step.operations:  # No revision has the new values yet.
+        has_source = False
 
     def refer(text: str, _: str) -> object:
         """Replace the parts of the text that can later be read from the cluster with digest references."""
@@ -101,7 +105,7 @@ def _refuse_opaque_literals(step: Step) -> None:
             raise Refusal(
                 "LooksLikeSecret",
                 f"a changed value of {step.target} looks like a credential and cannot be stored in a plan;"
-                " revert it manually",
+                f" {'change' if step.is_patch else 'revert'} it manually",
             )
 
     for field in _list_fields(step):

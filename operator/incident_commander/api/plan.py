@@ -52,6 +52,7 @@ class ActionName(enum.StrEnum):
     REVERT_CHANGE = "RevertChange"
     ABORT_ROLLOUT = "AbortRollout"
     SET_FIELD = "SetField"
+    PATCH_OBJECT = "PatchObject"
     GITOPS_PROPOSAL = "GitOpsProposal"
     ESCALATE = "Escalate"
 
@@ -114,6 +115,7 @@ ACTION_TRAITS = {
     ),
     ActionName.REVERT_CHANGE: _ActionTraits("revert", "reverted", "an edit to {}"),
     ActionName.SET_FIELD: _ActionTraits("set", "set", "a field of {}"),
+    ActionName.PATCH_OBJECT: _ActionTraits("patch", "patched"),
     ActionName.GITOPS_PROPOSAL: _ActionTraits("change", "changed", "{} in git"),
     ActionName.ESCALATE: _ActionTraits("escalate", "escalated"),
 }
@@ -233,6 +235,11 @@ class Step(Model):
     def sets_field(self) -> bool:
         """Whether the step is SetField, or a GitOps proposal of it."""
         return ActionName.SET_FIELD in (self.action, self.parameters.get("action"))
+
+    @property
+    def is_patch(self) -> bool:
+        """Whether the step is PatchObject, or a GitOps proposal of it."""
+        return ActionName.PATCH_OBJECT in (self.action, self.parameters.get("action"))
 
     @property
     def is_trigger(self) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 
+from incident_commander.actions._patch.action import get_replay_parameters
 from incident_commander.actions.action import Situation
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.ownership import OwnershipKind, causes_drift, find_declared_owner, get_ownership
@@ -43,7 +44,7 @@ def unwrap_proposal(
     """Return the write that a step proposes, so that every guard and voter checks it like a direct one."""
     if step.action is not ActionName.GITOPS_PROPOSAL:
         return step
-    parameters = dict(step.parameters)
+    parameters = dict(get_replay_parameters(step, situations[str(step.target)].target))
     return CATALOGUE[ActionName(parameters.pop("action"))].plan(
         situations[str(step.target)], parameters, bounds=get_bounds(policy), issued_at=now, step_name=step.name
     )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander.actions._patch.action import get_replay_parameters
 from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.action import Bounds, Situation
 from incident_commander.actions.catalogue import CATALOGUE
@@ -32,7 +33,8 @@ def confirm_step(plan: Plan, step: Step, situation: Situation, bounds: Bounds) -
     node = drained_node(plan, step)
     if node is not None and fields.text(situation.target, "spec", "nodeName") != node:
         raise Refusal(Reason.OUTSIDE_CATALOGUE, f"{step.target} does not run on node {node}, which is being drained")
-    current = action.plan(situation, step.parameters, bounds=bounds, issued_at=plan.issued_at, step_name=step.name)
+    parameters = get_replay_parameters(step, situation.target)
+    current = action.plan(situation, parameters, bounds=bounds, issued_at=plan.issued_at, step_name=step.name)
     step = withhold_values(step)  # Plans from earlier releases hold literal values.
     if normalize_step(current) == normalize_step(step):
         if _RISKS.index(current.risk) > _RISKS.index(step.risk):

@@ -30,9 +30,14 @@ def wrong_parameters(runbook: Runbook) -> list[str]:
 
 def _iter_parameter_errors(step: RunbookStep) -> Iterator[str]:
     """Yield an error for each unknown or missing parameter of a Runbook step."""
+    if ActionName.PATCH_OBJECT in (step.action, step.parameters.get("action")):
+        yield "a Runbook cannot use PatchObject; submit the patch with kubectl incident propose"
+        return
     accepted = _get_accepted_parameters(step)
     if accepted is None:
-        known = ", ".join(name for name in ActionName if name not in (step.action, ActionName.ESCALATE))
+        known = ", ".join(
+            name for name in ActionName if name not in (step.action, ActionName.ESCALATE, ActionName.PATCH_OBJECT)
+        )
         yield f"{step.action} cannot propose action {step.parameters['action']!r}; use one of {known}"
         return
     listed = ", ".join(accepted.known) or "none"

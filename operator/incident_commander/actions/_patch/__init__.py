@@ -1,0 +1,1 @@
+"""PatchObject: a proposed patch, reduced to exact operations on allowed fields."""

@@ -1,0 +1,59 @@
+"""The policy's limits on replicas and resources, applied to a patched object."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from decimal import Decimal
+
+from incident_commander.actions._patch.merge import iter_leaves, refuse_patch
+from incident_commander.actions.action import StepRequest
+from incident_commander.actions.scale_workload import ScaleWorkload
+from incident_commander.api.quantity import parse_quantity
+from incident_commander.errors import Refusal
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.kube import fields
+from incident_commander.ports import Object
+
+_AMOUNT = re.compile(r"spec\..*\]\.resources\.(limits|requests)\.(cpu|memory)")
+
+
+def require_bounds(request: StepRequest, before: Object, after: Object) -> None:
+    """Raise ``Refusal`` if a changed replica count, request or limit is outside the policy's limits."""
+    old, new = (dict(iter_leaves(obj, "")) for obj in (before, after))
+    for label in sorted(label for label in {*old, *new} if old.get(label) != new.get(label)):
+        where, value = f"{label} of {reference(request.situation.target)}", new.get(label)
+        if label in ("spec.replicas", "spec.minReplicas", "spec.maxReplicas"):
+            if type(value) is not int or value < 0:
+                raise refuse_patch(f"{where} must be a whole number")
+            if value > max(old.get(label, 0), request.bounds.max_replicas):
+                raise _refuse_excess(where, value, request.bounds.max_replicas, "maxReplicas")
+            if label == "spec.replicas" and old[label]:
+                scale = ScaleWorkload()
+                scale.step(replace(request, action=scale, parameters={"replicas": str(value)}))
+            elif label == "spec.maxReplicas":
+                _require_healthy_floor(request, where, value, old[label])
+        elif match := _AMOUNT.fullmatch(label):
+            bounds, amount = request.bounds, _parse_amount(value, where)
+            limit, setting = (bounds.max_cpu, "maxCPU") if match[2] == "cpu" else (bounds.max_memory, "maxMemory")
+            if match[1] == "limits" and not amount:
+                raise _refuse_excess(where, "unlimited", limit, setting)
+            if amount > max(_parse_amount(limit, f"the policy's {setting}"), _parse_amount(old.get(label), where)):
+                raise _refuse_excess(where, value, limit, setting)
+
+
+def _require_healthy_floor(request: StepRequest, where: str, maximum: int, previous: int) -> None:
+    running = fields.integer(request.situation.target, "status", "currentReplicas") or 0
+    if maximum < previous and maximum * 100 < running * (percent := request.bounds.min_healthy_percent):
+        raise Refusal("BelowHealthyFloor", f"{where} would be {maximum}, under {percent} % of its {running} replicas")
+
+
+def _parse_amount(value: object, where: str) -> Decimal:
+    try:
+        return Decimal(0) if value is None else parse_quantity(str(value))
+    except ValueError:
+        raise refuse_patch(f"{where} must be a quantity, such as 500m or 256Mi") from None
+
+
+def _refuse_excess(where: str, value: object, limit: object, setting: str) -> Refusal:
+    return Refusal("AboveBound", f"{where} would be {value}, and the policy allows {limit} (spec.limits.{setting})")
