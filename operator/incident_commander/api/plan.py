@@ -380,6 +380,16 @@ class Plan(Model):
         return self.symptom is not None and self.cause is Cause.UNKNOWN
 
     @property
+    def is_standing_fix(self) -> bool:
+        """Whether a Runbook applies catalogue actions to a symptom, without a diagnosis."""
+        return self.is_symptom_only and any(not (s.is_custom_fix or s.verb is Verb.NONE) for s in self.steps)
+
+    @property
+    def is_proposed_fix(self) -> bool:
+        """Whether the plan comes from a FixProposal or a standing Runbook, so that only its effect can justify it."""
+        return self.fix_proposal is not None or self.is_standing_fix
+
+    @property
     def only_asks(self) -> bool:
         """Whether the plan only escalates and changes nothing."""
         return all(step.action is ActionName.ESCALATE for step in self.steps)

@@ -9,11 +9,13 @@ from datetime import datetime, timedelta
 from incident_commander.api import kinds
 from incident_commander.api.detection import are_all_detected, is_regression
 from incident_commander.api.gitops import Delivery
-from incident_commander.api.incident import Attempt, Incident
+from incident_commander.api.incident import Attempt, Check, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
+from incident_commander.coordinator._served import check_without_workload, read_signals
 from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound
 from incident_commander.evidence._service.gather import read_service
+from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._symptoms.gather import measure_pending_symptoms, measure_symptoms
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
@@ -33,6 +35,7 @@ from incident_commander.verification._service.harm import (
     measure_before,
     measure_latest,
 )
+from incident_commander.verification._service.served import build_unknown_check, check_served
 from incident_commander.verification._symptom import (
     FixTimes,
     SymptomVerdict,
@@ -52,8 +55,10 @@ async def observe_service(
 ) -> Observation:
     """Compare the requests of the fix's workload and its callers with those before the fix. Raises ``ClusterError``."""
     plan, verification = incident.status.plan, incident.status.verification
-    if plan is None or verification is None or not (workloads := _list_workloads(incident, plan, attempt)):
+    if plan is None or verification is None:
         return Observation(())
+    if not (workloads := _list_workloads(incident, plan, attempt)):
+        return Observation((check_without_workload(incident, plan, attempt),) if plan.is_proposed_fix else ())
     is_merged = attempt.delivery is Delivery.PULL_REQUEST or verification.is_after_merge
     began_at = (verification.started_at or now) - _SYNC_NOTICE_DELAY if is_merged else attempt.started_at
     observation, problem = Observation(()), "Prometheus no longer has their series"
@@ -61,8 +66,12 @@ async def observe_service(
         history = await read_service(
             cluster, metrics, workloads[0], began_at - LOOKBACK, now, dependants=workloads[1:], changed_at=began_at
         )
+        if plan.is_proposed_fix and history and not history.target.series:  # Failing pods export no metrics.
+            current = await read_service(cluster, metrics, workloads[0], began_at, now, with_callers=False)
+            history = replace(history, target=replace(history.target, series=current.target.series if current else ()))
     except MetricsUnavailable as error:
         history, problem = None, str(error)
+    served = (build_unknown_check(f"requests cannot be counted: {problem}"),) if plan.is_proposed_fix else ()
     if history is not None:
         written = {step.target.short_ref for step in plan.steps}  # The fix's own rollouts are no later releases.
         callers = [replace(c, released_at=None) if c.pods.workload.short_ref in written else c for c in history.callers]
@@ -71,11 +80,34 @@ async def observe_service(
         is_scale_up = adds_capacity(attempt, history.target.pods)
         change = Change(began_at, delivered_at, attempt.before, is_scale_up, times.rolled_out_at)
         observation = Observation((), service_before=measure_before(history, change), service=measure_latest(history))
+        if served:
+            served = (await _observe_served(cluster, metrics, incident, plan, attempt, history, change),)
         if check := check_service(replace(history, callers=callers), change):
-            return replace(observation, checks=(check,))
+            return replace(observation, checks=(check, *served))
     if verification.before and any(counts.requests for counts in verification.before.target.requests):
-        return Observation((build_service_check(ServiceReason.UNKNOWN, f"requests cannot be counted: {problem}"),))
-    return observation
+        return Observation(
+            (build_service_check(ServiceReason.UNKNOWN, f"requests cannot be counted: {problem}"), *served)
+        )
+    return replace(observation, checks=served)
+
+
+async def _observe_served(
+    cluster: Cluster,
+    metrics: Metrics | None,
+    incident: Incident,
+    plan: Plan,
+    attempt: Attempt,
+    history: ServiceHistory,
+    change: Change,
+) -> Check:
+    try:
+        if metrics is None:
+            raise MetricsUnavailable("no Prometheus is configured")
+        tenant = await read_tenant(cluster, incident)
+        signals = await read_signals(cluster, metrics, tenant, incident, plan, attempt, history.now)
+    except MetricsUnavailable as error:
+        return build_unknown_check(f"requests cannot be counted: {error}")
+    return check_served(history, change, signals)
 
 
 def _list_workloads(incident: Incident, plan: Plan, attempt: Attempt) -> list[TargetRef]:

@@ -43,6 +43,7 @@ from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification._new_outage import has_lasting_outage
+from incident_commander.verification._service.served import USERS_SERVED, ServedReason
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
 from incident_commander.verification.delivery import is_awaiting_first_pod, is_fix_untested
@@ -138,7 +139,8 @@ async def _add_measurements(
     is_overtaken, service = bool(observation.changed_since or observation.released_by), Observation(())
     if not (is_overtaken or observation.scaled_to_zero or CHANGE_IN_PLACE in observation.failing):
         service = await observe_service(cluster, metrics, incident, attempt, now)
-    checks, has_failed = service.checks, observation.failed_permanently or bool(service.failing)
+    is_harmful = service.failing - {USERS_SERVED} or service.reason(USERS_SERVED) == ServedReason.NO_LONGER_SERVED
+    checks, has_failed = service.checks, observation.failed_permanently or bool(is_harmful)
     symptom = None
     if plan is not None and plan.verification.alert_resolved:
         symptom, failure = await observe_symptoms(cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken)

@@ -68,6 +68,27 @@ async def describe_lost_source(
     return await _describe_recent_gap(metrics, inputs, min(ended, now), now) if inputs else ""
 
 
+async def is_scraping(metrics: Metrics, now: datetime) -> bool:
+    """Return True if any scrape target is up."""
+    return bool(await _query_up_jobs(metrics, now))
+
+
+async def find_vanished_input(
+    metrics: Metrics, alert: Alert, target: TargetRef | None, since: datetime, now: datetime
+) -> str:
+    """Name a metric of the alert if all inputs that had series at ``since`` have none now, as after a relabelling.
+
+    The series of kube-state-metrics are ignored, because they end with the state that they report.
+    """
+    vanished = ""
+    for name, query in _build_input_queries(alert, target):
+        if not name.startswith("kube_") and await _query_sources(metrics, query, since):
+            if await _query_sources(metrics, query, now):
+                return ""
+            vanished = name
+    return vanished
+
+
 async def _describe_recent_gap(metrics: Metrics, inputs: set[Source], ended: datetime, now: datetime) -> str:
     """Describe an input that failed when the alert ended, and that its rule may not have seen since."""
     jobs = {source[0] for source in inputs}

@@ -10,7 +10,7 @@ from incident_commander.actions.json_patch import is_untouched
 from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import is_done, written_address
 from incident_commander.api._effect import FixEffect
-from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord
+from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord, Verification
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.consensus.digest import plan_digest
@@ -28,7 +28,9 @@ from incident_commander.planning.replacement._undo import (
 )
 from incident_commander.ports import ChangeHistory, Cluster
 from incident_commander.verification._effect import assess_effect, describe_missing_data
-from incident_commander.verification.observation import was_reverted
+from incident_commander.verification._service.harm import SERVICE_NOT_WORSE, ServiceReason
+from incident_commander.verification._service.served import USERS_SERVED, ServedReason
+from incident_commander.verification.observation import Observation, was_reverted
 
 
 def find_workload(incident: Incident, plan: Plan) -> TargetRef | None:
@@ -62,15 +64,36 @@ async def explain_unsafe_undo(
         migration = ""  # The undo returns to the newer release, whose migrations the data has already had.
     if attempt.job and is_migration_job(await fetch_object(cluster, written_address(attempt.steps[0])) or {}):
         migration = f"Job template {attempt.job.template}"
-    return explain_unsafe_change(
-        replace(
-            change,
-            failed_state=describe_failed_state(plan, attempt.before, incident.status.hypotheses) or change.failed_state,
-            repairs_harm=effect is FixEffect.WORSE,
-            removes_benefit=effect is FixEffect.BETTER and bool(checks) and not was_reverted(verification, attempt),
-            migration=migration,
-            missing_data=describe_missing_data(checks),
-        )
+    change = replace(
+        change,
+        failed_state=describe_failed_state(plan, attempt.before, incident.status.hypotheses) or change.failed_state,
+        repairs_harm=effect is FixEffect.WORSE,
+        removes_benefit=effect is FixEffect.BETTER and bool(checks) and not was_reverted(verification, attempt),
+        migration=migration,
+        missing_data=describe_missing_data(checks),
+    )
+    if plan.is_proposed_fix and verification is not None and checks:
+        change = _adapt_to_proposed_fix(change, plan, verification)
+    return explain_unsafe_change(change)
+
+
+def _adapt_to_proposed_fix(change: StateChange, plan: Plan, verification: Verification) -> StateChange:
+    """Let a useless fix return to the failing state that it found, and protect a fix that ended an outage."""
+    observation = Observation(tuple(verification.checks))
+    served = observation.reason(USERS_SERVED)
+    if verification.result is CheckResult.PASS and served != ServedReason.NOTHING_FAILED:
+        return replace(change, failed_state="the failure that the fix ended")
+    if change.removes_benefit or verification.result not in (CheckResult.PASS, CheckResult.FAIL):
+        return change
+    is_overloaded = observation.reason(SERVICE_NOT_WORSE) in (ServiceReason.DEGRADED, ServiceReason.UNSETTLED)
+    needs_pods = served != ServedReason.NOT_SERVED and (
+        is_overloaded or any(s.changes_pod_template for s in plan.steps)
+    )
+    return replace(
+        change,
+        failed_state="",
+        disruption=change.disruption if needs_pods else "",
+        missing_data="" if verification.after or USERS_SERVED in observation.failing else change.missing_data,
     )
 
 

@@ -11,6 +11,7 @@ from incident_commander.evidence._service.comparison import Trend, compare_pods
 from incident_commander.evidence._service.pods import NOT_STARTED
 from incident_commander.evidence._symptoms.recovery import Course
 from incident_commander.verification._service.harm import SERVICE_NOT_WORSE, ServiceReason
+from incident_commander.verification._service.served import USERS_SERVED, ServedReason
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY
 from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
@@ -20,8 +21,12 @@ def assess_effect(attempt: Attempt, after: WorkloadState | None, checks: Sequenc
     """Return the effect of a fix on requests and dependants, the measured symptom and the pods, in that order."""
     observation, before = Observation(tuple(checks)), attempt.before
     course, service = observation.reason(SYMPTOM_RECOVERED), observation.reason(SERVICE_NOT_WORSE)
-    if observation.failing & {SERVICE_NOT_WORSE, BYSTANDERS_HEALTHY}:
+    served = observation.reason(USERS_SERVED)
+    if observation.failing & {SERVICE_NOT_WORSE, BYSTANDERS_HEALTHY} or served == ServedReason.NO_LONGER_SERVED:
         return FixEffect.WORSE
+    if served == ServedReason.NOT_SERVED:  # Better pods or series only mean that the symptom is hidden.
+        is_worse = before is not None and after is not None and compare_pods(before, after) is Trend.WORSE
+        return FixEffect.WORSE if is_worse else FixEffect.UNCHANGED
     if course in (Course.RECOVERED, Course.BETTER):
         return FixEffect.BETTER
     pods = Trend.UNKNOWN

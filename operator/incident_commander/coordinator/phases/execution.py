@@ -31,7 +31,9 @@ from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.guards.undone_by_person import describe_external_revert
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.tried import OUT_OF_DATE
+from incident_commander.verification._service.served import USERS_SERVED, ServedReason
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
+from incident_commander.verification.observation import Observation
 
 STALE_REASONS = OUT_OF_DATE
 _UNDO_RECOVERY_TIME = timedelta(seconds=90)
@@ -188,11 +190,14 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
     rolled_back = (
         next((s.target for s in plan.steps if s.action is ActionName.ROLLBACK_ROLLOUT), None) if plan else None
     )
-    if plan is not None and rolled_back is not None:
+    if plan is not None and rolled_back is not None and not plan.is_proposed_fix:
         cause = next((h.summary for h in view.incident.status.hypotheses if h.cause is plan.cause), plan.cause.value)
         message = f"{message}. Fix the cause before {rolled_back.short_ref} is released again: {cause}"
     is_declared = view.incident.spec.predicted and view.incident.spec.prediction is None
     is_prevented = is_declared or (plan is not None and is_preventive(view.incident, plan))
+    verification = draft.fields.get("verification", view.incident.status.verification) or Verification()
+    if Observation((*verification.checks,)).reason(USERS_SERVED) == ServedReason.NOTHING_FAILED and not is_prevented:
+        return draft.end(Phase.RESOLVED, Outcome.NO_HARM, Reason.NO_HARM, message, resolved=True).build()
     outcome = Outcome.PREVENTED if is_prevented else Outcome.REMEDIATED
     return draft.end(Phase.RESOLVED, outcome, Reason.REMEDIATED, message, resolved=True).build()
 

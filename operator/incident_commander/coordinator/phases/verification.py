@@ -19,9 +19,10 @@ from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.guards.claim import describe_claim
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
-from incident_commander.verification._effect import assess_effect
-from incident_commander.verification._service.harm import SERVICE_NOT_WORSE
+from incident_commander.verification._effect import adds_capacity, assess_effect
+from incident_commander.verification._service.harm import SERVICE_NOT_WORSE, ServiceReason
 from incident_commander.verification._service.recovered import report_recovery
+from incident_commander.verification._service.served import USERS_SERVED, ServedReason
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_new_pods_start
 from incident_commander.verification.cause import (
     CAUSE_CHECK_PENDING,
@@ -63,7 +64,8 @@ def verify(view: View) -> Transition:
         return _handle_external_change(view, draft, verification, plan, observation)
     verification = _track_healthy_since(verification, observation, view.now)
     before = verification.before or observation.service_before
-    if before is not None and any(workload.requests for workload in before.workloads):  # The attempt has the pods.
+    # The attempt has the pods, so only a proposer needs a measure without requests.
+    if before is not None and (plan.fix_proposal or any(workload.requests for workload in before.workloads)):
         verification = verification.model_copy(update={"before": before})
     helped = verification.well_since is not None and view.now - verification.well_since >= _MIN_HEALTHY_TIME
     verdict = decide_verdict(plan.verification, observation, started_at=started, now=view.now, helped=helped)
@@ -115,7 +117,9 @@ def _conclude(view: View, verification: Verification, plan: Plan, verdict: Verdi
     relapse = verdict.result is CheckResult.FAIL and helped and observation.unhealthy_with_change
     # Pods that were healthy before the fix did not recover through it.
     relapse = relapse and (bool(observation.released_by) or _assess_effect(view) is not FixEffect.WORSE)
-    if inconclusive_reason := _explain_inconclusive(plan, observation, verdict, relapse):
+    if plan.is_proposed_fix and not relapse and (failure := _explain_useless_fix(view, observation, verdict)):
+        verdict = Verdict(CheckResult.FAIL, failure)
+    elif inconclusive_reason := _explain_inconclusive(plan, observation, verdict, relapse):
         verdict = Verdict(CheckResult.INCONCLUSIVE, inconclusive_reason)
     elif relapse or (verdict.result is CheckResult.PASS and not _has_escalation(plan)):
         if not is_cause_check_requested(verification):
@@ -135,9 +139,37 @@ def _conclude(view: View, verification: Verification, plan: Plan, verdict: Verdi
             verdict = _evaluate_relapse(plan, diagnosis, cause, verdict)
         elif cause.result is not CheckResult.PASS:
             verdict = Verdict(cause.result, f"{cause.name}: {cause.message}")
-            if cause.result is CheckResult.FAIL:
+            # A proposed fix has removed no symptom unless there was one.
+            is_useless = cause.name == SERVICE_RESTORED and _was_healthy(observation)
+            if cause.result is CheckResult.FAIL and not is_useless:
                 return _escalate_remaining_cause(_record_verdict(draft, verification, checks, verdict), cause)
     return _apply_verdict(view, _record_verdict(draft, verification, checks, verdict), verdict)
+
+
+def _explain_useless_fix(view: View, observation: Observation, verdict: Verdict) -> str:
+    """Return why a proposed fix has failed although a diagnosed one would stay unverified, or an empty string.
+
+    No diagnosis speaks for it, so an alert that keeps firing, a stuck rollout or lasting harm is enough.
+    """
+    status = view.incident.status
+    if verdict.result is CheckResult.PASS or observation.released_by or observation.scaled_to_zero:
+        return ""
+    attempt, pods = status.execution.attempts[-1], observation.service.target.pods if observation.service else None
+    has_recovered = any(e.reason == Reason.RECOVERED and e.at >= attempt.started_at for e in status.timeline)
+    is_advancing = observation.progress is RolloutProgress.ADVANCING and pods is not None and pods.updated_serving
+    if has_recovered or (is_advancing and observation.unhealthy_with_change) or CHANGE_IN_PLACE in observation.failing:
+        return ""
+    is_degraded = observation.reason(SERVICE_NOT_WORSE) == ServiceReason.DEGRADED
+    if assess_effect(attempt, pods, observation.checks) is FixEffect.BETTER or (
+        is_degraded and pods is not None and adds_capacity(attempt, pods)
+    ):
+        return ""
+    failed = format_checks(check for check in observation.checks if check.result is CheckResult.FAIL)
+    return failed or (verdict.message if is_degraded or observation.new_failure else "")
+
+
+def _was_healthy(observation: Observation | None) -> bool:
+    return observation is not None and observation.reason(USERS_SERVED) == ServedReason.NOTHING_FAILED
 
 
 def _list_final_checks(view: View, plan: Plan, diagnosis: Diagnosis, observation: Observation) -> list[Check]:
@@ -174,6 +206,8 @@ def _explain_inconclusive(plan: Plan, observation: Observation, verdict: Verdict
     """Return why the verdict cannot be attributed to the change, or an empty string if it can."""
     if _is_idle(plan, observation) and not observation.failing & {CHANGE_IN_PLACE, BYSTANDERS_HEALTHY}:
         return f"{_IDLE} ({verdict.message})" if observation.failing else _IDLE
+    if plan.is_proposed_fix and verdict.result is CheckResult.PASS and observation.result(USERS_SERVED) is None:
+        return _IDLE if observation.scaled_to_zero else "another client changed the workload during verification"
     if observation.progress is RolloutProgress.BLOCKED and observation.unhealthy_with_change:
         return verdict.message
     if relapse and observation.released_by:
@@ -211,7 +245,8 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
     if verdict.result is CheckResult.PASS:
         draft.condition(ConditionType.VERIFIED, True, Reason.VERIFIED, verdict.message)
         plan = view.incident.status.plan
-        if plan is not None and _can_recover(view.incident, plan) and not view.incident.status.recovery:
+        is_news = not (view.incident.status.recovery or _was_healthy(view.observation))
+        if plan is not None and _can_recover(view.incident, plan) and is_news:
             draft.condition(ConditionType.RECOVERED, True, Reason.RECOVERED, "all verification checks passed")
         # The outcome's entry lists the individual checks.
         draft.record(Reason.VERIFIED, "all verification checks passed", event=False)

@@ -18,6 +18,7 @@ from incident_commander.planning.replacement._gate import StateChange
 from incident_commander.planning.replacement._references import list_missing_references, predict_workload
 from incident_commander.planning.replacement.availability import find_budget_shortfall, find_floor_shortfall
 from incident_commander.planning.replacement.order import list_active_pods, predict_disruption
+from incident_commander.ports import Object
 
 RESTORING_ACTIONS = frozenset({ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE, ActionName.SET_ENV})
 _INVALID_VALUE_CAUSES = frozenset(
@@ -55,8 +56,21 @@ def find_migration(plan: Plan, situation: Situation, since: datetime) -> str:
     """Name a migration container that has run with code or settings from the plan, or return an empty string."""
     steps = [step for step in plan.steps if step.action is not ActionName.SET_RESOURCES]
     started = (p for p in list_active_pods(situation) if (fields.created(p) or since) >= since.replace(microsecond=0))
-    names = (f"container {container.name}" for pod in started for container in list_migrators(pod))
+    migrators = (container for pod in started for container in list_migrators(pod))
+    names = (
+        f"container {c.name}"
+        for c in migrators
+        if any(_may_affect_init(step, c.spec) for step in steps) or not plan.is_proposed_fix
+    )
     return next(names, "") if _changes_revision(plan.model_copy(update={"steps": steps})) else ""
+
+
+def _may_affect_init(step: Step, container: Object) -> bool:
+    """Return False if the init container only ran again as it had before the step."""
+    if step.target.kind == "ConfigMap":
+        return "volumeMounts" in container or step.target.name in str(container)
+    unrelated = ("/spec/template/spec/containers", "/spec/template/metadata")
+    return any(op.path.startswith("/spec/template") and not op.path.startswith(unrelated) for op in step.operations)
 
 
 def restores_release(plan: Plan) -> bool:

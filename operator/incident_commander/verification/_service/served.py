@@ -1,0 +1,144 @@
+"""The UsersServed check. A fix without a diagnosis may only hide its symptom, so it needs positive evidence. Pure."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+from datetime import timedelta
+
+from incident_commander.api._effect import ServiceMeasure, WorkloadService
+from incident_commander.api.incident import Check, CheckResult
+from incident_commander.evidence._service.comparison import Aspect, Difference, Trend, compare_service
+from incident_commander.evidence._service.history import ServiceHistory
+from incident_commander.verification._service.harm import LOOKBACK, Change, measure_before, measure_latest
+
+USERS_SERVED = "UsersServed"
+MAX_ERROR_RATIO = 0.05
+_MAX_CALLER_ERROR_RATIO, _OUTAGE_ERROR_RATIO = 0.5, 0.9
+_MINUTE, _SCRAPE_DELAY = timedelta(minutes=1), timedelta(seconds=30)
+
+
+class ServedReason(enum.StrEnum):
+    """The reasons of the check."""
+
+    SERVED = "Served"
+    NOTHING_FAILED = "NothingFailed"
+    BETTER = "Better"
+    STILL_FAILING = "StillFailing"
+    NOT_SERVED = "NotServed"
+    """Requests fail, are refused or have vanished, whatever the pods and the alerts report."""
+    NO_LONGER_SERVED = "NoLongerServed"
+    """Like ``NOT_SERVED``, but nothing was failing before the write."""
+    UNKNOWN = "Unknown"
+
+
+@dataclass(frozen=True, slots=True)
+class Signals:
+    """The evidence besides requests, and how far the write may have altered it."""
+
+    subjects: Collection[str] = ()
+    """The Incident's workloads, which are callers in the measure if the fix wrote to their dependency."""
+    was_alerting: bool = False
+    is_alert_improving: bool = False
+    lost_series: str = ""
+    """A metric behind an alert that had data at the write and has none now."""
+    readiness_doubt: str = ""
+    """Why Ready pods no longer show that users are served."""
+    is_scraping: bool = True
+
+
+def build_served_check(result: CheckResult, reason: ServedReason, message: str) -> Check:
+    """Build the check."""
+    return Check(name=USERS_SERVED, result=result, reason=reason.value, message=message[:1024])
+
+
+def build_unknown_check(message: str) -> Check:
+    """Build the check for a lack of evidence."""
+    return build_served_check(CheckResult.INCONCLUSIVE, ServedReason.UNKNOWN, message)
+
+
+def check_served(history: ServiceHistory, change: Change, signals: Signals) -> Check:
+    """Pass if requests succeed on every source that had them. Without requests, unaltered readiness is enough."""
+    if change.delivered_at is None or not signals.is_scraping:
+        return build_unknown_check("not all pods run the fix" if signals.is_scraping else "Prometheus scrapes nothing")
+    before, latest, pods = measure_before(history, change), measure_latest(history), change.pods_before
+    start, subjects = change.delivered_at + _SCRAPE_DELAY, {latest.target.name, *signals.subjects}
+    whole, is_settled = history.measure(start, history.now), history.now >= start + _MINUTE
+    had_failing_pods = pods is not None and bool(pods.failure or not pods.serving)
+    was_failing = signals.was_alerting or had_failing_pods or bool(_describe_failures(before, subjects))
+    gains = [
+        gain
+        for gain in compare_service(before, latest).select(Trend.BETTER)
+        if not (gain.aspect is Aspect.PODS and signals.readiness_doubt)
+    ]
+    if loss := next(_iter_losses(history, change, latest, subjects), None):
+        lasting = next(_iter_losses(history, change, whole, subjects), None)
+        # A working fix may also break a source of metrics.
+        if is_settled and lasting and not (gains and lasting.aspect is Aspect.TRAFFIC):
+            return _build_not_served(loss.message, was_failing)
+        return build_unknown_check(loss.message)
+    if failures := _describe_failures(latest, subjects):
+        if not is_settled:
+            return build_unknown_check(failures)
+        if any(gain.aspect is Aspect.ERRORS for gain in gains):
+            return build_served_check(CheckResult.FAIL, ServedReason.BETTER, failures)
+        if any(_describe_errors(w, _OUTAGE_ERROR_RATIO) for w in whole.workloads if w.name in subjects):
+            return _build_not_served(failures, was_failing)
+        return build_served_check(CheckResult.FAIL, ServedReason.STILL_FAILING, failures)
+    if signals.lost_series and not gains:
+        message = f"{signals.lost_series} has had no data since the fix, and nothing else shows a recovery"
+        return build_unknown_check(message)
+    evidence = _describe_successes(whole, {*subjects, *(g.workload for g in gains if g.aspect is Aspect.ERRORS)})
+    if not evidence and signals.readiness_doubt:
+        return build_unknown_check(f"{signals.readiness_doubt}, and no metric shows a successful request")
+    reason = ServedReason.BETTER if gains or signals.is_alert_improving else ServedReason.SERVED
+    message = evidence or "no requests are counted, so the pods' readiness decides"
+    return build_served_check(CheckResult.PASS, reason if was_failing else ServedReason.NOTHING_FAILED, message)
+
+
+def _build_not_served(message: str, was_failing: bool) -> Check:
+    reason = ServedReason.NOT_SERVED if was_failing else ServedReason.NO_LONGER_SERVED
+    return build_served_check(CheckResult.FAIL, reason, message)
+
+
+def _iter_losses(
+    history: ServiceHistory, change: Change, after: ServiceMeasure, subjects: Collection[str]
+) -> Iterator[Difference]:
+    """Yield the sources whose requests have vanished or become client errors, compared with every earlier minute."""
+    ends = (change.began_at - n * _MINUTE for n in range(LOOKBACK // _MINUTE))
+    baselines = [history.measure(end - _MINUTE, end) for end in ends]
+    for index, workload in enumerate(after.workloads):
+        before = baselines[0].workloads[index]
+        if workload.name in subjects or _describe_errors(before, _MAX_CALLER_ERROR_RATIO):
+            for source in (counts.source for counts in before.requests):
+                earlier = (_select_source(baseline.workloads[index], source) for baseline in baselines)
+                later = _select_source(workload, source)
+                losses = [compare_service(old, later).select(Trend.UNKNOWN) for old in earlier if old.target.requests]
+                yield from losses[0] if all(losses) else ()
+
+
+def _select_source(workload: WorkloadService, source: str) -> ServiceMeasure:
+    requests = [counts for counts in workload.requests if counts.source == source]
+    return ServiceMeasure(target=WorkloadService(name=workload.name, requests=requests))
+
+
+def _describe_failures(measure: ServiceMeasure, subjects: Collection[str]) -> str:
+    """Describe the failing workloads. A caller has other reasons for errors, so most of its requests must fail."""
+    limits = dict.fromkeys(subjects, MAX_ERROR_RATIO)
+    errors = (_describe_errors(w, limits.get(w.name, _MAX_CALLER_ERROR_RATIO)) for w in measure.workloads)
+    return "; ".join(filter(None, errors))
+
+
+def _describe_errors(workload: WorkloadService, min_ratio: float) -> str:
+    ratio = max((counts.error_ratio for counts in workload.requests if (counts.failures or 0) > 1), default=0)
+    return f"{workload.name} fails {ratio:.0%} of requests" if ratio >= min_ratio else ""
+
+
+def _describe_successes(measure: ServiceMeasure, names: Collection[str]) -> str:
+    for workload in (workload for workload in measure.workloads if workload.name in names):
+        for counts in workload.requests:
+            successes = 0 if counts.failures is None else counts.requests - counts.failures
+            if 2 * successes > (total := counts.requests + counts.client_errors):
+                return f"{workload.name} has served {successes:,} of {total:,} requests with the fix"
+    return ""
