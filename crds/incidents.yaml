@@ -3096,6 +3096,33 @@ spec:
                                   Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
                                 type: string
                                 maxLength: 256
+                          fixProposal:
+                            description: The FixProposal that the plan came from.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [author, name, reason, uid]
+                            properties:
+                              name:
+                                description: Name of the FixProposal.
+                                type: string
+                                maxLength: 256
+                              uid:
+                                description: Its UID, which identifies its immutable steps.
+                                type: string
+                                maxLength: 256
+                              author:
+                                description: The user who submitted it.
+                                type: string
+                                maxLength: 256
+                              reason:
+                                description: The author's reason, redacted. It is untrusted text.
+                                type: string
+                                maxLength: 1024
+                          writeDigest:
+                            description: >-
+                              Digest of a proposed fix's writes. Used instead of the Runbook name to detect remediation loops.
+                            type: string
+                            maxLength: 256
                     guards:
                       description: The latest guard results. Guards that passed without a message are omitted.
                       type: array

@@ -51,6 +51,7 @@ ABSOLUTE_TOLERANCES = {"cpu": 0, "memory": 0, "maxReplicas": 1}
 """Parameters that hold a measured quantity, with the absolute difference allowed for rounding."""
 _SYMPTOM_NOT_VISIBLE = (VoteReason.CAUSE_UNKNOWN, VoteReason.NOTHING_TO_COMPARE, VoteReason.WAITING_IS_BETTER)
 """Votes that mean only that pods and resource usage look normal, which a measured symptom overrides."""
+_NO_SYMPTOM = (VoteReason.SYMPTOM_GONE, VoteReason.SYMPTOM_UNKNOWN, VoteReason.SYMPTOM_PREDICTED)
 
 
 @dataclass(frozen=True, slots=True)
@@ -153,7 +154,10 @@ def decide_vote(plan: Plan, review: Review, ballot: Ballot) -> Ballot:
     if objection is None and plan.symptom and plan.is_symptom_only and ballot.reason in _SYMPTOM_NOT_VISIBLE:
         message = f"this agent's own queries confirm that {plan.symptom.description}"
         return replace(ballot, decision=Decision.APPROVE, reason=VoteReason.SYMPTOM_PRESENT, message=message)
-    if objection is None or ballot.decision is Decision.REJECT:
+    if objection is None and plan.fix_proposal and ballot.reason in (*_SYMPTOM_NOT_VISIBLE, *_NO_SYMPTOM):
+        message = f"the proposed fix concerns {plan.object}, is allowed and can be measured"
+        return replace(ballot, decision=Decision.APPROVE, reason=VoteReason.ALLOWED_NOW, message=message)
+    if objection is None or (ballot.decision is Decision.REJECT and not plan.fix_proposal):
         return ballot
     return replace(objection, extra_statement=ballot.extra_statement)
 
@@ -209,6 +213,14 @@ def compare_with_candidates(
         return Ballot(Decision.REJECT, VoteReason.OTHER_PLAN, f"{instead}, not {plan.runbook}")
     try:
         require_provenance(case.incident, plan, next((r for r in runbooks if r.metadata.name == plan.runbook), None))
+    except Refusal as refusal:
+        return _reject_stale(refusal)
+    return compare_with_expected(case, plan, expected, rulebook)
+
+
+def compare_with_expected(case: Case, plan: Plan, expected: Plan, rulebook: Rulebook) -> Ballot | None:
+    """Return an objection if the plan differs from the one that the voter derived."""
+    try:
         prepared = case.incident.status.execution.preparation
         own = attach_change(expected, prepared.change if prepared else None)
         flapping = list_flapping_pods(own, rulebook.situations, case.now)
@@ -216,10 +228,14 @@ def compare_with_candidates(
             _omit_replacements(plan, flapping, rulebook), _omit_replacements(own, flapping, rulebook), rulebook
         )
     except Refusal as refusal:
-        return Ballot(Decision.REJECT, VoteReason.PLAN_STALE, f"the plan does not match the current state: {refusal}")
+        return _reject_stale(refusal)
     if expected.approval_reason and not plan.approval_reason:
         return Ballot(Decision.REJECT, VoteReason.APPROVAL_NEEDED, expected.approval_reason)
     return None
+
+
+def _reject_stale(refusal: Refusal) -> Ballot:
+    return Ballot(Decision.REJECT, VoteReason.PLAN_STALE, f"the plan does not match the current state: {refusal}")
 
 
 def _omit_replacements(plan: Plan, flapping: Sequence[Object], rulebook: Rulebook) -> Plan:
@@ -251,8 +267,10 @@ def _list_writing_steps(plan: Plan) -> list[Step]:
 
 def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
     """Raise ``Refusal`` if the plans differ in more than wording and timestamps."""
-    if (plan.verification, plan.proposal_only) != (expected.verification, expected.proposal_only):
-        raise Refusal("Differs", "the plan's verification or proposalOnly setting differs")
+    if any(
+        getattr(plan, name) != getattr(expected, name) for name in ("verification", "proposal_only", "fix_proposal")
+    ):
+        raise Refusal("Differs", "the plan's FixProposal, verification or proposalOnly setting differs")
     if plan.symptom != expected.symptom or (plan.is_symptom_only and plan.object != expected.object):
         raise Refusal("Differs", "this agent measured a different symptom")
     if (plan.delivery, plan.repository_change) != (expected.delivery, expected.repository_change):

@@ -13,11 +13,13 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.reasons import Reason
+from incident_commander.consensus.log_readers import mark_unconfirmed
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
 from incident_commander.guards.enabled import explain_disabled_action
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
+from incident_commander.planning._approval.proposers import explain_untrusted_proposer
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_mode, select_policy
 from incident_commander.ports import Object
@@ -110,6 +112,18 @@ class Rulebook:
         permanent = next((o for o in self.objections(plan) if o.retry_at is None), None)
         if permanent is not None:
             raise Refusal(permanent.reason, permanent.message, summary=permanent.summary)
+
+    def apply_step_policies(self, plan: Plan) -> Plan:
+        """Return a proposed fix, marked as needing approval if the policy of any of its objects requires that."""
+        if self.mode is Mode.OBSERVE:
+            raise Refusal("ObserveMode", f"no RemediationPolicy allows changes to {plan.object}; set mode Approve")
+        for step in plan.steps:
+            policy = self._policy_for(step.target)
+            if reason := explain_untrusted_proposer(plan, step, policy):
+                return mark_unconfirmed(plan, reason)
+            if get_mode(policy) is not Mode.AUTO:
+                return mark_unconfirmed(plan, f"the policy of {step.target} requires approval")
+        return plan
 
     def certain(self, plan: Plan) -> GuardVerdict | None:
         """Return a guard denial that is permanent or lasts longer than the executor can wait, or None."""

@@ -6,6 +6,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import partial
 
+from incident_agents._proposed.planner import FixPlanner
 from incident_agents.agent import Agent
 from incident_agents.communication.agent import CommunicationAgent
 from incident_agents.detection.agent import DetectionAgent
@@ -87,6 +88,7 @@ def build_agent(
     log_store: LogStore | None = None,
     custom_fields: CustomFields = NO_CUSTOM_FIELDS,
     reverts_objects: bool = False,
+    fix_proposals: bool = False,
 ) -> JudgingAgent:
     """Build the agent for a role, wrapped so that it re-derives every plan before approving it.
 
@@ -106,8 +108,10 @@ def build_agent(
         log_store=log_store,
     )
     rules = RulebookReader(
-        cluster, operator_namespace, disabled_actions, history, metrics, custom_fields, reverts_objects
+        cluster, operator_namespace, disabled_actions, history, metrics, custom_fields, reverts_objects, fix_proposals
     )
+    verifier = VerificationAgent(cluster, metrics, rules, history)
+    fixes = FixPlanner(cluster, rules, evidence, verifier.probe_checks)
     agent: Agent
     match role:
         case Role.DETECTION:
@@ -117,10 +121,13 @@ def build_agent(
         case Role.PREDICTION:
             agent = PredictionAgent(evidence, cluster)
         case Role.RESOLUTION:
-            agent = ResolutionAgent(cluster, runbooks, rules, evidence)
+            agent = ResolutionAgent(cluster, runbooks, rules, evidence, fixes=fixes)
         case Role.COMMUNICATION:
             agent = CommunicationAgent(rules)
         case Role.VERIFICATION:
-            agent = VerificationAgent(cluster, metrics, rules, history)
-            agent = StandbyProposer(agent, ResolutionAgent(cluster, runbooks, rules, evidence, role=role))
-    return JudgingAgent(agent, Judge(evidence, cluster, rules, runbooks, relies_on_readers=role not in LOG_READERS))
+            agent = StandbyProposer(
+                verifier, ResolutionAgent(cluster, runbooks, rules, evidence, role=role, fixes=fixes)
+            )
+    return JudgingAgent(
+        agent, Judge(evidence, cluster, rules, runbooks, relies_on_readers=role not in LOG_READERS, fixes=fixes)
+    )

@@ -11,6 +11,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
+from incident_agents._proposed.planner import FixPlanner
 from incident_agents._review import (
     Review,
     add_log_facts,
@@ -53,10 +54,12 @@ class Judge:
         packaged: Sequence[Runbook],
         *,
         relies_on_readers: bool = False,
+        fixes: FixPlanner | None = None,
     ) -> None:
         self._source = source
         self._cluster = cluster
         self._rules = rules
+        self._fixes = fixes
         self._packaged = list(packaged)
         self._relies_on_readers = relies_on_readers
 
@@ -66,6 +69,8 @@ class Judge:
 
     async def review(self, case: Case, plan: Plan) -> Review:
         """Re-derive the plan, using the reported log lines only if log readers or a user must confirm them."""
+        if plan.fix_proposal and self._fixes:
+            return await self._fixes.review(case, plan, plan.fix_proposal)
         own = await self._check_own_evidence(case, plan)
         logged = adopt_logged_hypothesis(case, plan, own, relies_on_readers=self._relies_on_readers)
         return own if logged is None else await self._rederive_plan(case, plan, logged, read_logs=False)

@@ -24,6 +24,7 @@ from incident_agents._symptom_matches import match_symptoms
 from incident_commander.actions._restore.span import VERSIONS
 from incident_commander.actions.action import Situation
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
+from incident_commander.api._fix_proposal import FixProposal
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE
 from incident_commander.api.meta import TargetRef
@@ -37,12 +38,20 @@ from incident_commander.evidence._service.remote_callers import RemoteCalls, lis
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.enabled import how_to_enable
-from incident_commander.guards.gather import list_recorded_attempts, read_breaker, read_history, read_policies
+from incident_commander.guards.gather import (
+    list_recorded_attempts,
+    read_breaker,
+    read_history,
+    read_policies,
+    read_proposed_fix,
+)
 from incident_commander.guards.guard import Breaker, PastAttempt, deny
 from incident_commander.guards.rejections import apply_rejections
 from incident_commander.planning._approval.callers import list_reverted_services
 from incident_commander.planning._approval.writes import list_writes
 from incident_commander.planning._change_steps import list_restored_targets
+from incident_commander.planning._fix_proposals.provenance import require_enabled
+from incident_commander.planning._fix_proposals.steps import RUNBOOK_NAME, ProposedFix
 from incident_commander.planning._symptoms import apply_default_target, apply_plan_target, list_matching_alerts
 from incident_commander.planning.planner import (
     Candidates,
@@ -83,6 +92,7 @@ class RulebookReader:
         metrics: Metrics | None = None,
         custom_fields: CustomFields = NO_CUSTOM_FIELDS,
         reverts_objects: bool = False,
+        fix_proposals: bool = False,
     ) -> None:
         self._cluster = cluster
         self._operator_namespace = operator_namespace
@@ -91,6 +101,7 @@ class RulebookReader:
         self._metrics = metrics
         self._custom_fields = custom_fields
         self._reverts_objects = reverts_objects
+        self._fix_proposals = fix_proposals
         self._history: list[PastAttempt] = []
         self._history_expires_at: datetime | None = None
         self._history_stamp = 0
@@ -219,6 +230,23 @@ class RulebookReader:
             derived, rulebook = await self._derive(incident, hypotheses, others, tried, now, issued_at)
         return replace(derived, declined=(*declined, *derived.declined)), rulebook
 
+    async def translate_fix(self, incident: Incident, proposal: FixProposal) -> ProposedFix:
+        """Return the planner's input for a FixProposal, or raise ``Refusal``."""
+        require_enabled(self._fix_proposals)
+        return await read_proposed_fix(self._changes, incident, proposal)
+
+    async def derive_fix(
+        self, incident: Incident, proposal: FixProposal, now: datetime, issued_at: datetime
+    ) -> tuple[Candidates, Rulebook]:
+        """Derive the one plan of a FixProposal or a preview, or the one reason why it is refused."""
+        try:
+            fix = await self.translate_fix(incident, proposal)
+            reverted = [ref for ref, step in zip(fix.targets, proposal.spec.steps, strict=True) if step.revert]
+            derived, rulebook = await self._derive(incident, [fix], [fix.runbook], (), now, issued_at, reverted)
+            return replace(derived, plans=tuple(map(rulebook.apply_step_policies, derived.plans))), rulebook
+        except Refusal as refusal:
+            return Candidates((), (Declined(RUNBOOK_NAME, refusal.reason, str(refusal)),)), Rulebook(now, incident, {})
+
     async def _derive(
         self,
         incident: Incident,
@@ -227,6 +255,7 @@ class RulebookReader:
         tried: Collection[str],
         now: datetime,
         issued_at: datetime,
+        reverted: Sequence[TargetRef] = (),
     ) -> tuple[Candidates, Rulebook]:
         """Measure the Runbooks' symptoms, read their targets and derive the plans."""
         untried = (runbook for runbook in runbooks if runbook.metadata.name not in tried)
@@ -245,9 +274,8 @@ class RulebookReader:
         refs = list_targets(incident, hypotheses, runbooks, tried)
         matched = match_runbooks(incident, hypotheses, runbooks, tried)
         has_template = any(step.runs_template for _, runbook in matched for step in runbook.spec.steps)
-        read = partial(
-            self.read, incident, now=now, with_job_templates=has_template, restored=list_restored_targets(hypotheses)
-        )
+        restored = [*reverted, *list_restored_targets(hypotheses)]
+        read = partial(self.read, incident, now=now, with_job_templates=has_template, restored=restored)
         rulebook = await read(refs)
         if pods := list_drained_pods(incident, hypotheses, runbooks, tried, rulebook.situations):
             rulebook = await read([*refs, *pods])

@@ -14,6 +14,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_regression
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import Plan
+from incident_commander.api.reasons import VoteReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Decision, Diagnosis, Hypothesis, RuleMatch
 from incident_commander.evidence.evidence import Evidence
@@ -102,6 +103,8 @@ class DiagnosisAgent:
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote on freshly collected evidence, using a subset if that is enough to approve."""
+        if plan.fix_proposal:
+            return Ballot(Decision.ABSTAIN, VoteReason.CAUSE_UNKNOWN, "a proposed fix claims no cause")
         if (confirmed := await self._source.certain(case.incident, plan.cause)) is not None:
             ballot = vote(plan, redact_diagnosis(case, confirmed[0], Diagnosis(hypotheses=confirmed[1][:8])))
             if ballot.decision is Decision.APPROVE:

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import structlog
 
+from incident_agents._proposed.planner import FixPlanner
 from incident_agents.agent import Ballot, Case
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.judge import Judge
@@ -66,12 +67,14 @@ class ResolutionAgent:
         source: EvidenceSource,
         *,
         role: Role = Role.RESOLUTION,
+        fixes: FixPlanner | None = None,
     ) -> None:
         self.role = role
         self._cluster = cluster
         self._packaged = list(packaged)
         self._logged_errors: set[str] = set()
         self._rules = rules
+        self._fixes = fixes
         self._source = source
         self._judge = Judge(source, cluster, rules, packaged)
 
@@ -83,6 +86,8 @@ class ResolutionAgent:
         if case.incident.status.proposing_role is not self.role:
             return None
         with require_fresh_reads():
+            if self._fixes and (ref := case.incident.status.fix_proposal):
+                return await self._fixes.propose(case, ref)
             if case.diagnosis() is None and Role.DIAGNOSIS in case.quarantined_roles:
                 hypotheses = await self._diagnose_without_report(case)
             else:

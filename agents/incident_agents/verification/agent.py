@@ -66,7 +66,7 @@ class VerificationAgent:
         """Vote on whether the plan passes the guards and a server-side dry run, and can be undone and verified."""
         dry_runs, instruments, rulebook = await asyncio.gather(
             asyncio.gather(*(self._check_step(plan, step) for step in plan.steps)),
-            self._probe_checks(case.incident, plan, case.now),
+            self.probe_checks(case.incident, plan, case.now),
             self._rules.read(case.incident, (step.target for step in plan.steps), case.now),
         )
         return vote(plan, dry_runs, instruments, rulebook.certain(plan))
@@ -118,7 +118,7 @@ class VerificationAgent:
         request = build_apply_request(step, current or {})
         await send(self._cluster, request, dry_run=True, field_manager=_FIELD_MANAGER, history=self._history)
 
-    async def _probe_checks(self, incident: Incident, plan: Plan, now: datetime) -> CheckAvailability:
+    async def probe_checks(self, incident: Incident, plan: Plan, now: datetime) -> CheckAvailability:
         """Test whether the health, alert and PromQL checks that would verify the plan can be evaluated now."""
         verification, target = plan.verification, incident.spec.target_ref
         health, alerts, checks = await asyncio.gather(

@@ -548,6 +548,10 @@ class Attempt(Model):
     """Why a mitigation only opened its pull request."""
     before: WorkloadState | None = None
     """The workload's pods just before the fix. Absent if the fix concerns no workload."""
+    fix_proposal: FixProposalRef | None = None
+    """The FixProposal that the plan came from."""
+    write_digest: ShortText | None = None
+    """Digest of a proposed fix's writes. Used instead of the Runbook name to detect remediation loops."""
 
     @property
     def job(self) -> PlannedJob | None:

@@ -167,7 +167,7 @@ def _decide_plan(incident: Incident, request: DecisionRequest, now: datetime) ->
     plan = get_pending_plan(incident, request.plan_digest, now)
     approval = Approval(plan_digest=plan.digest, decision=request.action, approver=request.user, reason=request.reason)
     approved = request.action is Action.APPROVE
-    permissions = list_required_permissions(plan) if approved else []
+    permissions = list_required_permissions(plan, request.user) if approved else []
     # A merge patch would keep an earlier approval's list.
     if permissions or (incident.spec.approval is not None and incident.spec.approval.permissions):
         approval = approval.model_copy(update={"permissions": permissions})

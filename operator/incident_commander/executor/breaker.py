@@ -69,13 +69,15 @@ def select_attempts(
 ) -> RecentAttempts:
     """Select the attempts that count towards a namespace's breaker, or the cluster's if ``scope`` is None.
 
-    The cluster's breaker counts only the latest failure of each namespace, so one team cannot trip it.
+    The cluster's breaker counts only the latest failure of each namespace, so one team cannot trip it. Proposed fixes
+    count towards no breaker, so a proposer can neither trip one nor dilute the Runbooks' failures.
     """
 
     def is_after_reset(past: PastAttempt) -> bool:
         reset_at = state.namespaces.get(_get_namespace(past), Breaker()).reset_at
         return reset_at is None or (past.attempt.finished_at or now) > reset_at
 
+    history = [past for past in history if not past.attempt.fix_proposal]
     attempts = sorted(filter(is_after_reset, history), key=lambda past: past.attempt.finished_at or now)
     if scope is None:
         failures = {_get_namespace(past): past for past in attempts if _has_failed(past)}

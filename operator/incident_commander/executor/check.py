@@ -10,6 +10,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.actions._admission import explain_denied_client
 from incident_commander.actions._restore.span import get_span
+from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import GuardResult, Incident
@@ -24,10 +25,19 @@ from incident_commander.executor import gather, record
 from incident_commander.executor.certified import certified_plan
 from incident_commander.executor.write import write
 from incident_commander.guards.chain import CHAIN, evaluate, first_denial, waiting_until
-from incident_commander.guards.gather import TargetContext, read_breaker, read_runbook, read_target_context
+from incident_commander.guards.gather import (
+    TargetContext,
+    read_breaker,
+    read_fix_proposal,
+    read_proposed_fix,
+    read_runbook,
+    read_target_context,
+)
 from incident_commander.guards.guard import Breaker, ClaimedIncident, Guard, GuardInput, PastAttempt
 from incident_commander.planning._custom_fixes import explain_custom_fix
 from incident_commander.planning._custom_resources import require_field_offered
+from incident_commander.planning._fix_proposals.provenance import require_enabled, require_proposed
+from incident_commander.planning._fix_proposals.steps import ProposedFix
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance
@@ -81,9 +91,14 @@ class Cleared:
 
 
 async def verify_plan(
-    cluster: Cluster, incident: Incident, now: datetime, history: ChangeHistory | None = None
+    cluster: Cluster,
+    incident: Incident,
+    now: datetime,
+    history: ChangeHistory | None = None,
+    *,
+    fix_proposals: bool = False,
 ) -> Plan:
-    """Return the certified plan after verifying it against the current Agents, policy and Runbook.
+    """Return the certified plan after verifying it against the current Agents, policy, and Runbook or FixProposal.
 
     Raises ``Refusal`` (``InvalidCertificate``, ``RunbookDiffers``, ``TargetDeleted``, ...) or ``ClusterError``.
     """
@@ -104,14 +119,33 @@ async def verify_plan(
     plan = certified_plan(incident, await gather.read_agents(cluster), policy, now)
     # A started attempt is completed as certified. A check Job changes nothing, so its fix has not started yet.
     if record.find_attempt(incident) is None or plan.job:
-        runbook = await read_runbook(cluster, plan.runbook)
-        require_provenance(incident, plan, runbook)
+        runbook = None if plan.fix_proposal else await read_runbook(cluster, plan.runbook)
+        if plan.fix_proposal:
+            require_enabled(fix_proposals)
+            proposal = await read_fix_proposal(cluster, incident, plan.fix_proposal, now)
+            fix = await read_proposed_fix(history, incident, proposal)
+            require_proposed(incident, plan, fix, await _plan_patches(cluster, incident, fix, plan.issued_at))
+        else:
+            require_provenance(incident, plan, runbook)
         if runbook and not plan.approval_reason and (reason := explain_custom_fix(plan, runbook, policy)):
             raise Refusal(Reason.PLAN_STALE, reason)
         prepared = incident.status.execution.preparation
         if plan.delivery and not (prepared and prepared.change and prepared.change == plan.repository_change):
             raise Refusal(Reason.PLAN_STALE, "the plan does not have the repository change that the executor computed")
     return plan
+
+
+async def _plan_patches(cluster: Cluster, incident: Incident, fix: ProposedFix, issued_at: datetime) -> list[Step]:
+    """Apply the proposed patches to the live objects. A plan holds only their result."""
+    patches = []
+    for step, target in zip(fix.runbook.spec.steps, fix.targets, strict=True):
+        if step.action is ActionName.PATCH_OBJECT:
+            context = await read_target_context(cluster, incident, target)
+            bounds, plan_step = get_bounds(context.policy), CATALOGUE[step.action].plan
+            patches.append(
+                plan_step(context.situation, step.parameters, bounds=bounds, issued_at=issued_at, step_name=step.name)
+            )
+    return patches
 
 
 async def read_step(

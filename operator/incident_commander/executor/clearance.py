@@ -62,6 +62,7 @@ class Clearance:
         history: ChangeHistory | None,
         custom_fields: CustomFields = NO_CUSTOM_FIELDS,
         reverts_objects: bool = False,
+        fix_proposals: bool = False,
     ) -> None:
         self._cluster = cluster
         self._clock = clock
@@ -73,6 +74,7 @@ class Clearance:
         self._disabled = disabled_actions
         self._custom_fields = custom_fields
         self._reverts_objects = reverts_objects
+        self._fix_proposals = fix_proposals
         self.history = history
 
     @property
@@ -102,7 +104,9 @@ class Clearance:
                     asyncio.gather(*step_reads, *other_reads, return_exceptions=True),
                     self._ledger.recall(filter(None, targets)),
                 )
-            plan = await verify_plan(snapshot, incident, self._clock.now(), self.history)
+            plan = await verify_plan(
+                snapshot, incident, self._clock.now(), self.history, fix_proposals=self._fix_proposals
+            )
             readings = [await self._read_step(snapshot, incident, plan, step) for step in _list_required_steps(plan)]
             return plan, readings, await self._read_state(snapshot, find_workload(incident, plan), readings)
 

@@ -52,6 +52,7 @@ class ExecutorSettings:
     gitops: GitOpsSettings = field(default_factory=GitOpsSettings)
     custom_fields: CustomFields = NO_CUSTOM_FIELDS
     reverts_objects: bool = False
+    fix_proposals: bool = False
 
 
 class Executor:
@@ -96,6 +97,7 @@ class Executor:
             history,
             self._settings.custom_fields,
             self._settings.reverts_objects,
+            self._settings.fix_proposals,
         )
         self._step_writer = StepWriter(self._cluster, clock, self._clearance, self._telemetry)
         git = self.git = GitContext(self._cluster, clock, self._settings.gitops)

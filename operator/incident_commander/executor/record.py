@@ -19,6 +19,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.plan import Plan, Step, Verb, name_replacement_step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
+from incident_commander.guards.loop import compute_write_digest
 from incident_commander.planning._approval.permissions import find_undo_permission
 from incident_commander.planning.stuck_pods import TEMPLATE_NOT_OBSERVED
 
@@ -46,16 +47,18 @@ def new_attempt(incident: Incident, plan: Plan, now: datetime) -> Attempt:
         round=round_,
         plan_digest=plan.digest,
         runbook=plan.runbook,
+        fix_proposal=plan.fix_proposal,
+        write_digest=compute_write_digest(plan) if plan.fix_proposal else None,
         started_at=now,
         outcome=StepOutcome.INTENDED,
-        steps=[_build_intent(step, now) for step in plan.steps],
+        steps=[_build_intent(plan, step, now) for step in plan.steps],
         delivery=plan.delivery,
         pause=Pause(reconciler=paused) if paused else None,
         fingerprints=sorted({alert.fingerprint for alert in incident.spec.alerts})[:50],
     )
 
 
-def _build_intent(step: Step, now: datetime) -> StepRecord:
+def _build_intent(plan: Plan, step: Step, now: datetime) -> StepRecord:
     """Build the record stored before a step is written, with the data needed to resume or undo it after a crash."""
     return StepRecord(
         name=step.name,
@@ -67,7 +70,7 @@ def _build_intent(step: Step, now: datetime) -> StepRecord:
         pre_image=step.pre_image,
         undo_operations=step.undo.operations,
         undo_possible=step.undo.possible,
-        undo_permission=find_undo_permission(step),
+        undo_permission=find_undo_permission(step, plan),
         outcome=StepOutcome.INTENDED,
         message=step.summary,
         intended_at=now,
@@ -174,6 +177,7 @@ def refused_attempt(incident: Incident, now: datetime) -> Attempt:
         round=consensus.round,
         plan_digest=consensus.plan_digest,
         runbook=plan.runbook if plan is not None else "",
+        fix_proposal=plan.fix_proposal if plan is not None else None,
         started_at=now,
         outcome=StepOutcome.REFUSED,
         fingerprints=sorted({alert.fingerprint for alert in incident.spec.alerts})[:50],

@@ -44,6 +44,7 @@ _ATTEMPT_KEYS = (
     "outcome",
     "fingerprints",
     "delivery",
+    "writeDigest",
 )
 _RETAINED_REASONS = (WRITE_NOT_FOUND, Reason.NOT_TAKEN_BACK, Reason.LIFTED, JOB_RESULT_UNKNOWN, PATCH_RESULT_UNKNOWN)
 _STEP_KEYS = ("name", "action", "target", "verb", "outcome", "finishedAt")
@@ -53,7 +54,9 @@ def compact_attempt(attempt: Mapping[str, Any]) -> Attempt:
     """Parse an attempt's JSON, dropping the written values. Raises ``ValueError`` if it is invalid."""
     steps = [{key: step[key] for key in _STEP_KEYS if key in step} for step in attempt.get("steps") or []]
     keys = (*_ATTEMPT_KEYS, "reason") if attempt.get("reason") in _RETAINED_REASONS else _ATTEMPT_KEYS
-    return Attempt.model_validate({key: attempt[key] for key in keys if key in attempt} | {"steps": steps})
+    proposed = {**attempt["fixProposal"], "reason": ""} if attempt.get("fixProposal") else None
+    retained = {key: attempt[key] for key in keys if key in attempt}
+    return Attempt.model_validate(retained | {"steps": steps, "fixProposal": proposed})
 
 
 def past_attempts(incident: Object) -> tuple[list[PastAttempt], str]:
@@ -115,6 +118,7 @@ def list_rejections(incident: Object) -> list[PastAttempt]:
         "id": attempt_id(0, digest),
         "round": 0,
         "planDigest": digest,
+        "fixProposal": plan.get("fixProposal"),
         "startedAt": times[-1] if times else plan.get("issuedAt"),
     }
     try:

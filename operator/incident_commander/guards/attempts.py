@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from incident_commander.api.incident import StepOutcome
+from incident_commander.api.incident import Attempt, StepOutcome
+from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Limits
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
 from incident_commander.guards.past_attempts import (
@@ -21,17 +22,23 @@ _FAILURES = frozenset({StepOutcome.FAILED, StepOutcome.UNDONE, StepOutcome.UNDO_
 
 
 def check_max_attempts(inputs: GuardInput) -> GuardVerdict:
-    """Allow ``spec.limits.maxAttempts`` attempts: this Incident's, plus the last day's failures on this revision."""
+    """Allow ``spec.limits.maxAttempts`` attempts: this Incident's, plus the last day's failures on this revision.
+
+    The Runbooks and each author of FixProposals have their own count.
+    """
     limit = (inputs.policy.spec.limits if inputs.policy is not None else Limits()).max_attempts
-    made = len(list_incident_attempts(inputs)) + sum(
-        _is_carried_over(inputs, past) for past in list_other_attempts(inputs)
-    )
+    earlier = [past.attempt for past in list_other_attempts(inputs) if _is_carried_over(inputs, past)]
+    made = sum(_get_author(a) == _get_author(inputs.plan) for a in (*list_incident_attempts(inputs), *earlier))
     if made < limit:
         return allow("AttemptsLeft", f"attempt {made + 1} of {limit}")
     return deny(
         "AttemptsExhausted",
         f"{made} of {limit} attempts were made (spec.limits.maxAttempts); manual action is required",
     )
+
+
+def _get_author(fix: Attempt | Plan) -> str | None:
+    return fix.fix_proposal.author if fix.fix_proposal else None
 
 
 def _is_carried_over(inputs: GuardInput, past: PastAttempt) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
+from incident_commander.api.incident import StepOutcome
 from incident_commander.api.policy import Limits
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
@@ -17,13 +18,18 @@ from incident_commander.guards.past_attempts import (
 
 
 def check_cooldown(inputs: GuardInput) -> GuardVerdict:
-    """Require ``spec.limits.cooldownSeconds`` to have passed since any Incident last wrote to the object."""
+    """Require ``spec.limits.cooldownSeconds`` to have passed since any Incident last wrote to the object.
+
+    No cooldown follows an undone proposed fix, and a proposed fix need not wait after any completed undo.
+    """
     limits = inputs.policy.spec.limits if inputs.policy is not None else Limits()
     uids = target_uids(inputs)
     times = [
         last_activity_time(p.attempt)
         for p in list_other_attempts(inputs)
-        if touches(p.attempt, uids) and may_have_written(p.attempt)
+        if touches(p.attempt, uids)
+        and may_have_written(p.attempt)
+        and not (p.attempt.outcome is StepOutcome.UNDONE and (p.attempt.fix_proposal or inputs.plan.fix_proposal))
     ]
     if not times:
         return allow("NoEarlierAction")

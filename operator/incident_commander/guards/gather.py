@@ -11,12 +11,15 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from pydantic import ValidationError
+
 from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import ActionName, FixProposalRef
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook
@@ -26,6 +29,8 @@ from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.attempt_record import from_text, past_attempts
 from incident_commander.guards.breaker import parse_breaker
 from incident_commander.guards.guard import Breaker, PastAttempt
+from incident_commander.planning._fix_proposals.provenance import require_pending
+from incident_commander.planning._fix_proposals.steps import ProposedFix, resolve_target, translate
 from incident_commander.planning.policy import parse_stored_policy, select_policy
 from incident_commander.planning.runbooks import packaged_runbook, parse_runbooks
 from incident_commander.ports import ChangeHistory, Cluster, Object
@@ -138,6 +143,26 @@ async def read_runbook(cluster: Cluster, name: str) -> Runbook | None:
     except Forbidden as error:
         raise Refusal("RunbookUnreadable", f"no permission to read Runbook {name}: {error}") from error
     return runbooks[0] if runbooks else packaged_runbook(name)
+
+
+async def read_fix_proposal(cluster: Cluster, incident: Incident, ref: FixProposalRef, now: datetime) -> FixProposal:
+    """Read a FixProposal from the Incident's namespace. Raises ``Refusal`` unless it is waiting to be applied."""
+    try:
+        proposal = FixProposal.model_validate(await cluster.get(FIX_PROPOSAL, incident.metadata.namespace, ref.name))
+    except NotFound as error:
+        raise Refusal("Withdrawn", f"FixProposal {ref.name} was deleted") from error
+    except (Forbidden, ValidationError) as error:
+        message = f"FixProposal {ref.name} cannot be read; run kubectl incident doctor"
+        raise Refusal("FixProposalUnreadable", message) from error
+    require_pending(incident, proposal, ref, now)
+    return proposal
+
+
+async def read_proposed_fix(history: ChangeHistory | None, incident: Incident, proposal: FixProposal) -> ProposedFix:
+    """Translate a FixProposal, with its reverted changes from the change journals. Raises ``Refusal``."""
+    reverted = (resolve_target(proposal, step) for step in proposal.spec.steps if step.revert)
+    versions = {str(ref): await history.versions(kind, ref.namespace, ref.name) for kind, ref in reverted if history}
+    return translate(incident, proposal, versions)
 
 
 async def list_attempts(cluster: Cluster, labels: str | None = None) -> list[PastAttempt]:

@@ -13,10 +13,14 @@ HOUR = timedelta(hours=1)
 
 
 def check_hourly_budget(inputs: GuardInput) -> GuardVerdict:
-    """Limit attempts with writes in any sliding hour to ``spec.limits.maxPerHour`` and ``maxPerNamespacePerHour``."""
+    """Limit attempts with writes in any sliding hour to ``spec.limits.maxPerHour`` and ``maxPerNamespacePerHour``.
+
+    Proposed fixes do not use up the budget of the Runbooks' fixes.
+    """
     limits = inputs.policy.spec.limits if inputs.policy is not None else Limits()
     namespace, since = inputs.incident.metadata.namespace, inputs.now - HOUR
     recent = [p for p in list_other_attempts(inputs) if may_have_written(p.attempt) and p.attempt.started_at > since]
+    recent = [past for past in recent if inputs.plan.fix_proposal or not past.attempt.fix_proposal]
     local = [past for past in recent if past.incident.startswith(f"{namespace}/")]
     budgets = (
         (recent, limits.max_per_hour, "maxPerHour", "the cluster"),

@@ -6,6 +6,9 @@ from datetime import timedelta
 
 from incident_commander.api._jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.incident import StepOutcome
+from incident_commander.api.plan import Plan
+from incident_commander.api.reasons import Reason
+from incident_commander.consensus.canonical import compute_digest
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
 from incident_commander.guards.past_attempts import (
     has_unknown_job_result,
@@ -22,6 +25,7 @@ from incident_commander.guards.permission import (
     is_allowed_again,
     same_object,
 )
+from incident_commander.planning._fix_proposals.steps import POD_REPLACEMENTS
 
 MAX_RUNS = 2
 WINDOW = timedelta(days=7)
@@ -36,6 +40,9 @@ def check_loop(inputs: GuardInput) -> GuardVerdict:
     Runs match by Runbook and alert fingerprint, or by Runbook and target, because replacement pods have new
     fingerprints. A new release resets the count, because it may have a different fault.
 
+    Proposed fixes match by their writes, and a change that had no alert and did no harm is not a run. One FixProposal
+    never runs twice.
+
     After a Job with an unknown result, only that annotation allows another custom fix.
     """
     if inputs.step.is_custom_fix and (unknown := _find_unknown_result(inputs)):
@@ -48,15 +55,30 @@ def check_loop(inputs: GuardInput) -> GuardVerdict:
         for p in list_other_attempts(inputs)
         if p.attempt.outcome is not StepOutcome.REFUSED and p.attempt.started_at > since
     ]
+    proposed = inputs.plan.fix_proposal
+    if proposed and any(p.attempt.fix_proposal and p.attempt.fix_proposal.uid == proposed.uid for p in recent):
+        return deny("AlreadyHandled", f"FixProposal {proposed.name} has been applied already; submit a new one")
     runs = [p for p in recent if _is_same_fix(inputs, p) and not is_allowed_again(inputs, p)]
     if len(runs) < MAX_RUNS:
         return allow("NoLoop", f"run {len(runs) + 1} of {MAX_RUNS}")
     incidents = ", ".join(sorted({p.incident for p in runs})[:3])
+    fix = "the same change" if proposed else f"runbook {inputs.plan.runbook}"
     return deny(
         "LoopDetected",
-        f"the problem keeps recurring: runbook {inputs.plan.runbook} ran {len(runs)} times for this alert or target "
+        f"the problem keeps recurring: {fix} ran {len(runs)} times for this alert or target "
         f"in {WINDOW.days} days ({incidents}); investigate the root cause manually",
     )
+
+
+def compute_write_digest(plan: Plan) -> str:
+    """Identify a plan's writes, ignoring their order, the time of a restart and the names of replaced pods."""
+    writes = set()
+    for step in (step for step in plan.steps if not step.replaces_stuck_pod):
+        target = plan.object if step.target.kind == "Pod" else step.target
+        operations = () if step.action in POD_REPLACEMENTS else step.operations
+        values = {f"{target}{o.path}={o.value}" for o in operations if "restartedAt" not in f"{o.path}{o.value}"}
+        writes |= values or {str(target)}
+    return compute_digest(sorted(writes)).removeprefix("sha256:")[:16]
 
 
 def _find_unknown_result(inputs: GuardInput) -> PastAttempt | None:
@@ -77,6 +99,11 @@ def _is_same_fix(inputs: GuardInput, past: PastAttempt) -> bool:
     """Return True if a past attempt ran the same Runbook for the same revision or alert (see ``check_loop``)."""
     if past.attempt.runbook != inputs.plan.runbook:
         return False
+    if inputs.plan.fix_proposal:
+        attempt = past.attempt
+        has_failed = attempt.outcome is not StepOutcome.APPLIED or attempt.reason == Reason.NOT_TAKEN_BACK
+        is_run = (has_failed or bool(attempt.fingerprints)) and not is_of_earlier_revision(past, inputs.target)
+        return is_run and attempt.write_digest == compute_write_digest(inputs.plan)
     if touches(past.attempt, target_uids(inputs)):
         return not is_of_earlier_revision(past, inputs.target)
     return any(alert.fingerprint in past.attempt.fingerprints for alert in inputs.incident.spec.alerts)

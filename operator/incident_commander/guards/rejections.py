@@ -27,13 +27,16 @@ def explain_rejection(
 
     It covers every action, because a user who rejects a restart does not expect a resize or a pod deletion instead.
     It ends with a new release, except for a rollback past the revision that the user chose to keep. It also ends
-    with the ``allowed-since`` annotation or after a week.
+    with the ``allowed-since`` annotation or after a week. Rejecting a proposed fix affects a Runbook's plan only if
+    that has the same action.
     """
     for past in history:
         rejected_at = past.attempt.started_at
         if not past.rejected_by or step.verb is Verb.NONE or now - rejected_at >= WINDOW:
             continue
         for rejected in past.attempt.steps:
+            if past.attempt.fix_proposal and not plan.fix_proposal and rejected.action is not step.action:
+                continue
             if not any(same_object(rejected.target, ref) for ref in (step.target, plan.object)):
                 continue
             related = (obj for objects in situation.related.values() for obj in objects)

@@ -33,7 +33,8 @@ def check_user_undo(inputs: GuardInput) -> GuardVerdict:
     """Deny changes to an object whose earlier fix a user undid or reverted manually.
 
     This still applies after the Incident is deleted or the object is recreated. The annotation
-    ``incidentcommander.io/allowed-since``, which no action can write, lifts the block.
+    ``incidentcommander.io/allowed-since``, which no action can write, lifts the block. After a proposed fix, only
+    its fields are blocked, and an approver can still accept another proposed fix for them.
     """
     refs = [r for r in (inputs.step.target, inputs.plan.object, inputs.incident.spec.target_ref) if r is not None]
     names, uids = {ref.name for ref in refs}, {ref.uid for ref in refs}
@@ -107,12 +108,14 @@ def _may_have_unrecorded_write(past: PastAttempt, target: Object) -> bool:
 def _find_user_revert(inputs: GuardInput, past: PastAttempt) -> tuple[str, datetime] | None:
     """Return a description and the time of a user's undo or revert of the attempt, or None."""
     at = last_activity_time(past.attempt)
-    if past.undone_by:
-        return f"{past.undone_by} undid the fix of Incident {past.incident} at {at:%Y-%m-%d %H:%M} UTC", at
     current = set(
         compute_pre_image_digests([inputs.step.to_json(), _with_literal_pre_image(inputs.step, inputs.target)])
     )
     restored = set(past.before) & current
+    if past.attempt.fix_proposal and (not restored or (inputs.plan.fix_proposal and inputs.plan.approval_reason)):
+        return None
+    if past.undone_by:
+        return f"{past.undone_by} undid the fix of Incident {past.incident} at {at:%Y-%m-%d %H:%M} UTC", at
     is_uncertain = _may_have_unrecorded_write(past, inputs.target)
     if not restored or inputs.step.is_trigger or not (past.attempt.outcome is StepOutcome.APPLIED or is_uncertain):
         return None

@@ -116,6 +116,15 @@ def _has_health_check(target: TargetRef) -> bool:
     return is_built_in and assess_workload_health(target, {}).reason != "KindNotJudged"
 
 
+def confine_checks(checks: Sequence[PromQLCheck], namespace: str) -> list[PromQLCheck]:
+    """Limit literal checks to the series of a namespace. Raises ``Refusal`` (``InvalidQuery``)."""
+    for check in checks:
+        problem = "references are not expanded; write the value" if _TEMPLATE.search(check.query) else ""
+        if problem := problem or _find_query_error(check.query):
+            raise Refusal("InvalidQuery", f"{check.name}: {problem}")
+    return _bind_checks(checks, {}, {"namespace": namespace})
+
+
 def _bind_checks(
     checks: Sequence[PromQLCheck], labels: Mapping[str, str], scope: Mapping[str, str]
 ) -> list[PromQLCheck]:

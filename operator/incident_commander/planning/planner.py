@@ -45,6 +45,8 @@ from incident_commander.planning._approval.table import Derivation, judge_plan
 from incident_commander.planning._change_steps import expand_step, find_offer
 from incident_commander.planning._custom_fixes import require_offered
 from incident_commander.planning._custom_resources import require_field_offered, resolve_resource
+from incident_commander.planning._fix_proposals.provenance import require_reversible
+from incident_commander.planning._fix_proposals.steps import ProposedFix
 from incident_commander.planning._offer.ranking import insert_offer, mention_offer
 from incident_commander.planning._symptoms import build_verification, needs_symptom
 from incident_commander.planning.data import require_data_kept
@@ -335,7 +337,8 @@ def derive(
         _require_checks_fit(verification, policy)
     for precondition in runbook.spec.preconditions:
         require(precondition, hypothesis, _require_situation(situations, subject))
-    values = template.build_values(incident, hypothesis)
+    fix_proposal = hypothesis.reference if isinstance(hypothesis, ProposedFix) else None
+    values = None if fix_proposal else template.build_values(incident, hypothesis)
     steps: list[Step] = []
     for runbook_step, ref in _resolve_steps(incident, hypothesis, runbook):
         _require_allowed(policy, runbook_step.action)
@@ -357,6 +360,7 @@ def derive(
         runbook=runbook.metadata.name,
         cause=hypothesis.cause,
         symptom=symptom,
+        fix_proposal=fix_proposal,
         object=subject or incident_ref(incident),
         steps=steps,
         verification=merge_verification(verification, policy),
@@ -372,7 +376,10 @@ def derive(
     plan = extend_verification(incident, plan)
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
     require_data_kept(plan, hypothesis, situations, policy)
-    require_confidence(plan, hypothesis, situations, policy)
+    if fix_proposal:
+        require_reversible(plan)
+    else:
+        require_confidence(plan, hypothesis, situations, policy)
     plan = add_blast_radius(plan, situations, policy)
     reasons = judge_plan(Derivation(incident, hypothesis, runbook, situations, policy, plan))
     return with_digest(plan.model_copy(update={"approval_reason": format_approval_reason(*reasons)}))
@@ -382,7 +389,7 @@ def _build_step(
     incident: Incident,
     ref: TargetRef | None,
     runbook_step: RunbookStep,
-    values: Mapping[str, str],
+    values: Mapping[str, str] | None,
     situations: Situations,
     policy: RemediationPolicy | None,
     now: datetime,
@@ -390,11 +397,13 @@ def _build_step(
     """Turn a Runbook step into a plan step, with its parameters expanded and its write computed.
 
     If a GitOps tool or other controller would revert the write, the step becomes a GitOpsProposal unless the policy
-    allows patching. Raises ``Refusal`` if the step cannot be planned.
+    allows patching. Without ``values``, parameters are literal. Raises ``Refusal`` if the step cannot be planned.
     """
     escalate = runbook_step.action is ActionName.ESCALATE
     expand = template.expand_for_display if escalate else template.expand
-    parameters = {name: expand(text, values) for name, text in runbook_step.parameters.items()}
+    parameters = {
+        name: text if values is None else expand(text, values) for name, text in runbook_step.parameters.items()
+    }
     if escalate:
         # An escalation must work even without an existing target.
         known = situations.get(str(ref))
@@ -453,8 +462,10 @@ def _resolve_steps(
     incident: Incident, hypothesis: Hypothesis, runbook: Runbook
 ) -> Iterator[tuple[RunbookStep, TargetRef | None]]:
     """Yield the Runbook's steps with their objects."""
-    for step in runbook.spec.steps:
-        if step.on == "Change":
+    for index, step in enumerate(runbook.spec.steps):
+        if isinstance(hypothesis, ProposedFix):
+            yield step, hypothesis.targets[index]
+        elif step.on == "Change":
             yield from expand_step(step, hypothesis)
         else:
             yield step, _resolve_target(incident, hypothesis, step)

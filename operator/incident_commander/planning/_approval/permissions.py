@@ -6,6 +6,7 @@ it unless the list covers the certified plan. Neither check depends on anything 
 
 from __future__ import annotations
 
+from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.actions._restore.span import needs_approver
 from incident_commander.api import kinds
 from incident_commander.api.incident import Approval, Permission
@@ -13,40 +14,47 @@ from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.errors import Refusal
 
 
-def find_required_permission(step: Step) -> Permission | None:
-    """Return the permission that the step's approver needs, if any. Raises ``Refusal`` for an unknown kind."""
-    if step.verb is Verb.NONE or not needs_approver(step):
+def find_required_permission(step: Step, plan: Plan | None = None, approver: str | None = None) -> Permission | None:
+    """Return the permission that the step's approver needs, if any. Raises ``Refusal`` for an unknown kind.
+
+    A proposed step needs one unless it is low-risk and the approver is not its author.
+    """
+    proposed = plan.fix_proposal if plan else None
+    is_restricted = proposed is not None and (approver == proposed.author or not is_low_risk(step))
+    if step.verb is Verb.NONE or not (is_restricted or needs_approver(step)):
         return None
     ref = step.target
     if (kind := kinds.find_kind(ref.api_version, ref.kind)) is None:
         raise Refusal("OutsideCatalogue", f"the permission to write {ref} is unknown")
     # The API server authorises a creation without a name, so a Role with resourceNames does not allow it.
     name = "" if step.verb is Verb.CREATE else ref.name
-    return Permission(
-        verb=step.verb.lower(), group=kind.group, resource=kind.plural, namespace=ref.namespace or "", name=name
-    )
+    verb = Verb.DELETE if step.verb is Verb.EVICT else step.verb
+    resource = f"{kind.plural}/{step.subresource}" if step.subresource and verb is Verb.PATCH else kind.plural
+    return Permission(verb=verb.lower(), group=kind.group, resource=resource, namespace=ref.namespace or "", name=name)
 
 
-def find_undo_permission(step: Step) -> Permission | None:
+def find_undo_permission(step: Step, plan: Plan | None = None) -> Permission | None:
     """Return the permission that a user needs to undo the step, if any. The undo repeats the reverted change."""
     verb = {Verb.CREATE: Verb.DELETE, Verb.DELETE: Verb.CREATE}.get(step.verb, step.verb)
-    return find_required_permission(step.model_copy(update={"verb": verb}))
+    return find_required_permission(step.model_copy(update={"verb": verb}), plan if step.undo.possible else None)
 
 
-def list_required_permissions(plan: Plan) -> list[Permission]:
+def list_required_permissions(plan: Plan, approver: str | None = None) -> list[Permission]:
     """Return the value of ``spec.approval.permissions`` that approves the plan."""
-    return list({str(needed): needed for needed in map(find_required_permission, plan.steps) if needed}.values())
+    required = (find_required_permission(step, plan, approver) for step in plan.steps)
+    return list({str(needed): needed for needed in required if needed}.values())
 
 
-def explain_required_approver(step: Step) -> str | None:
+def explain_required_approver(step: Step, plan: Plan) -> str | None:
     """Name the permission that the step's approver needs."""
-    needed = find_required_permission(step)
-    return f"the change may be deliberate, so the approver must have permission to {needed}" if needed else None
+    needed = find_required_permission(step, plan)
+    reason = "the proposed change is not low-risk" if plan.fix_proposal else "the change may be deliberate"
+    return f"{reason}, so the approver must have permission to {needed}" if needed else None
 
 
 def explain_unchecked_permission(plan: Plan, approval: Approval) -> str | None:
     """Describe a required permission that the approval omits, and that admission therefore has not checked."""
-    for needed in list_required_permissions(plan):
+    for needed in list_required_permissions(plan, approval.approver):
         if needed not in (approval.permissions or ()):
             return (
                 f"spec.approval.permissions does not show that {approval.approver} may {needed}; "

@@ -9,6 +9,7 @@ from incident_commander.actions.action import Situation
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Hypothesis
+from incident_commander.planning._approval.permissions import find_required_permission
 from incident_commander.planning._approval.writes import Source, Write, find_source
 from incident_commander.planning._change_steps import MEASURED_HARM
 from incident_commander.planning.stakes import explain_low_confidence
@@ -24,7 +25,7 @@ def has_measured_harm(hypothesis: Hypothesis) -> bool:
 def explain_missing_proof(plan: Plan, hypothesis: Hypothesis) -> str | None:
     """State how strong the evidence for an unproven fix is, and what speaks for and against it."""
     facts, strength = hypothesis.facts, f"unproven ({hypothesis.confidence}% confidence)"
-    if plan.only_asks:
+    if plan.only_asks or plan.fix_proposal:
         return None
     if "unproven" in facts:
         return f"the fix is {strength}: {facts['unproven']}"
@@ -50,7 +51,8 @@ def explain_inexact_revert(plan: Plan, hypothesis: Hypothesis) -> str | None:
 
 def explain_recorded_version(write: Write) -> str | None:
     """Name the opt-in that a restore from the change journal needs, unless no policy could automate it."""
-    return _NEEDS_OPT_IN if write.source is Source.JOURNAL and not needs_approver(write.step) else None
+    never_automatic = find_required_permission(write.step, write.plan)
+    return _NEEDS_OPT_IN if write.source is Source.JOURNAL and not never_automatic else None
 
 
 def explain_last_working_state(plan: Plan, hypothesis: Hypothesis) -> str | None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from incident_commander.actions._restore.step import explain_doubt
@@ -15,6 +15,7 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.planning._approval import callers, harmful_changes, intent, onset, permissions, proof, revisions
+from incident_commander.planning._approval.proposers import explain_untrusted_proposer
 from incident_commander.planning._approval.replacement import list_shortfalls
 from incident_commander.planning._approval.writes import Write, list_writes
 from incident_commander.planning._custom_fixes import explain_custom_fix
@@ -69,8 +70,14 @@ _DISPOSABLE = Waiver("limits.deleteEmptyDirData: true", lambda spec: spec.limits
 RULES: tuple[WriteRule | PlanRule, ...] = (
     WriteRule(
         "ApproverPermissions",
-        "The step reverts a creation or a deletion, or a change to a NetworkPolicy, ResourceQuota or LimitRange.",
-        lambda w: permissions.explain_required_approver(w.step),
+        "The step reverts a creation or a deletion, or a change to a NetworkPolicy, ResourceQuota or LimitRange, "
+        "or it comes from a FixProposal and is not low-risk.",
+        lambda w: permissions.explain_required_approver(w.step, w.plan),
+    ),
+    WriteRule(
+        "ProposedFix",
+        "The step comes from a FixProposal whose author is not listed in `autoProposers`.",
+        lambda w: explain_untrusted_proposer(w.plan, w.step, w.policy),
     ),
     PlanRule(
         "Unproven",
@@ -213,7 +220,7 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
 
 def judge_plan(derivation: Derivation) -> list[str]:
     """Return every reason why the plan needs approval. Raises ``Refusal`` if the policy forbids a preventive plan."""
-    writes = list_writes(derivation.plan, derivation.situations)
+    writes = [replace(w, policy=derivation.policy) for w in list_writes(derivation.plan, derivation.situations)]
     reasons: list[str | None] = []
     for rule in _iter_active_rules(derivation.policy):
         reasons += [rule.test(derivation)] if isinstance(rule, PlanRule) else [_apply(rule, w) for w in writes]
@@ -222,6 +229,7 @@ def judge_plan(derivation: Derivation) -> list[str]:
 
 def judge_write(write: Write, policy: RemediationPolicy | None) -> str | None:
     """Return the first reason why a write needs approval, whatever its plan claims."""
+    write = replace(write, policy=policy)
     reasons = (_apply(rule, write) for rule in _iter_active_rules(policy) if isinstance(rule, WriteRule))
     return next(filter(None, reasons), None)
 

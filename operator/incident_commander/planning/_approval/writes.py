@@ -20,6 +20,7 @@ from incident_commander.actions.fields import decode
 from incident_commander.actions.rollback_rollout import get_template, select_revisions
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.api.policy import RemediationPolicy
 from incident_commander.errors import Refusal
 from incident_commander.evidence._workloads.revisions_order import identify_template
 from incident_commander.evidence.kube import fields
@@ -65,6 +66,7 @@ class Write:
     situation: Situation
     now: datetime
     known_impact: StepImpact | None = None
+    policy: RemediationPolicy | None = None
 
     @cached_property
     def impact(self) -> StepImpact:

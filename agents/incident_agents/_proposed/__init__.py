@@ -1,0 +1,1 @@
+"""The agents' part in a FixProposal."""

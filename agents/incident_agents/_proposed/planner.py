@@ -1,0 +1,83 @@
+"""An agent's own derivation of the plan for a FixProposal. The proposing agent and every voter use it."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from datetime import datetime
+
+from incident_agents._review import Review, compare_with_expected
+from incident_agents._rulebook import Rulebook
+from incident_agents.agent import Ballot, Case
+from incident_agents.evidence_source import EvidenceSource
+from incident_agents.preflight import RulebookReader
+from incident_agents.resolution.propose import build_proposal, has_same_hold
+from incident_agents.verification.vote import CheckAvailability, describe_measurement
+from incident_commander.api._fix_proposal import FixProposal
+from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.plan import FixProposalRef, Plan
+from incident_commander.api.reasons import VoteReason
+from incident_commander.api.statement import Decision, Proposal
+from incident_commander.errors import Refusal
+from incident_commander.guards.gather import read_fix_proposal
+from incident_commander.planning._fix_proposals.provenance import require_proposed
+from incident_commander.planning._fix_proposals.relevance import explain_unrelated, has_failure
+from incident_commander.planning._fix_proposals.steps import RUNBOOK_NAME
+from incident_commander.planning.planner import Candidates, Declined
+from incident_commander.ports import Cluster
+
+
+@dataclass(frozen=True, slots=True)
+class FixPlanner:
+    """Plans and reviews proposed fixes with one agent's identity. Methods may raise ``ClusterError``."""
+
+    cluster: Cluster
+    rules: RulebookReader
+    source: EvidenceSource
+    probe_checks: Callable[[Incident, Plan, datetime], Awaitable[CheckAvailability]]
+
+    async def derive(
+        self, incident: Incident, proposal: FixProposal, now: datetime, issued_at: datetime
+    ) -> tuple[Plan, Rulebook, bool]:
+        """Return the plan, its guard inputs and whether logs were read.
+
+        Raises ``Refusal`` unless the fix is allowed, reversible, measurable and related to the Incident.
+        """
+        candidates, rulebook = await self.rules.derive_fix(incident, proposal, now, issued_at)
+        if not candidates.plans:
+            raise Refusal(candidates.declined[0].reason, candidates.declined[0].message)
+        plan = candidates.plans[0]
+        measurement = describe_measurement(plan, await self.probe_checks(incident, plan, now))
+        if not measurement.measurable:
+            raise Refusal(VoteReason.NOT_MEASURABLE, f"the fix could not be verified: {measurement.message}")
+        evidence = await self.source.evidence(incident)
+        is_failing = has_failure(incident, evidence)
+        if problem := explain_unrelated(evidence, plan, rulebook.situations, is_failing=is_failing):
+            raise Refusal(VoteReason.ACTS_ELSEWHERE, problem)
+        return plan, rulebook, self.source.has_read_logs(evidence)
+
+    async def propose(self, case: Case, ref: FixProposalRef) -> Proposal | None:
+        """Return the statement with the fix's plan or refusal, or None if the published one is current."""
+        incident, previous, now = case.incident, case.proposal(), case.now
+        is_current = previous and previous.serial == incident.status.planning_serial and previous.hold is None
+        if is_current or incident.status.phase is not Phase.PLANNING:
+            return None
+        try:
+            proposal = await read_fix_proposal(self.cluster, incident, ref, now)
+            plan, rulebook, _ = await self.derive(incident, proposal, now, now)
+        except Refusal as refusal:
+            return build_proposal(incident, Candidates((), (Declined(RUNBOOK_NAME, refusal.reason, str(refusal)),)))
+        statement = build_proposal(incident, Candidates((plan,), ()), rulebook.find_temporary_denial(plan))
+        return None if has_same_hold(statement, previous) else statement
+
+    async def review(self, case: Case, plan: Plan, ref: FixProposalRef) -> Review:
+        """Object unless the live FixProposal yields the same plan."""
+        incident = case.incident
+        try:
+            proposal = await read_fix_proposal(self.cluster, incident, ref, case.now)
+            expected, rulebook, read_logs = await self.derive(incident, proposal, case.now, plan.issued_at)
+            patches = [step for step in expected.steps if step.is_patch]
+            require_proposed(incident, plan, await self.rules.translate_fix(incident, proposal), patches)
+        except Refusal as refusal:
+            return Review(Ballot(Decision.REJECT, refusal.reason, str(refusal)), read_logs=False)
+        return Review(compare_with_expected(case, plan, expected, rulebook), read_logs)
