@@ -92,6 +92,7 @@ nav:
           - reference/runbooks.md
           - reference/diagnosisrules.md
           - reference/serviceprofiles.md
+          - reference/fixproposals.md
           - reference/changequeries.md
           - reference/agents.md
       - Causes and fixes:

@@ -12,6 +12,7 @@ resources:
   - admission/executor-not-here.yaml
   - admission/executor-pod-labels-only.yaml
   - admission/executor-replicasets-to-zero.yaml
+  - admission/fix-proposals.yaml
   - admission/gateway-spec-only.yaml
   - admission/incident-status-owners.yaml
   - admission/incident-target-namespace.yaml

@@ -202,3 +202,12 @@
     - changequeries/status.incidentcommander.io
     - subjectaccessreviews.authorization.k8s.io
   why: scenarios read the journals directly; tests/functional/resources/test_change_queries.py covers queries
+- identities:
+    [coordinator, executor, agent-communication, agent-detection, agent-diagnosis, agent-prediction, agent-resolution, agent-verification]
+  verbs: [delete, get, patch]
+  resources: [fixproposals.incidentcommander.io, fixproposals/status.incidentcommander.io]
+  why: granted with E2E_FIX_PROPOSALS=1; tests/chart/test_fix_proposals.py checks them on a real API server
+- identities: [coordinator]
+  verbs: [create]
+  resources: [incidents.incidentcommander.io]
+  why: granted with E2E_FIX_PROPOSALS=1; tests/chart/test_fix_proposals.py checks it on a real API server

@@ -242,6 +242,10 @@ executor:
   # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
 
+fixProposals:
+  # -- Accept fixes from users, pipelines and AI assistants that are bound to the ClusterRole `incident-proposer`. The operator votes on each fix, applies it after approval, and verifies or undoes it.
+  enabled: false
+
 scanner:
   # -- Open Incidents for resources that are forecast to run out. Requires prometheus.url.
   enabled: false

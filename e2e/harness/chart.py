@@ -14,7 +14,7 @@ from charts.helm import CHART
 from e2e.cluster.parts import layout
 from e2e.harness.api import Api, Json
 from e2e.harness.commands import run
-from e2e.harness.install import reverts_objects, uninstall
+from e2e.harness.install import list_opt_ins, uninstall
 from e2e.harness.streaming import stream
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
 from incident_commander.api.names import OPERATOR_NAMESPACE, ROLES
@@ -88,7 +88,7 @@ async def remove_release(api: Api, say: Teller) -> None:
 async def install(say: Teller, chart: Path = CHART, settings: Sequence[str] = ()) -> None:
     """Run `helm upgrade --install` and wait until every pod is ready."""
     say(f"installing the chart {chart.name}")
-    opt_ins = ["executor.revertObjects=true"] if reverts_objects() and chart == CHART else []
+    opt_ins = list_opt_ins() if chart == CHART else []
     given = [part for setting in (*_SETTINGS, *opt_ins, *settings) for part in ("--set", setting)]
     await helm(
         "upgrade",

@@ -18,6 +18,8 @@ from e2e.harness.waiting import NotYet, Teller, wait_for
 from incident_commander.api.names import API_VERSION, ROLES
 from incident_commander.consensus.keys import SigningKey
 
+REVERT_OBJECTS = "executor.revertObjects=true"
+FIX_PROPOSALS = "fixProposals.enabled=true"
 _KEY_VALIDITY = timedelta(hours=6)
 
 
@@ -35,8 +37,8 @@ async def install(api: Api, folder: Path, say: Teller) -> Installation:
     for crd in crds:
         await wait_until_established(api, crd["metadata"]["name"], say)
     await api.apply(await _deployment())
-    if reverts_objects():
-        await api.apply(render_revert_objects())
+    if opt_ins := list_opt_ins():
+        await api.apply(render_opt_ins(*opt_ins))
     await api.apply(read_folder(ROOT / "runbooks"))
     keys = {role: SigningKey.generate() for role in ROLES}
     await _delete_agents(api)
@@ -48,7 +50,7 @@ async def uninstall(api: Api, say: Teller) -> None:
     """Remove the installation. CRDs go last, which also deletes the Incidents."""
     say("removing the installation")
     documents = [*await _deployment(), *read_folder(ROOT / "runbooks"), *read_folder(ROOT / "crds")]
-    for document in [*(render_revert_objects() if reverts_objects() else ()), *documents]:
+    for document in [*(render_opt_ins(*list_opt_ins()) if list_opt_ins() else ()), *documents]:
         await api.delete(path_of(document))
 
 
@@ -57,11 +59,30 @@ def reverts_objects() -> bool:
     return os.environ.get("E2E_REVERT_OBJECTS") == "1"
 
 
+def accepts_fix_proposals() -> bool:
+    """Return True if ``E2E_FIX_PROPOSALS=1`` asks for the chart value ``fixProposals.enabled``."""
+    return os.environ.get("E2E_FIX_PROPOSALS") == "1"
+
+
+def list_opt_ins() -> list[str]:
+    """Return the chart settings that the environment asks for."""
+    settings = {REVERT_OBJECTS: reverts_objects(), FIX_PROPOSALS: accepts_fix_proposals()}
+    return [setting for setting, is_on in settings.items() if is_on]
+
+
+def render_opt_ins(*settings: str) -> list[Json]:
+    """Render the admission policies and RBAC objects that the chart settings add or change."""
+    folders = ("--show-only=templates/admission/*", "--show-only=templates/rbac/*")
+    default, changed = (
+        [text.strip() for text in f"\n{template(*folders, *options)}".split("\n---\n")]
+        for options in ([], [f"--set={setting}" for setting in settings])
+    )
+    return list(filter(None, (yaml.safe_load(text) for text in changed if text not in default)))
+
+
 def render_revert_objects() -> list[Json]:
     """Render the admission policies and RBAC objects that ``executor.revertObjects`` adds or changes."""
-    files = ("admission/own-objects-only", "admission/executor-revert-objects", "rbac/revert-objects")
-    text = template("--set=executor.revertObjects=true", *(f"--show-only=templates/{name}.yaml" for name in files))
-    return list(filter(None, yaml.safe_load_all(text)))
+    return render_opt_ins(REVERT_OBJECTS)
 
 
 async def _deployment() -> list[Json]:

@@ -17,6 +17,7 @@ _GUIDES = {
     "Agent": "Agents are the [six processes](../architecture.md#agents) that diagnose Incidents and vote on fixes. "
     "[Consensus](../consensus.md#quarantine) explains suspicion, quarantine and each offence.",
     "DiagnosisRule": "See [diagnosis rules](../diagnosis-rules.md) for examples.",
+    "FixProposal": "The [security model](../security.md#proposed-fixes) explains the permissions that it needs.",
     "Incident": "Other pages explain the [phases](../architecture.md#phases), [outcomes](../architecture.md#outcomes), "
     "[causes](causes.md), [actions](actions.md), [hypothesis checks](../diagnosis.md#checks), "
     "[votes](../consensus.md) and [reasons](../troubleshooting.md).",

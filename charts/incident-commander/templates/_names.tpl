@@ -34,7 +34,7 @@ detection diagnosis prediction resolution communication verification
 
 {{/* Plural names of the CRDs. Listed here because templates cannot read crds/. */}}
 {{- define "incident-commander.crds" -}}
-agents changequeries diagnosisrules incidents notificationpolicies remediationpolicies runbooks serviceprofiles
+agents changequeries diagnosisrules fixproposals incidents notificationpolicies remediationpolicies runbooks serviceprofiles
 {{- end }}
 
 {{/* The agents that keep a change journal, and the number of ConfigMaps per journal. */}}

@@ -173,6 +173,9 @@ securityContext:
 {{- with and $enabled.SetField .Values.customResourceFields }}
 - {name: INCIDENT_COMMANDER_CUSTOM_RESOURCE_FIELDS, value: {{ toJson . | quote }}}
 {{- end }}
+{{- if (.Values.fixProposals).enabled }}
+- {name: INCIDENT_COMMANDER_FIX_PROPOSALS, value: "true"}
+{{- end }}
 {{- if .Values.executor.revertObjects }}
 - {name: INCIDENT_COMMANDER_REVERT_OBJECTS, value: "true"}
 {{- end }}

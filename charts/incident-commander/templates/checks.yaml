@@ -9,6 +9,7 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_CUSTOM_RESOURCE_FIELDS" "customResourceFields"
   "INCIDENT_COMMANDER_DISABLED_ACTIONS" "actions"
   "INCIDENT_COMMANDER_REVERT_OBJECTS" "executor.revertObjects"
+  "INCIDENT_COMMANDER_FIX_PROPOSALS" "fixProposals.enabled"
   "INCIDENT_COMMANDER_GATEWAY_BIND" "gateway.service.port"
   "INCIDENT_COMMANDER_GATEWAY_TLS_CERT_FILE" "gateway.tls"
   "INCIDENT_COMMANDER_GATEWAY_TLS_KEY_FILE" "gateway.tls"

@@ -24,6 +24,7 @@ ADMISSION_POLICIES = (
     "executor-not-here",
     "executor-pod-labels-only",
     "executor-replicasets-to-zero",
+    "fix-proposals",
     "gateway-spec-only",
     "incident-status-owners",
     "incident-target-namespace",

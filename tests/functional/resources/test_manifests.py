@@ -58,7 +58,8 @@ def test_samples_and_shipped_runbooks_apply_without_a_warning(
 
 
 def test_there_is_a_sample_of_each_kind() -> None:
-    written_by_users = {m["spec"]["names"]["kind"] for m in manifests("crds")} - {"ChangeQuery"}
+    # Admission binds these two kinds to their creator, so no sample would apply.
+    written_by_users = {m["spec"]["names"]["kind"] for m in manifests("crds")} - {"ChangeQuery", "FixProposal"}
     assert {m["kind"] for m in manifests("deploy/samples")} == written_by_users
 
 

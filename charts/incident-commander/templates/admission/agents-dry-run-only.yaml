@@ -30,6 +30,13 @@ spec:
       expression: >-
         !(request.resource.group == 'incidentcommander.io' && request.resource.resource == 'changequeries' &&
         request.operation in ['UPDATE', 'DELETE'])
+    {{- if (.Values.fixProposals).enabled }}
+    # The policy fix-proposals covers responses.
+    - name: is-no-fix-preview
+      expression: >-
+        !(request.resource.group == 'incidentcommander.io' && request.resource.resource == 'fixproposals' &&
+        request.operation in ['UPDATE', 'DELETE'] && has(oldObject.spec.previewKey))
+    {{- end }}
     - name: is-not-a-review
       expression: "!(request.resource.group in ['authentication.k8s.io', 'authorization.k8s.io'])"
   validations:

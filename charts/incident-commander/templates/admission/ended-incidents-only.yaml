@@ -12,7 +12,7 @@ spec:
     resourceRules:
       - apiGroups: [incidentcommander.io]
         apiVersions: ["*"]
-        operations: [DELETE, UPDATE]
+        operations: [CREATE, DELETE, UPDATE]
         resources: [incidents]
   matchConditions:
     - name: is-the-coordinator
@@ -28,6 +28,13 @@ spec:
     - name: after
       expression: "has(object.metadata.labels) ? dyn(object.metadata.labels) : dyn({})"
   validations:
+    # With fixProposals.enabled, the coordinator opens Incidents. The policy decisions-of-people denies decisions in them.
+    - expression: >-
+        request.operation != 'CREATE' || (!has(object.metadata.finalizers) && !has(object.metadata.ownerReferences) &&
+        !has(object.spec.prediction) && (!has(object.metadata.annotations) ||
+        !object.metadata.annotations.exists(k, k.endsWith('-statement') || k.endsWith('-vote'))))
+      reason: Forbidden
+      message: the coordinator may not open an Incident with statements, votes, a prediction, finalizers or ownerReferences
     - expression: request.operation != 'DELETE' || variables.ended
       reason: Forbidden
       message: the coordinator may only delete finished Incidents

@@ -48,6 +48,18 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [changequeries]
     verbs: ["impersonate-on:user-info:create", "impersonate-on:user-info:get"]
+  {{- if ($.Values.fixProposals).enabled }}
+  # Preview, submit, follow and withdraw a proposed fix.
+  - apiGroups: [incidentcommander.io]
+    resources: [fixproposals]
+    verbs: ["impersonate-on:user-info:create", "impersonate-on:user-info:get", "impersonate-on:user-info:list", "impersonate-on:user-info:patch"]
+  # Check a patch of its target for credentials.
+  {{- range $group, $kinds := $.Files.Get "files/fix-targets.yaml" | fromYaml }}
+  - apiGroups: [{{ quote $group }}]
+    resources: [{{ values $kinds | sortAlpha | join ", " }}]
+    verbs: ["impersonate-on:user-info:get"]
+  {{- end }}
+  {{- end }}
   # A ChangeQuery names its creator.
   - apiGroups: [authentication.k8s.io]
     resources: [selfsubjectreviews]

@@ -1,0 +1,97 @@
+# A FixProposal names its real author, targets only objects that the author may read, and never changes. The policy is
+# installed even while the feature is off, so that no unchecked FixProposal is waiting when it is turned on.
+{{- $account := printf "system:serviceaccount:%s" .Release.Namespace }}
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fix-proposals.incidentcommander.io
+  labels:
+    {{- include "incident-commander.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [incidentcommander.io]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+        resources: [fixproposals, fixproposals/status]
+  {{- if (.Values.fixProposals).enabled }}
+  variables:
+    - name: resources
+      expression: >-
+        {
+        {{- range $group, $kinds := .Files.Get "files/fix-targets.yaml" | fromYaml }}
+        {{- range $kind, $resource := $kinds }}
+        '{{ $kind }}': ['{{ $group }}', '{{ $resource }}'],
+        {{- end }}
+        {{- end }}
+        }
+  {{- end }}
+  validations:
+    {{- if (.Values.fixProposals).enabled }}
+    - expression: request.operation != 'CREATE' || object.spec.author == request.userInfo.username
+      reason: Forbidden
+      message: spec.author must be the requesting user
+      messageExpression: >-
+        'spec.author must be ' + request.userInfo.username + ', the requesting user: you cannot propose a fix for another user'
+    - expression: >-
+        request.operation != 'CREATE' || !request.userInfo.username.matches(
+        '^{{ $account }}:(agent-.*|all-in-one|console|coordinator|detector|executor|gateway|investigator|renderer|scanner|setup)$')
+      reason: Forbidden
+      message: the operator's own ServiceAccounts may not propose fixes
+    # One expression per step, because the API server's cost limit allows only two authorization checks in each.
+    {{- range until 4 }}
+    {{- $target := printf "object.spec.steps[%d].target" . }}
+    - expression: >-
+        request.operation != 'CREATE' || size(object.spec.steps) <= {{ . }} ||
+        [variables.resources[?{{ $target }}.kind].orValue(['*', '*'])].all(r,
+        authorizer.group(r[0]).resource(r[1]).namespace(request.namespace).name({{ $target }}.name).check('get').allowed())
+      reason: Forbidden
+      message: you need permission to get the target of step {{ add1 . }}
+      messageExpression: >-
+        'step {{ add1 . }}: ' + ({{ $target }}.kind in variables.resources ?
+        'you need permission to get ' + {{ $target }}.kind + '/' + {{ $target }}.name :
+        'use a supported kind, spelled as in a manifest, such as Deployment; ' + {{ $target }}.kind +
+        ' needs permission to get all resources') + ' in namespace ' + request.namespace
+    {{- end }}
+    {{- else }}
+    - expression: request.operation != 'CREATE'
+      reason: Forbidden
+      message: proposed fixes are turned off; ask an administrator to set fixProposals.enabled=true in the chart's values
+    {{- end }}
+    # An owner would let the garbage collector delete the FixProposal, and a finalizer would block its clean-up.
+    - expression: >-
+        !has(object.metadata.ownerReferences) && (!has(object.metadata.finalizers) || request.operation == 'UPDATE' &&
+        dyn(object.metadata).?finalizers == dyn(oldObject.metadata).?finalizers)
+      reason: Forbidden
+      message: a FixProposal may have no finalizers and no ownerReferences
+    - expression: >-
+        request.operation == 'CREATE' || [dyn(object.spec), dyn(oldObject.spec)].all(spec, spec.all(k, k == 'withdrawn' ||
+        k in dyn(object.spec) && k in dyn(oldObject.spec) && dyn(object.spec)[k] == dyn(oldObject.spec)[k]))
+      reason: Forbidden
+      message: a submitted FixProposal cannot be changed; set spec.withdrawn, and create another one
+    - expression: request.operation == 'CREATE' || object.spec.?withdrawn.orValue(false) || !oldObject.spec.?withdrawn.orValue(false)
+      reason: Forbidden
+      message: spec.withdrawn cannot be unset; create another FixProposal
+    - expression: >-
+        request.operation == 'CREATE' || request.userInfo.username == oldObject.spec.author || (
+        object.spec.?withdrawn.orValue(false) == oldObject.spec.?withdrawn.orValue(false) &&
+        dyn(object.metadata).?labels == dyn(oldObject.metadata).?labels &&
+        dyn(object.metadata).?annotations == dyn(oldObject.metadata).?annotations)
+      reason: Forbidden
+      message: only its author may withdraw, label or annotate a FixProposal; an approver can run kubectl incident reject or undo
+    - expression: >-
+        request.?subResource.orValue('') != 'status' ||
+        request.userInfo.username == '{{ $account }}:' + (has(object.spec.previewKey) ? 'agent-verification' : 'coordinator')
+      reason: Forbidden
+      message: the status of a FixProposal is written by the coordinator, and that of a preview by the verification agent
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fix-proposals.incidentcommander.io
+  labels:
+    {{- include "incident-commander.labels" . | nindent 4 }}
+spec:
+  policyName: fix-proposals.incidentcommander.io
+  validationActions: [Deny]
