@@ -422,6 +422,8 @@ actions:
   IsolatePod: true
   LimitTraffic: true
   PatchHPA: true
+  # -- Apply a proposed patch or manifest. Takes effect only with `fixProposals.enabled`, and then needs RevertChange.
+  PatchObject: true
   RestartRollout: true
   # Lets every agent read ConfigMaps, because each agent checks a revert independently.
   RevertChange: true

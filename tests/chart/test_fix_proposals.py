@@ -5,7 +5,7 @@ import contextlib
 import pytest
 import yaml
 
-from charts.helm import CHART
+from charts.helm import CHART, HelmError
 from e2e.harness.install import FIX_PROPOSALS, render_opt_ins
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, MAX_PROPOSED_STEPS
@@ -50,6 +50,11 @@ def test_the_components_get_the_setting_and_only_the_new_role_can_propose():
     )
     assert role["metadata"]["name"] == "incident-proposer"
     assert "aggregate" not in str(role)
+
+
+def test_patches_need_the_access_to_config_maps():
+    with pytest.raises(HelmError, match=r"actions\.RevertChange=true"):
+        render(FIX_PROPOSALS, "actions.RevertChange=false")
 
 
 def test_admission_and_the_operator_resolve_a_kind_to_the_same_resource():

@@ -24,6 +24,14 @@ LimitTraffic:
   - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [create, delete]}
 PatchHPA:
   - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [patch]}
+PatchObject:  # Granted only with fixProposals.enabled.
+  - {apiGroups: [""], resources: [configmaps], verbs: [patch]}
+  - {apiGroups: [""], resources: [services], verbs: [patch]}
+  - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
+  - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [patch]}
+  - {apiGroups: [batch], resources: [cronjobs], verbs: [patch]}
+  - {apiGroups: [gateway.networking.k8s.io], resources: [httproutes], verbs: [patch]}
+  - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [patch]}
 RestartRollout:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
   - {apiGroups: [argoproj.io], resources: [rollouts], verbs: [patch]}

@@ -1,4 +1,7 @@
 {{- if (.Values.fixProposals).enabled }}
+{{- if and (.Values.actions).PatchObject (not (.Values.actions).RevertChange) }}
+{{- fail "proposed patches need the access to ConfigMaps that comes with actions.RevertChange: set actions.RevertChange=true as well, or actions.PatchObject=false" }}
+{{- end }}
 # For users, pipelines and AI assistants. The chart neither binds nor aggregates this role.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
