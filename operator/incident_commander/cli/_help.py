@@ -9,7 +9,7 @@ from typer.core import TyperGroup
 SECTIONS = {
     "Emergency stop": ("stop", "resume", "breaker"),
     "Respond to an Incident": (
-        *("list", "show", "approve", "reject", "undo", "revert", "allow"),
+        *("list", "show", "approve", "reject", "undo", "revert", "propose", "allow"),
         *("claim", "snooze", "note", "close", "trigger", "console"),
     ),
     "Find the cause": (

@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from incident_commander.cli._help import TaskGroup
+from incident_commander.cli._propose import command as propose
 from incident_commander.cli._revert import command as revert
 from incident_commander.cli.commands import (
     _docs,
@@ -40,9 +41,12 @@ Exit codes:
   3  not found
   4  permission denied
   5  the API server is unavailable or rejected the object
-  6  verify: no decision to verify yet; release status, revert: not judged
+  6  verify: no decision to verify yet; release status, revert, propose: not judged
   7  notify --dry-run: a NotificationPolicy is invalid
-  8  release status: the release regressed; revert: no recovery
+  8  release status: the release regressed; revert, propose: no recovery
+  9  propose: the fix was refused
+ 10  propose: the fix was rejected or withdrawn
+ 11  propose: the fix was undone
 """
 
 
@@ -57,6 +61,7 @@ _USER_COMMANDS = (
     scorecard.app,
     decisions.app,
     revert.app,
+    propose.app,
     _stop.app,
     _docs.app,
 )

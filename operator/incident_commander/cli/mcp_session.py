@@ -23,9 +23,13 @@ from incident_commander.cli.investigate.scopes import (
     open_bundle_scope,
     open_cluster_scope,
 )
+from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode, explain
 from incident_commander.cli.work.gather import Addresses, find_log_store, open_prometheus, open_traces
-from incident_commander.cli.work.session import CommandContext
+from incident_commander.cli.work.session import CommandContext, create_console
+from incident_commander.decisions._fix_proposals.client import RealTimeClock
+from incident_commander.decisions._fix_proposals.tools import FixTools
+from incident_commander.decisions.errors import DecisionRefused
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.gateway.rest.reader import Reader
 
@@ -41,6 +45,8 @@ async def serve_stdio(
     operator_namespace: str,
     console_url: str | None,
     bundle: Path | None = None,
+    *,
+    propose_fixes: bool = False,
 ) -> None:
     """Serve MCP until the client closes standard input."""
     try:
@@ -51,13 +57,18 @@ async def serve_stdio(
     if bundle is not None:
         await create_bundle_server(bundle).run_stdio_async()
         return
-    async with open_server(context, addresses, operator_namespace, console_url) as server:
+    async with open_server(context, addresses, operator_namespace, console_url, propose_fixes=propose_fixes) as server:
         await server.run_stdio_async()
 
 
 @asynccontextmanager
 async def open_server(
-    context: CommandContext, addresses: Addresses, operator_namespace: str, console_url: str | None
+    context: CommandContext,
+    addresses: Addresses,
+    operator_namespace: str,
+    console_url: str | None,
+    *,
+    propose_fixes: bool = False,
 ) -> AsyncIterator[MCPServer]:
     """Yield a server whose tools use the command's cluster connection."""
     from incident_commander.cli.investigate.mcp_tools import add_investigation_tools
@@ -73,11 +84,16 @@ async def open_server(
     async def open_scope(namespace: str | None) -> Scope:
         return await open_cluster_scope(copy(context), sources, addresses, namespace or context.namespace)
 
+    fixes = None
+    if propose_fixes:
+        fixes = FixTools(context.cluster, await context.username(), RealTimeClock(context.now), console_url)
+        if warning := await fixes.describe_excess_permissions(context.namespace):
+            create_console(stderr=True).print(styled(f"Warning: {warning}"), soft_wrap=True)
     async with open_prometheus(addresses) as metrics, open_traces(addresses) as traces:
         reader = Reader(context.cluster, context.now, operator_namespace, metrics)
         sources = Sources(context.cluster, metrics, find_log_store(), operator_namespace, traces)
         tools = Tools(reader, diagnose, context.namespace, console_url)
-        server = create_server(tools, _describe_error, DiagnosisReport.model_json_schema())
+        server = create_server(tools, _describe_error, DiagnosisReport.model_json_schema(), fixes)
         add_investigation_tools(server, open_scope, _describe_error, _SNAPSHOT_SECONDS)
         yield server
 
@@ -109,4 +125,6 @@ def create_bundle_server(path: Path) -> MCPServer:
 
 
 def _describe_error(error: IncidentCommanderError) -> str:
+    if isinstance(error, DecisionRefused):
+        return f"{error.reason}: {error}; {error.advice}"
     return f"{error}; {explain(error, 'call the tool', 'incident-commander').advice}"

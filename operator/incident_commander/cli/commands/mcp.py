@@ -41,15 +41,23 @@ def mcp(
     bundle: BundleOption = None,
     jaeger_url: JaegerOption = None,
     tempo_url: TempoOption = None,
+    propose_fixes: Annotated[
+        bool, typer.Option("--propose-fixes", help="Add tools that preview, propose, follow and withdraw fixes.")
+    ] = False,
 ) -> Work:
-    """Serve read-only tools to an AI assistant.
+    """Serve tools to an AI assistant.
 
-    Runs a Model Context Protocol server on standard input and output, with your kubeconfig's permissions. It cannot
-    approve, undo or change anything. Needs the `mcp` extra; see `incident-commander docs mcp`.
+    Runs a Model Context Protocol server on standard input and output, with your kubeconfig's permissions. It is
+    read-only without --propose-fixes, and never approves a fix. Needs the `mcp` extra; see
+    `incident-commander docs mcp`.
     """
     from incident_commander.cli.mcp_session import serve_stdio
     from incident_commander.cli.work.gather import Addresses, validate_url
 
+    if propose_fixes and bundle:
+        raise typer.BadParameter("a fix needs a cluster; omit --bundle", param_hint="--propose-fixes")
     validate_url(ctx, "console_url", console_url)
     addresses = Addresses.from_options(ctx, prometheus_url, alertmanager_url, jaeger_url, tempo_url)
-    return lambda context: serve_stdio(context, addresses, operator_namespace, console_url, bundle)
+    return lambda context: serve_stdio(
+        context, addresses, operator_namespace, console_url, bundle, propose_fixes=propose_fixes
+    )

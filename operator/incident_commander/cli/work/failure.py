@@ -29,11 +29,17 @@ class ExitCode(enum.IntEnum):
     CLUSTER = 5
     """The API server is unavailable or overloaded, or rejected the object."""
     UNDECIDED = 6
-    """verify: there is no decision to verify yet. This is not a failure. release status, revert: not judged."""
+    """verify: no decision to verify yet. This is not a failure. release status, revert, propose: not judged."""
     WRONG_POLICY = 7
     """notify --dry-run: a NotificationPolicy is invalid, for example because of an unknown destination."""
     REGRESSED = 8
-    """release status: the release raised errors or latency. revert: the service did not recover."""
+    """release status: the release raised errors or latency. revert, propose: no recovery was verified."""
+    REFUSED = 9
+    """propose: the operator refused the fix or its undo."""
+    REJECTED = 10
+    """propose: the fix was rejected, withdrawn or not approved in time."""
+    UNDONE = 11
+    """propose: the fix was applied and undone."""
 
 
 class CommandError(errors.IncidentCommanderError):

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import sys
 from collections.abc import Iterator
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -28,24 +30,28 @@ def read_objects(path: Path) -> list[Object]:
 
     Raises ``CommandError`` if the file is unreadable, malformed or too large.
     """
-    tried = f"read {path}"
-    try:
-        # Limit the read itself: devices and pipes report no size and may never end.
-        with path.open("rb") as file:
-            content = file.read(MAX_FILE + 1)
-        if len(content) > MAX_FILE:
-            raise CommandError(tried, f"the file has more than {MAX_FILE} bytes", _EXPORT_HINT)
-        documents = _parse_documents(content.decode(detect_encoding(content[:MARK_BYTES])), tried)
-    except (OSError, UnicodeDecodeError, RecursionError) as error:
-        raise CommandError(tried, f"{type(error).__name__}: {error}", "specify a YAML or JSON file") from None
-    except (yaml.YAMLError, ValueError) as error:
-        raise CommandError(tried, f"invalid YAML: {error}", "export it again with kubectl -o yaml") from None
     objects: list[Object] = []
-    for document in documents:
+    for document in read_documents(path):
         if isinstance(document, dict):
             items = document.get("items")
             objects += [i for i in items if isinstance(i, dict)] if isinstance(items, list) else [document]
     return objects
+
+
+def read_documents(path: Path) -> list[Any]:
+    """Return the documents in a YAML or JSON file, or in standard input for ``-``. Raises ``CommandError``."""
+    tried = f"read {path}"
+    try:
+        # Limit the read itself: devices and pipes report no size and may never end.
+        with nullcontext(sys.stdin.buffer) if str(path) == "-" else path.open("rb") as file:
+            content = file.read(MAX_FILE + 1)
+        if len(content) > MAX_FILE:
+            raise CommandError(tried, f"the file has more than {MAX_FILE} bytes", _EXPORT_HINT)
+        return _parse_documents(content.decode(detect_encoding(content[:MARK_BYTES])), tried)
+    except (OSError, UnicodeDecodeError, RecursionError) as error:
+        raise CommandError(tried, f"{type(error).__name__}: {error}", "specify a YAML or JSON file") from None
+    except (yaml.YAMLError, ValueError) as error:
+        raise CommandError(tried, f"invalid YAML: {error}", "export it again with kubectl -o yaml") from None
 
 
 def _parse_documents(text: str, operation: str) -> list[Any]:

@@ -5,6 +5,7 @@ Every function raises ``DecisionRefused`` or ``ClusterError``.
 
 from __future__ import annotations
 
+import asyncio
 import hashlib
 import json
 import zlib
@@ -28,6 +29,8 @@ from incident_commander.history.changes._queries.encryption import decrypt
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 
 PROPOSER_ROLE = "incident-proposer"
+APPLIED_VERDICTS = (FixVerdict.REMEDIATED, FixVerdict.NO_HARM, FixVerdict.UNVERIFIED)
+UNDO_REFUSED = "UndoRefused"
 RETRY_WINDOW = timedelta(minutes=5)
 """For this long after its verdict, submitting the same fix is taken for a retry."""
 _CONTENT_LABEL = f"{GROUP}/fix-content"
@@ -46,6 +49,29 @@ class Submission(NamedTuple):
 
     proposal: FixProposal
     is_new: bool
+
+
+class RealTimeClock:
+    """A ``Clock`` that sleeps in real time, and takes the date from a front end."""
+
+    def __init__(self, now: Callable[[], datetime]) -> None:
+        self._now = now
+
+    def now(self) -> datetime:
+        """See ``Clock``."""
+        return self._now()
+
+    async def sleep(self, seconds: float) -> None:
+        """See ``Clock``."""
+        await asyncio.sleep(seconds)
+
+
+def is_settled(proposal: FixProposal) -> bool:
+    """Return True if the fix has a verdict, and no withdrawal of it awaits the operator."""
+    status = proposal.status
+    if proposal.spec.withdrawn and status.verdict in APPLIED_VERDICTS:
+        return status.reason == UNDO_REFUSED
+    return status.verdict is not None
 
 
 async def preview_fix(cluster: Cluster, namespace: str, spec: FixProposalSpec, *, clock: Clock) -> FixPreview:
@@ -113,11 +139,12 @@ async def wait_for_fix(
     clock: Clock,
     timeout_seconds: float,
     on_progress: Callable[[FixProposal], None] = lambda _: None,
+    until: Callable[[FixProposal], bool] = is_settled,
 ) -> FixProposal:
-    """Return a FixProposal once it ``is_settled``, or as it is at the timeout. Outlasts API server outages."""
+    """Return a FixProposal once ``until`` holds, or as it is at the timeout. Outlasts API server outages."""
     started = clock.now()
     proposal = await read_fix(cluster, namespace, name)
-    while not is_settled(proposal) and (clock.now() - started).total_seconds() < timeout_seconds:
+    while not until(proposal) and (clock.now() - started).total_seconds() < timeout_seconds:
         on_progress(proposal)
         await clock.sleep(_POLL_SECONDS)
         with suppress(Unavailable, Throttled):
@@ -135,14 +162,6 @@ async def withdraw_fix(cluster: Cluster, namespace: str, name: str, *, author: s
     with _explain_errors(namespace):
         stored = await cluster.patch(FIX_PROPOSAL, namespace, name, body, patch_type=PatchType.MERGE)
     return FixProposal.model_validate(stored)
-
-
-def is_settled(proposal: FixProposal) -> bool:
-    """Return True if the fix has a verdict, and no withdrawal of it awaits the operator."""
-    status = proposal.status
-    if proposal.spec.withdrawn and status.verdict in (FixVerdict.REMEDIATED, FixVerdict.NO_HARM, FixVerdict.UNVERIFIED):
-        return status.reason == "UndoRefused"
-    return status.verdict is not None
 
 
 def _hash_content(spec: FixProposalSpec) -> str:
@@ -200,7 +219,7 @@ async def _refresh(cluster: Cluster, proposal: FixProposal) -> FixProposal:
 
 @contextmanager
 def _explain_errors(namespace: str) -> Iterator[None]:
-    """Add the next step to the API server's errors for a missing CRD and for missing RBAC permissions."""
+    """Add the next step to the API server's errors for a disabled feature and for missing permissions."""
     try:
         yield
     except NotFound as error:
@@ -208,6 +227,8 @@ def _explain_errors(namespace: str) -> Iterator[None]:
             raise
         raise FixProposalsUnavailable("this cluster has no FixProposal resource", _ENABLE, "") from error
     except Forbidden as error:
+        if "fixProposals.enabled" in str(error):  # An admission policy's denial has no code of its own.
+            raise FixProposalsUnavailable("proposed fixes are turned off", _ENABLE, "") from error
         if f'resource "{FIX_PROPOSAL.plural}"' not in str(error):
             raise
         advice = f"{_ENABLE}, and request a RoleBinding to ClusterRole {PROPOSER_ROLE} in namespace {namespace}"

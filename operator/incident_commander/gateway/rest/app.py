@@ -23,6 +23,7 @@ from incident_commander.gateway.rest.pages import STATIC_DIRECTORY, Pages
 from incident_commander.gateway.rest.problems import build_problem_response
 from incident_commander.gateway.rest.routes import (
     _emergency_stop,
+    _fix_proposals,
     ask,
     decisions,
     demo,
@@ -36,7 +37,7 @@ from incident_commander.gateway.rest.routes import (
 def create_api(routers: Sequence[APIRouter] = ()) -> FastAPI:
     """Create the API routes without a backend. The additional ``routers`` authenticate their own requests."""
     app = FastAPI(openapi_url=None, redirect_slashes=False, generate_unique_id_function=lambda route: route.name)
-    for module in (incidents, decisions, _emergency_stop, ask, installation, scorecard, demo):
+    for module in (incidents, decisions, _emergency_stop, _fix_proposals, ask, installation, scorecard, demo):
         app.include_router(module.router, prefix="/api/v1", dependencies=[Depends(authenticate)])
     for router in routers:
         app.include_router(router)

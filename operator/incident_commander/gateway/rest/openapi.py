@@ -8,11 +8,13 @@ from fastapi import FastAPI
 from fastapi.openapi.utils import get_openapi
 from pydantic.json_schema import models_json_schema
 
+from incident_commander.decisions._fix_proposals.request import FixCheck, FixStep
 from incident_commander.gateway.rest.models import ProblemDetails
 from incident_commander.gateway.rest.problems import MEDIA_TYPE
 from incident_commander.gateway.rest.stream_models import StreamMessage, StreamPing
 
 _REF = "#/components/schemas/{model}"
+_NESTED_INPUTS = (FixStep.__name__, FixCheck.__name__)
 _DESCRIPTION = (
     "Read Incidents and record decisions with your own Kubernetes permissions. "
     "Errors are `application/problem+json` (`ProblemDetails`). `/api/v1/status` reports the size and rate limits. "
@@ -36,7 +38,8 @@ def build_openapi(app: FastAPI) -> dict[str, Any]:
         for content in operation.get("requestBody", {}).get("content", {}).values():
             request_bodies.add(content["schema"].get("$ref"))
     for name, schema in schemas.items():
-        if "properties" in schema and _REF.format(model=name) not in request_bodies:
+        is_input = _REF.format(model=name) in request_bodies or name in _NESTED_INPUTS
+        if "properties" in schema and not is_input:
             _adapt_response_schema(schema)
     document["components"] = {
         "schemas": dict(sorted(schemas.items())),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.history.words._writes import get_written_object
 
@@ -18,12 +19,19 @@ def describe_blast_radius(plan: Plan | None) -> str:
     """
     if plan is None or (radius := plan.blast_radius) is None:
         return ""
-    namespace, dependants = plan.object.namespace, radius.dependants or []
+    namespace = plan.object.namespace
     parts = []
     for verb, label in _VERB_LABELS.items():
         if written := {str(ref): ref for ref in (get_written_object(s) for s in plan.steps if s.verb is verb)}:
             local_writes = [ref.short_ref for ref in written.values() if ref.namespace in (namespace, None)]
             parts.append(f"{label} {_list_names(local_writes, len(written), 'object')}")
+    return "; ".join([*parts, describe_disruption(radius, namespace)])
+
+
+def describe_disruption(radius: BlastRadius, namespace: str | None) -> str:
+    """Summarise in one line the pods and workloads that a plan affects besides the objects that it writes."""
+    dependants = radius.dependants or []
+    parts = []
     if radius.pods_replaced:
         parts.append(f"replaces up to {_count(radius.pods_replaced, 'pod')}")
     if radius.min_ready_pods is not None:

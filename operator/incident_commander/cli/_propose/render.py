@@ -1,0 +1,54 @@
+"""Show the preview and the verdict of a proposed fix."""
+
+from __future__ import annotations
+
+import sys
+
+from rich.console import Console
+from rich.table import Column, Table
+
+from incident_commander.api._fix_proposal.preview import FixPreview
+from incident_commander.cli.render.text import styled
+from incident_commander.decisions._fix_proposals.result import FixResult
+from incident_commander.history.words.blast_radius import describe_disruption
+
+_DIFF_STYLES = {"-": "red", "+": "green", "@": "dim"}
+
+
+def print_preview(out: Console, preview: FixPreview, namespace: str) -> None:
+    """Print each step's whole diff, followed by the operator's treatment of the fix."""
+    for number, step in enumerate(preview.steps, 1):
+        out.print(styled(f"Step {number}, {step.target}: {step.summary}", "bold"))
+        for line in step.diff.removesuffix("\n").split("\n") if step.diff else []:
+            out.print(styled(f"  {line}", _DIFF_STYLES.get(line[:1], ""), sys.maxsize), soft_wrap=True)
+        out.print(styled(f"  Undo: {step.undo}"), end="\n\n")
+    is_allowed = not preview.refusals
+    rows = {
+        "Incident": [preview.incident or "a new one will be opened"] * is_allowed,
+        "Blast radius": [describe_disruption(preview.blast_radius, namespace)] if preview.blast_radius else [],
+        "Guards": [f"{len(preview.passed_guards)} passed"] * bool(preview.passed_guards),
+        "Checks": preview.checks,
+        "Approval": [preview.approval or "not needed: the fix is applied immediately"] * is_allowed,
+        "Notes": preview.notes,
+        "Refused": [f"{refusal.reason}: {refusal.message}" for refusal in preview.refusals],
+    }
+    grid = Table.grid(Column(style="bold", no_wrap=True), Column(overflow="fold"), padding=(0, 2))
+    for label, values in rows.items():
+        for index, value in enumerate(values):
+            grid.add_row("" if index else label, styled(value, "red" if label == "Refused" else ""))
+    out.print(grid)
+    out.print()
+
+
+def print_verdict(out: Console, result: FixResult) -> None:
+    """Print the measurements, the failed checks and the verdict."""
+    if result.measurements:
+        columns = (Column(title, overflow="fold") for title in ("WORKLOAD", "METRIC", "BEFORE", "AFTER"))
+        table = Table(*columns, box=None, pad_edge=False)
+        for row in result.measurements:
+            table.add_row(*(styled(cell or "no data") for cell in (row.workload, row.metric, row.before, row.after)))
+        out.print("", table, "")
+    for check in result.failed_checks:
+        out.print(styled(f"Check not passed: {check}", "yellow"))
+    reason = f" ({result.reason})" if result.reason not in ("", result.verdict) else ""
+    out.print(styled(f"{result.verdict}{reason}: {result.message}".removesuffix(": "), "bold"))

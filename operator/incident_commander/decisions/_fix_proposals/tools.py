@@ -1,0 +1,167 @@
+"""The tools with which a language model proposes a fix. They depend on no protocol, and none of them approves."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass
+from typing import Annotated, Any
+
+from pydantic import Field
+
+from incident_commander.api import kinds
+from incident_commander.api._fix_proposal import FixPhase, FixProposal, FixVerdict
+from incident_commander.api.names import DNS_LABEL
+from incident_commander.decisions._fix_proposals import client
+from incident_commander.decisions._fix_proposals.request import After, Checks, FixRequest, IncidentName, Reason, Steps
+from incident_commander.decisions._fix_proposals.result import build_result
+from incident_commander.errors import ClusterError
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.history.words.blast_radius import describe_disruption
+from incident_commander.ports import Clock, Cluster
+
+Json = dict[str, Any]
+Namespace = Annotated[str, Field(pattern=f"^{DNS_LABEL}$")]
+FixName = Annotated[str, Field(pattern="^[a-z0-9][-.a-z0-9]{0,252}$", description="The name from propose_fix.")]
+
+_WAIT_SECONDS, _MAX_WAIT_SECONDS, _VOTE_SECONDS = 45, 900, 20
+"""Many MCP clients abandon a call after 60 s."""
+_UNGUARDED_KINDS = (kinds.INCIDENT, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.CONFIG_MAP)
+_NEXT_STEPS = {
+    FixVerdict.REMEDIATED: "The fix is verified and stays in place.",
+    FixVerdict.NO_HARM: "The change stays in place and did no harm. No failure was measured, so it is no verified fix.",
+    FixVerdict.REFUSED: "Nothing was changed. Correct what the message names, or give the user the fix as advice.",
+    FixVerdict.REJECTED: "Nothing was changed. Ask the user before proposing this again.",
+    FixVerdict.WITHDRAWN: "The fix is not in place.",
+    FixVerdict.UNDONE: "The fix was undone. If the failure continues, use the measurements to find a different fix.",
+    FixVerdict.UNVERIFIED: "The change is still in place but is not verified. Report that, and check the symptoms.",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class FixTools:
+    """Each tool's signature is its schema, and its docstring the description that the model reads.
+
+    Tools raise ``DecisionRefused`` or ``ClusterError``.
+    """
+
+    cluster: Cluster
+    author: str
+    clock: Clock
+    console_url: str | None = None
+
+    async def preview_fix(
+        self, namespace: Namespace, steps: Steps, incident: IncidentName = None, checks: Checks = ()
+    ) -> Json:
+        """Return a fix's diff, blast radius, checks and undo, or its refusals. Changes no workload.
+
+        Example steps: [{"target": "configmap/web", "patch": {"data": {"DB_HOST": "db"}}},
+        {"target": "deployment/web", "action": "RestartRollout"}]. Pods need that restart to read a changed ConfigMap.
+        A patch to a pod template needs none: [{"target": "deployment/web", "patch":
+        {"spec": {"template": {"spec": {"containers": [{"name": "web", "image": "web:2"}]}}}}}].
+        Never send a credential or a REDACTED marker. Scaling to zero or weakening a probe is not a fix.
+        """
+        spec = FixRequest(steps=steps, reason="Preview", incident=incident, checks=checks).to_spec(self.author)
+        preview = await client.preview_fix(self.cluster, namespace, spec, clock=self.clock)
+        radius = preview.blast_radius
+        summary = {
+            "passedGuards": len(preview.passed_guards),
+            "blastRadius": radius and describe_disruption(radius, namespace),
+            "warning": await self.describe_excess_permissions(namespace),
+            "next": _NEXT_STEPS[FixVerdict.REFUSED] if preview.refusals else "If the diff is right, call propose_fix.",
+        }
+        return {key: value for key, value in redact(preview.to_json() | summary).items() if value}
+
+    async def propose_fix(
+        self,
+        namespace: Namespace,
+        steps: Steps,
+        reason: Reason,
+        incident: IncidentName = None,
+        checks: Checks = (),
+        after: After = None,
+    ) -> Json:
+        """Submit the steps that you checked with preview_fix, and return the fix's `name` for wait_for_fix.
+
+        The operator applies them after a user's approval, measures the service, and undoes a fix that fails.
+        Put all changes that the recovery needs into one fix. Repeating the call returns the same fix.
+        """
+        spec = FixRequest(steps=steps, reason=reason, incident=incident, checks=checks).to_spec(self.author)
+        proposal, is_new = await client.submit_fix(self.cluster, namespace, spec, clock=self.clock, after=after)
+        name = proposal.metadata.name
+        proposal = await client.wait_for_fix(
+            self.cluster,
+            namespace,
+            name,
+            clock=self.clock,
+            timeout_seconds=_VOTE_SECONDS,
+            until=lambda fix: fix.status.phase not in (FixPhase.PENDING, FixPhase.VOTING),
+        )
+        note = "" if is_new else f'This fix was submitted earlier. Once it has finished, after="{name}" repeats it.'
+        return self._present(proposal, note=note, warning=await self.describe_excess_permissions(namespace))
+
+    async def wait_for_fix(
+        self,
+        namespace: Namespace,
+        name: FixName,
+        seconds: Annotated[
+            int, Field(ge=0, le=_MAX_WAIT_SECONDS, description="Raise it if your client allows longer calls.")
+        ] = _WAIT_SECONDS,
+    ) -> Json:
+        """Wait for a fix's verdict, with measurements before and after. Call it again until `finished` is true.
+
+        Verification takes minutes. Only the verdict Remediated means that the failure is fixed.
+        """
+        return self._present(
+            await client.wait_for_fix(self.cluster, namespace, name, clock=self.clock, timeout_seconds=seconds)
+        )
+
+    async def undo_fix(self, namespace: Namespace, name: FixName) -> Json:
+        """Cancel your own fix, or request its undo if it was applied. An undo that would do harm is refused."""
+        await client.withdraw_fix(self.cluster, namespace, name, author=self.author)
+        return await self.wait_for_fix(namespace, name)
+
+    async def describe_excess_permissions(self, namespace: str) -> str:
+        """Return a warning if the identity could approve fixes or write workloads, or else an empty string."""
+
+        async def may_patch(kind: kinds.Kind) -> bool:
+            attributes = {"verb": "patch", "group": kind.group, "resource": kind.plural, "namespace": namespace}
+            review = kinds.SELF_SUBJECT_ACCESS_REVIEW
+            response = await self.cluster.create(review, None, review.body(spec={"resourceAttributes": attributes}))
+            return fields.mapping(response, "status").get("allowed") is True
+
+        try:
+            allowed = await asyncio.gather(*map(may_patch, _UNGUARDED_KINDS))
+        except ClusterError as error:
+            return redact(f"The permissions of {self.author} could not be checked: {error}")
+        abilities = ", ".join(
+            "approve fixes" if kind == kinds.INCIDENT else f"patch {kind.plural}"
+            for kind, is_allowed in zip(_UNGUARDED_KINDS, allowed, strict=True)
+            if is_allowed
+        )
+        return abilities and (
+            f"{self.author} has more permissions in namespace {namespace} than an assistant should ({abilities}). "
+            "The user should give it its own ServiceAccount; see `incident-commander docs mcp`."
+        )
+
+    def _present(self, proposal: FixProposal, **remarks: str) -> Json:
+        result, namespace = build_result(proposal), proposal.metadata.namespace
+        next_step = "Call wait_for_fix."
+        if result.finished and result.verdict:
+            next_step = _NEXT_STEPS[result.verdict]
+        elif result.phase is FixPhase.AWAITING_APPROVAL:
+            command = f"kubectl incident approve {result.incident} -n {namespace}"
+            next_step = f"Ask the user to review the fix with `{command}`; never run that yourself. {next_step}"
+        if self.console_url and result.incident:
+            remarks["url"] = f"{self.console_url.rstrip('/')}/incidents/{namespace}/{result.incident}"
+        content = result.to_json() | remarks | {"next": next_step}
+        return {key: value for key, value in content.items() if value not in ("", [])}
+
+
+def is_refusal(result: Json) -> bool:
+    """Return True if a tool's result reports that the operator refused the request."""
+    return (
+        "refusals" in result
+        or result.get("verdict") == FixVerdict.REFUSED
+        or result.get("reason") == client.UNDO_REFUSED
+    )

@@ -1,0 +1,121 @@
+"""Submission of proposed fixes: retries, credentials and errors."""
+
+import asyncio
+from typing import Any
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api._fix_proposal import FIX_PROPOSAL
+from incident_commander.decisions._fix_proposals import client
+from incident_commander.decisions._fix_proposals.request import FixRequest
+from incident_commander.decisions.errors import DecisionRefused, InvalidRequest, PermissionMissing
+from incident_commander.errors import Forbidden, NotFound, Unavailable
+from tests.unit.decisions.fixes import REQUEST, FixCluster, finish
+
+SECRET = "hunter2hunter2"
+ENV = "/spec/template/spec/containers/0/env"
+
+
+async def submit(cluster: FixCluster, after: str | None = None, author: str = "ann", **request: Any) -> str:
+    spec = FixRequest(**REQUEST | request).to_spec(author)
+    return (await client.submit_fix(cluster, "shop", spec, clock=cluster, after=after)).proposal.metadata.name
+
+
+async def test_concurrent_late_and_reworded_retries_are_one_proposal() -> None:
+    cluster = FixCluster()
+    names = await asyncio.gather(*(submit(cluster) for _ in range(3)))
+    await cluster.sleep(3600)
+    assert {*names, await submit(cluster, reason="Reworded", after=names[0])} == {names[0]}
+    assert len(cluster.fixes) == 1
+    assert await submit(cluster, author="bob") != names[0]
+
+
+async def test_new_attempt_is_idempotent_even_after_the_first_is_deleted() -> None:
+    cluster = FixCluster(finish("Refused"))
+    first = await submit(cluster)
+    assert await submit(cluster) == first
+    second = await submit(cluster, after=first)
+    del cluster.objects[FIX_PROPOSAL.resource, "shop", first]
+    assert await submit(cluster, after=first) == second != first
+
+
+@pytest.mark.parametrize(("seconds", "failing", "count"), [(60, "db", 1), (60, "web", 2), (301, "db", 2)])
+async def test_later_outage_gets_a_new_proposal(seconds: int, failing: str, count: int) -> None:
+    cluster = FixCluster(finish("Remediated"))
+    for name, target in (("web-crash", "web"), ("later", failing)):
+        meta = {"name": name, "namespace": "shop", "creationTimestamp": cluster.now().isoformat()}
+        cluster.put(kinds.INCIDENT, {"metadata": meta, "spec": {"targetRef": {"kind": "Deployment", "name": target}}})
+        await submit(cluster)
+        await cluster.sleep(seconds)
+    assert len(cluster.fixes) == count
+
+
+async def test_proposal_of_another_author_is_neither_adopted_nor_withdrawn() -> None:
+    cluster = FixCluster()
+    taken = await submit(cluster)
+    cluster.fixes[0]["spec"]["author"] = "bob"
+    assert await submit(cluster) == await submit(cluster) != taken
+    with pytest.raises(PermissionMissing):
+        await client.withdraw_fix(cluster, "shop", taken, author="ann")
+
+
+@pytest.mark.parametrize(
+    "step",
+    [
+        {"patch": {"data": {"DB_PASSWORD": SECRET}}},
+        {"patch": {"data": {"URL": "postgres://app:[REDACTED:url]@db"}}},
+        {"patch": f"data: {{a: b}}  # was postgres://app:{SECRET}@db"},
+        {"patch": [{"op": "add", "path": "/data/DB_PASSWORD", "value": SECRET}]},
+        {"target": "deploy/web", "patch": [{"op": "replace", "path": f"{ENV}/0/value", "value": SECRET}]},
+        {"target": "deploy/web", "action": "SetEnv", "parameters": {"name": "DB_PASSWORD", "value": SECRET}},
+        {"target": "secret/web", "patch": {"stringData": {"a": SECRET}}},
+    ],
+)
+async def test_credentials_and_markers_are_never_stored(step: dict[str, Any]) -> None:
+    cluster, spec = FixCluster(), FixRequest(reason="x", steps=[{"target": "cm/web"} | step]).to_spec("ann")
+    for send in (client.preview_fix, client.submit_fix):
+        with pytest.raises(InvalidRequest, match="step 1") as refusal:
+            await send(cluster, "shop", spec, clock=cluster)
+        assert SECRET not in str(refusal.value)
+    assert cluster.writes == 0
+
+
+async def test_secret_reference_is_accepted_and_the_reason_redacted() -> None:
+    cluster, variable = FixCluster(), {"name": "TOKEN", "valueFrom": {"secretKeyRef": {"name": "db", "key": "token"}}}
+    patch = [
+        {"op": "add", "path": f"{ENV}/-", "value": variable},
+        {"op": "add", "path": f"{ENV}/1/value", "value": "b"},
+    ]
+    await submit(cluster, steps=[{"target": "deploy/web", "patch": patch}], reason=f"postgres://app:{SECRET}@db fails")
+    assert SECRET not in str(cluster.fixes[0])
+
+
+@pytest.mark.parametrize(
+    ("error", "advice"),
+    [
+        (None, "verification agent"),
+        (NotFound("the server could not find the requested resource"), "fixProposals.enabled"),
+        (Forbidden("denied request: set fixProposals.enabled=true"), "fixProposals.enabled"),
+        (Forbidden('User "ann" cannot create resource "fixproposals"'), "incident-proposer"),
+    ],
+)
+async def test_errors_name_the_next_step(error: Any, advice: str) -> None:
+    cluster = FixCluster()
+    cluster.preview, cluster.refuse["create", FIX_PROPOSAL.resource] = None, error
+    with pytest.raises(DecisionRefused) as refusal:
+        await client.preview_fix(cluster, "shop", FixRequest(**REQUEST).to_spec("ann"), clock=cluster)
+    assert advice in refusal.value.advice
+
+
+async def test_wait_outlasts_an_outage_and_the_verdict_before_a_withdrawal() -> None:
+    cluster = FixCluster(finish("Remediated"))
+    name, errors = await submit(cluster), [None, Unavailable("down")]
+    await client.withdraw_fix(cluster, "shop", name, author="ann")
+
+    def advance(_: object) -> None:
+        cluster.refuse["get", FIX_PROPOSAL.resource] = errors.pop()
+        cluster.fixes[0]["status"] = finish("Undone")
+
+    fix = await client.wait_for_fix(cluster, "shop", name, clock=cluster, timeout_seconds=9, on_progress=advance)
+    assert fix.status.verdict == "Undone"
