@@ -9,7 +9,7 @@ from rich.table import Column, Table
 
 from incident_commander.api._fix_proposal.preview import FixPreview
 from incident_commander.cli.render.text import styled
-from incident_commander.decisions._fix_proposals.result import FixResult
+from incident_commander.decisions._fix_proposals.result import FixProposalResult
 from incident_commander.history.words.blast_radius import describe_disruption
 
 _DIFF_STYLES = {"-": "red", "+": "green", "@": "dim"}
@@ -40,7 +40,7 @@ def print_preview(out: Console, preview: FixPreview, namespace: str) -> None:
     out.print()
 
 
-def print_verdict(out: Console, result: FixResult) -> None:
+def print_verdict(out: Console, result: FixProposalResult) -> None:
     """Print the measurements, the failed checks and the verdict."""
     if result.measurements:
         columns = (Column(title, overflow="fold") for title in ("WORKLOAD", "METRIC", "BEFORE", "AFTER"))

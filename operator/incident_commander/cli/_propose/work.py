@@ -13,7 +13,7 @@ from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import CommandContext, create_console
 from incident_commander.cli.work.span import parse_duration_option
 from incident_commander.decisions._fix_proposals import client
-from incident_commander.decisions._fix_proposals.result import FixResult, build_result
+from incident_commander.decisions._fix_proposals.result import FixProposalResult, build_result
 from incident_commander.decisions.errors import DecisionRefused, InvalidRequest, PermissionMissing
 
 _EXIT_CODES = {
@@ -82,7 +82,7 @@ async def _submit(ctx: CommandContext, fix: FixArguments, options: Options) -> t
     return preview, name
 
 
-async def _follow(ctx: CommandContext, name: str, seconds: float) -> FixResult:
+async def _follow(ctx: CommandContext, name: str, seconds: float) -> FixProposalResult:
     shown = None
 
     def print_progress(proposal: FixProposal) -> None:

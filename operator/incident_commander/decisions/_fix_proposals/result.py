@@ -22,7 +22,7 @@ class FixMeasurement(Model):
     after: str | None
 
 
-class FixResult(Model):
+class FixProposalResult(Model):
     """The state of a proposed fix."""
 
     model_config = ConfigDict(use_attribute_docstrings=True)
@@ -40,7 +40,7 @@ class FixResult(Model):
     failed_checks: list[str]
 
 
-def build_result(proposal: FixProposal) -> FixResult:
+def build_result(proposal: FixProposal) -> FixProposalResult:
     """Summarise and redact a FixProposal's status."""
     before, after = (dict(_iter_metrics(measure)) for measure in (proposal.status.before, proposal.status.after))
     measurements = [
@@ -48,7 +48,7 @@ def build_result(proposal: FixProposal) -> FixResult:
         for key in before | after
     ]
     name, finished = proposal.metadata.name, is_settled(proposal)
-    return redact(FixResult(**dict(proposal.status), name=name, finished=finished, measurements=measurements))
+    return redact(FixProposalResult(**dict(proposal.status), name=name, finished=finished, measurements=measurements))
 
 
 def _iter_metrics(measure: ServiceMeasure | None) -> Iterator[tuple[tuple[str, str], str]]:

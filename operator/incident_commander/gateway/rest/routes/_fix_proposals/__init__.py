@@ -9,7 +9,7 @@ from fastapi import APIRouter, Depends, Path, Response
 from incident_commander.api._fix_proposal.preview import FixPreview
 from incident_commander.decisions._fix_proposals import client
 from incident_commander.decisions._fix_proposals.request import FixRequest
-from incident_commander.decisions._fix_proposals.result import FixResult, build_result
+from incident_commander.decisions._fix_proposals.result import FixProposalResult, build_result
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.gateway.rest.dependencies import BackendDep, CallerDep, require_permission
 from incident_commander.gateway.rest.models import NAME_PATTERN, NAMESPACE_PATTERN
@@ -34,10 +34,12 @@ async def preview_fix(namespace: _Namespace, body: FixRequest, backend: BackendD
     return redact(await client.preview_fix(caller.cluster, namespace, spec, clock=clock))
 
 
-@router.post("", status_code=201, responses={200: {"model": FixResult, "description": "It was submitted earlier."}})
+@router.post(
+    "", status_code=201, responses={200: {"model": FixProposalResult, "description": "It was submitted earlier."}}
+)
 async def propose_fix(
     namespace: _Namespace, body: FixRequest, backend: BackendDep, caller: CallerDep, response: Response
-) -> FixResult:
+) -> FixProposalResult:
     """Submit a fix. Idempotent. Requires ClusterRole incident-proposer, and `get` on each target."""
     spec, clock = body.to_spec(caller.name), client.RealTimeClock(backend.now)
     proposal, is_new = await client.submit_fix(caller.cluster, namespace, spec, clock=clock, after=body.after)
@@ -46,12 +48,12 @@ async def propose_fix(
 
 
 @router.get("/{name}")
-async def get_fix(namespace: _Namespace, name: _Name, caller: CallerDep) -> FixResult:
+async def get_fix(namespace: _Namespace, name: _Name, caller: CallerDep) -> FixProposalResult:
     """Return a fix's progress. Poll until `finished` is true."""
     return build_result(await client.read_fix(caller.cluster, namespace, name))
 
 
 @router.post("/{name}/withdraw")
-async def withdraw_fix(namespace: _Namespace, name: _Name, caller: CallerDep) -> FixResult:
+async def withdraw_fix(namespace: _Namespace, name: _Name, caller: CallerDep) -> FixProposalResult:
     """Cancel the caller's own fix, or request its undo if it was applied. Idempotent."""
     return build_result(await client.withdraw_fix(caller.cluster, namespace, name, author=caller.name))
