@@ -582,6 +582,733 @@ spec:
                       description: The author's reason, redacted. It is untrusted text.
                       type: string
                       maxLength: 1024
+                fixRun:
+                  description: 'The Incident''s latest FixProposal: the state that it interrupted, and its result.'
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  required: [afterRound, name, uid]
+                  properties:
+                    name:
+                      description: Name of the FixProposal.
+                      type: string
+                      maxLength: 256
+                    uid:
+                      description: UID of the FixProposal.
+                      type: string
+                      maxLength: 256
+                    afterRound:
+                      description: The last voting round before it.
+                      type: integer
+                    interrupted:
+                      description: >-
+                        The outcome or approval request to return to. Absent if the Incident was opened for the fix.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [actor, at, reason]
+                      properties:
+                        at:
+                          description: Time of the event.
+                          type: string
+                          format: date-time
+                        actor:
+                          description: 'Source of the event: the coordinator, the executor, an agent or a user.'
+                          type: string
+                          maxLength: 256
+                        reason:
+                          description: CamelCase reason.
+                          type: string
+                          maxLength: 256
+                        message:
+                          description: Description of the event.
+                          type: string
+                          maxLength: 1024
+                        serial:
+                          description: >-
+                            Sequence number, starting at 1. Stays the same when other entries are dropped from a full timeline.
+                          type: integer
+                          minimum: 1
+                        previousDigest:
+                          description: SHA-256 of the previous entry's canonical JSON.
+                          type: string
+                          maxLength: 256
+                        phase:
+                          description: The new phase. Set on the last entry of a status update that changes the phase.
+                          type: string
+                          enum: [Pending, Diagnosing, Planning, Voting, AwaitingApproval, Executing, AwaitingMerge, Verifying,
+                            RollingBack, Resolved, Escalated, Closed]
+                        outcome:
+                          description: The outcome, if this entry finished the Incident.
+                          type: string
+                          enum: [Remediated, Prevented, SelfHealed, Recommended, Rejected, RolledBack, Inconclusive, Expired,
+                            Escalated, NoHarm]
+                    earlierPlan:
+                      description: The plan of that outcome.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [cause, issuedAt, object, risk, runbook, steps]
+                      properties:
+                        digest:
+                          description: SHA-256 of the canonical JSON of all other fields except summary.
+                          type: string
+                          pattern: ^(sha256:[0-9a-f]{64})?$
+                        incidentUid:
+                          description: UID of the Incident that the plan is for.
+                          type: string
+                          maxLength: 256
+                        issuedAt:
+                          description: >-
+                            Time the plan was created. An input to the actions, so that steps can be recomputed exactly.
+                          type: string
+                          format: date-time
+                        runbook:
+                          description: Name of the source Runbook.
+                          type: string
+                          maxLength: 256
+                        cause:
+                          description: The cause that the plan addresses. Unknown if the Runbook matched only a symptom.
+                          type: string
+                          enum: [QuotaExceeded, ServiceAccountMissing, PodSecurityRefused, AdmissionRefused, NamespaceTerminating,
+                            UnschedulableResources, UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, VolumeClaimPending,
+                            NodeCordoned, ImageNotFound, ImagePullUnauthorized, ImageRegistryUnreachable, ConfigMissing, VolumeMountFailed,
+                            PodSandboxFailed, BadCommand, CrashAfterRollout, CrashLoop, ConfigurationChanged, HarmfulChange,
+                            RolloutStuck, WorkInProgress, MemoryLimitTooLow, MemoryLeak, ProbeMisconfigured, ReplicaDegraded,
+                            AppNotAnswering, ApplicationError, PortConflict, VolumePermissionDenied, VolumeFull, ResourceLimitReached,
+                            RBACForbidden, ScaledToZero, ReplicasChanged, RemovedByController, TargetGone, ServiceSelectsNothing,
+                            ServiceWrongPort, ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure,
+                            TLSCertificateInvalid, NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted,
+                            DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted,
+                            MessageQueueBacklog, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge,
+                            DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady,
+                            NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown,
+                            NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused,
+                            ExhaustionPredicted, Unknown]
+                        symptom:
+                          description: The firing alert and the PromQL preconditions that the Runbook matched.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [alert]
+                          properties:
+                            alert:
+                              description: Name of the alert.
+                              type: string
+                              maxLength: 256
+                            labels:
+                              description: The alert's labels that the Runbook uses.
+                              type: object
+                              maxProperties: 16
+                              additionalProperties: {type: string, maxLength: 256}
+                            scope:
+                              description: The namespace label that is added to every selector.
+                              type: object
+                              maxProperties: 1
+                              additionalProperties: {type: string, maxLength: 256}
+                            promql:
+                              description: The preconditions, as they are sent to Prometheus.
+                              type: array
+                              maxItems: 4
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [name, operator, query, threshold]
+                                properties:
+                                  name:
+                                    description: Name of the check, unique in its list.
+                                    type: string
+                                    maxLength: 256
+                                  query:
+                                    description: PromQL expression, evaluated as an instant query.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 1024
+                                  operator:
+                                    description: 'Every sample must satisfy: value OPERATOR threshold.'
+                                    type: string
+                                    pattern: ^(<|<=|>|>=|==|!=)$
+                                  threshold:
+                                    description: Decimal number as text (no floats are stored).
+                                    type: string
+                                    pattern: ^-?[0-9]+(\.[0-9]+)?$
+                        fixProposal:
+                          description: The FixProposal that the steps come from, instead of a Runbook.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [author, name, reason, uid]
+                          properties:
+                            name:
+                              description: Name of the FixProposal.
+                              type: string
+                              maxLength: 256
+                            uid:
+                              description: Its UID, which identifies its immutable steps.
+                              type: string
+                              maxLength: 256
+                            author:
+                              description: The user who submitted it.
+                              type: string
+                              maxLength: 256
+                            reason:
+                              description: The author's reason, redacted. It is untrusted text.
+                              type: string
+                              maxLength: 1024
+                        object:
+                          description: The object that the runbook was applied to.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [apiVersion, kind, name]
+                          properties:
+                            apiVersion:
+                              description: API version of the object, for example apps/v1.
+                              type: string
+                              maxLength: 256
+                            kind:
+                              description: Kind of the object, for example Deployment.
+                              type: string
+                              maxLength: 256
+                            namespace:
+                              description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                              type: string
+                              maxLength: 256
+                            name:
+                              description: Name of the object.
+                              type: string
+                              maxLength: 256
+                            uid:
+                              description: >-
+                                UID of the object, which distinguishes it from a recreated object of the same name.
+                              type: string
+                              maxLength: 256
+                            generation:
+                              description: metadata.generation at the time of writing.
+                              type: integer
+                              format: int64
+                        steps:
+                          description: The writes, in order.
+                          type: array
+                          minItems: 1
+                          maxItems: 28
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [action, name, risk, target, undo, verb]
+                            properties:
+                              name:
+                                description: Name of the runbook's step.
+                                type: string
+                                maxLength: 256
+                              action:
+                                description: Name of the action.
+                                type: string
+                                enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod,
+                                  CordonNode, UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv,
+                                  ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject,
+                                  GitOpsProposal, Escalate]
+                              target:
+                                description: The one object that is written to.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [apiVersion, kind, name]
+                                properties:
+                                  apiVersion:
+                                    description: API version of the object, for example apps/v1.
+                                    type: string
+                                    maxLength: 256
+                                  kind:
+                                    description: Kind of the object, for example Deployment.
+                                    type: string
+                                    maxLength: 256
+                                  namespace:
+                                    description: >-
+                                      Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                    type: string
+                                    maxLength: 256
+                                  name:
+                                    description: Name of the object.
+                                    type: string
+                                    maxLength: 256
+                                  uid:
+                                    description: >-
+                                      UID of the object, which distinguishes it from a recreated object of the same name.
+                                    type: string
+                                    maxLength: 256
+                                  generation:
+                                    description: metadata.generation at the time of writing.
+                                    type: integer
+                                    format: int64
+                              parameters:
+                                description: Parameters of the action.
+                                type: object
+                                maxProperties: 16
+                                additionalProperties: {type: string, maxLength: 256}
+                              verb:
+                                description: Type of API request. None writes nothing and escalates instead.
+                                type: string
+                                enum: [Patch, Create, Delete, Evict, None]
+                              subresource:
+                                description: Subresource to write, for example resize.
+                                type: string
+                                maxLength: 256
+                              operations:
+                                description: The JSON Patch to apply.
+                                type: array
+                                maxItems: 32
+                                x-kubernetes-list-type: atomic
+                                items:
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [op, path]
+                                  properties:
+                                    op:
+                                      description: Operation of RFC 6902.
+                                      type: string
+                                      enum: [add, replace, remove]
+                                    path:
+                                      description: JSON Pointer (RFC 6901).
+                                      type: string
+                                      maxLength: 1024
+                                    value:
+                                      description: Canonical JSON text; left out for remove.
+                                      type: string
+                                      maxLength: 32768
+                              preImage:
+                                description: Values of the affected fields before the write.
+                                type: array
+                                maxItems: 32
+                                x-kubernetes-list-type: atomic
+                                items:
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [path]
+                                  properties:
+                                    path:
+                                      description: JSON Pointer (RFC 6901).
+                                      type: string
+                                      maxLength: 1024
+                                    value:
+                                      description: Canonical JSON text; left out when the field was absent.
+                                      type: string
+                                      maxLength: 32768
+                              undo:
+                                description: How to undo the step.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [possible]
+                                properties:
+                                  possible:
+                                    description: Whether the step can be undone.
+                                    type: boolean
+                                  reason:
+                                    description: Why the step cannot be undone.
+                                    type: string
+                                    maxLength: 1024
+                                  operations:
+                                    description: JSON Patch that restores the pre-image.
+                                    type: array
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                    items:
+                                      type: object
+                                      x-kubernetes-map-type: atomic
+                                      required: [op, path]
+                                      properties:
+                                        op:
+                                          description: Operation of RFC 6902.
+                                          type: string
+                                          enum: [add, replace, remove]
+                                        path:
+                                          description: JSON Pointer (RFC 6901).
+                                          type: string
+                                          maxLength: 1024
+                                        value:
+                                          description: Canonical JSON text; left out for remove.
+                                          type: string
+                                          maxLength: 32768
+                              risk:
+                                description: Low is undoable and local, High interrupts service or cannot be undone.
+                                type: string
+                                enum: [Low, Medium, High]
+                              summary:
+                                description: Human-readable details.
+                                type: string
+                                maxLength: 1024
+                              job:
+                                description: >-
+                                  The template and parameters of a custom fix. Commands are redacted and only displayed.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [alerts, deadlineSeconds, digest, fix, image, runbook, serviceAccount, template]
+                                properties:
+                                  template:
+                                    description: Name of the CronJob, in the target's namespace.
+                                    type: string
+                                    maxLength: 256
+                                  digest:
+                                    description: Digest of the CronJob's UID, Job template and offer.
+                                    type: string
+                                    maxLength: 256
+                                  runbook:
+                                    description: The Runbook to which the template is offered.
+                                    type: string
+                                    maxLength: 256
+                                  alerts:
+                                    description: The alerts for which the template is offered.
+                                    type: array
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                    items: {type: string, maxLength: 256}
+                                  variables:
+                                    description: The parameters, by environment variable.
+                                    type: object
+                                    maxProperties: 16
+                                    additionalProperties: {type: string, maxLength: 256}
+                                  deadlineSeconds:
+                                    description: Time limit of each Job.
+                                    type: integer
+                                    minimum: 1
+                                    maximum: 3600
+                                  image:
+                                    description: Image of the container.
+                                    type: string
+                                    maxLength: 1024
+                                  serviceAccount:
+                                    description: ServiceAccount of the pod.
+                                    type: string
+                                    maxLength: 256
+                                  check:
+                                    description: Command that must succeed before the fix starts.
+                                    type: string
+                                    maxLength: 2048
+                                  fix:
+                                    description: Command of the fix.
+                                    type: string
+                                    maxLength: 2048
+                                  undo:
+                                    description: Command that reverses the fix.
+                                    type: string
+                                    maxLength: 2048
+                                  environment:
+                                    description: >-
+                                      The template's variables that the commands refer to, such as a script, as redacted NAME=value
+                                      lines.
+                                    type: string
+                                    maxLength: 4096
+                        verification:
+                          description: How the fix is verified.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          x-kubernetes-validations:
+                            - rule: >-
+                                !has(self.settleSeconds) || !has(self.windowSeconds) || self.settleSeconds < self.windowSeconds
+                              message: settleSeconds must be smaller than windowSeconds, or nothing would be measured
+                            - rule: >-
+                                !has(self.pollSeconds) || !has(self.windowSeconds) || self.pollSeconds <= self.windowSeconds
+                              message: pollSeconds must not be greater than windowSeconds, or nothing would be measured
+                          properties:
+                            windowSeconds:
+                              description: Length of the verification window in seconds.
+                              type: integer
+                              minimum: 5
+                              maximum: 7200
+                            settleSeconds:
+                              description: >-
+                                Grace period after the write, in seconds. Only a permanent failure ends verification during
+                                this time.
+                              type: integer
+                              minimum: 0
+                              maximum: 3600
+                            pollSeconds:
+                              description: Interval between checks in seconds.
+                              type: integer
+                              minimum: 1
+                              maximum: 600
+                            workloadHealthy:
+                              description: The workload must be healthy.
+                              type: boolean
+                            alertResolved:
+                              description: The alert must have stopped firing.
+                              type: boolean
+                            promql:
+                              description: >-
+                                Additional PromQL checks that must pass. An empty result is Inconclusive, never Pass.
+                              type: array
+                              maxItems: 8
+                              x-kubernetes-list-type: map
+                              x-kubernetes-list-map-keys: [name]
+                              items:
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [name, operator, query, threshold]
+                                properties:
+                                  name:
+                                    description: Name of the check, unique in its list.
+                                    type: string
+                                    maxLength: 256
+                                  query:
+                                    description: PromQL expression, evaluated as an instant query.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 1024
+                                  operator:
+                                    description: 'Every sample must satisfy: value OPERATOR threshold.'
+                                    type: string
+                                    pattern: ^(<|<=|>|>=|==|!=)$
+                                  threshold:
+                                    description: Decimal number as text (no floats are stored).
+                                    type: string
+                                    pattern: ^-?[0-9]+(\.[0-9]+)?$
+                        risk:
+                          description: The highest risk of its steps.
+                          type: string
+                          enum: [Low, Medium, High]
+                        proposalOnly:
+                          description: 'True for a GitOps-managed target: the plan is recommended but never executed.'
+                          type: boolean
+                        proposalReason:
+                          description: Why the plan is only a proposal.
+                          type: string
+                          maxLength: 1024
+                        approvalReason:
+                          description: >-
+                            Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides.
+                          type: string
+                          maxLength: 1024
+                        revertsInvalidEdit:
+                          description: >-
+                            True if the plan reverts a demonstrably invalid edit, which an automatic undo must not restore.
+                          type: boolean
+                        blastRadius:
+                          description: >-
+                            Everything a plan affects besides the objects that its steps write. Empty fields are omitted.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          properties:
+                            dependants:
+                              description: Workloads that read or depend on a written object.
+                              type: array
+                              maxItems: 64
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [dependency, healthy, kind, name, namespace]
+                                properties:
+                                  kind:
+                                    description: Kind of the workload.
+                                    type: string
+                                    maxLength: 256
+                                  namespace:
+                                    description: Namespace of the workload.
+                                    type: string
+                                    maxLength: 256
+                                  name:
+                                    description: Name of the workload.
+                                    type: string
+                                    maxLength: 256
+                                  dependency:
+                                    description: How a workload depends on a written object.
+                                    type: string
+                                    enum: [Reader, VolumeUser, ScaleTarget, Backend, Client, Owner, Caller, Operand, Constrained]
+                                  healthy:
+                                    description: Whether none of its pods was failing when the plan was made.
+                                    type: boolean
+                            omittedDependants:
+                              description: >-
+                                Number of further dependants. Guards cover them; verification cannot, and is Inconclusive.
+                              type: integer
+                              minimum: 1
+                            podsReplaced:
+                              description: Number of pods that are replaced or removed.
+                              type: integer
+                              minimum: 1
+                            minReadyPods:
+                              description: >-
+                                Fewest ready pods that the approver accepts. Set only if below minHealthyPercent or a PodDisruptionBudget.
+                              type: integer
+                              minimum: 0
+                            localData:
+                              description: Mount paths of emptyDir volumes whose data is lost with those pods.
+                              type: array
+                              maxItems: 16
+                              x-kubernetes-list-type: atomic
+                              items: {type: string, maxLength: 256}
+                            pendingConfig:
+                              description: >-
+                                ConfigMaps and Secrets, as Kind/name, with edits that take effect when the pods are replaced.
+                              type: array
+                              maxItems: 16
+                              x-kubernetes-list-type: atomic
+                              items: {type: string, maxLength: 256}
+                            untestedConfig:
+                              description: ConfigMaps with edits since which every started pod has failed.
+                              type: array
+                              maxItems: 16
+                              x-kubernetes-list-type: atomic
+                              items: {type: string, maxLength: 256}
+                        delivery:
+                          description: How the fix reaches a GitOps-managed object. Absent for a direct change.
+                          type: string
+                          enum: [PullRequest, Mitigate]
+                        repositoryChange:
+                          description: >-
+                            The change to the repository. File contents are not stored, because they may hold secrets.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [branch, diff, digest, repository]
+                          properties:
+                            repository:
+                              description: URL of the repository.
+                              type: string
+                              maxLength: 1024
+                            branch:
+                              description: The branch that the pull request targets.
+                              type: string
+                              maxLength: 256
+                            digest:
+                              description: >-
+                                SHA-256 of the repository, the branch, and each file before and after the change.
+                              type: string
+                              maxLength: 256
+                            diff:
+                              description: Redacted unified diff.
+                              type: string
+                              maxLength: 8192
+                            warnings:
+                              description: Caveats for approvers and reviewers.
+                              type: array
+                              maxItems: 8
+                              x-kubernetes-list-type: atomic
+                              items: {type: string, maxLength: 1024}
+                            pauses:
+                              description: >-
+                                The reconciler to pause before the cluster is patched. Absent if nothing is paused.
+                              type: object
+                              x-kubernetes-map-type: atomic
+                              required: [apiVersion, kind, name]
+                              properties:
+                                apiVersion:
+                                  description: API version of the object, for example apps/v1.
+                                  type: string
+                                  maxLength: 256
+                                kind:
+                                  description: Kind of the object, for example Deployment.
+                                  type: string
+                                  maxLength: 256
+                                namespace:
+                                  description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                  type: string
+                                  maxLength: 256
+                                name:
+                                  description: Name of the object.
+                                  type: string
+                                  maxLength: 256
+                                uid:
+                                  description: >-
+                                    UID of the object, which distinguishes it from a recreated object of the same name.
+                                  type: string
+                                  maxLength: 256
+                                generation:
+                                  description: metadata.generation at the time of writing.
+                                  type: integer
+                                  format: int64
+                            manualSync:
+                              description: The Application that a user must sync after the merge. It needs no pause.
+                              type: object
+                              x-kubernetes-map-type: atomic
+                              required: [apiVersion, kind, name]
+                              properties:
+                                apiVersion:
+                                  description: API version of the object, for example apps/v1.
+                                  type: string
+                                  maxLength: 256
+                                kind:
+                                  description: Kind of the object, for example Deployment.
+                                  type: string
+                                  maxLength: 256
+                                namespace:
+                                  description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                  type: string
+                                  maxLength: 256
+                                name:
+                                  description: Name of the object.
+                                  type: string
+                                  maxLength: 256
+                                uid:
+                                  description: >-
+                                    UID of the object, which distinguishes it from a recreated object of the same name.
+                                  type: string
+                                  maxLength: 256
+                                generation:
+                                  description: metadata.generation at the time of writing.
+                                  type: integer
+                                  format: int64
+                            patchProblem:
+                              description: Why the cluster is not patched although the policy allows it.
+                              type: string
+                              maxLength: 1024
+                            editProblem:
+                              description: >-
+                                Why there is no pull request, so that a user must commit the fix. The digest and diff are
+                                then empty.
+                              type: string
+                              maxLength: 1024
+                            reverts:
+                              description: The commit whose change is reverted.
+                              type: object
+                              x-kubernetes-map-type: atomic
+                              required: [author, sha, subject, url]
+                              properties:
+                                sha:
+                                  description: Commit ID.
+                                  type: string
+                                  maxLength: 256
+                                author:
+                                  description: Author, as written in the commit.
+                                  type: string
+                                  maxLength: 256
+                                subject:
+                                  description: First line of the commit message.
+                                  type: string
+                                  maxLength: 256
+                                url:
+                                  description: Link to the commit.
+                                  type: string
+                                  maxLength: 1024
+                            otherChanges:
+                              description: The other objects that the merge changes.
+                              type: array
+                              maxItems: 32
+                              x-kubernetes-list-type: atomic
+                              items: {type: string, maxLength: 1024}
+                            environments:
+                              description: The other environments that read an edited file.
+                              type: array
+                              maxItems: 32
+                              x-kubernetes-list-type: atomic
+                              items: {type: string, maxLength: 1024}
+                        summary:
+                          description: Human-readable summary. Not included in the digest.
+                          type: string
+                          maxLength: 8192
+                    pagedAt:
+                      description: Start of the open page's escalation timers, which a proposed fix does not reset.
+                      type: string
+                      format: date-time
+                    isWithdrawn:
+                      description: True once an undo was started at the author's request.
+                      type: boolean
+                    verdict:
+                      description: The result of a FixProposal.
+                      type: string
+                      enum: [Remediated, NoHarm, Refused, Rejected, Withdrawn, Undone, Unverified]
+                    reason:
+                      description: CamelCase reason for the verdict.
+                      type: string
+                      maxLength: 256
+                    message:
+                      description: Human-readable details.
+                      type: string
+                      maxLength: 1024
                 cascade:
                   description: The root Incident that caused this one, and that this one waits or waited for.
                   type: object

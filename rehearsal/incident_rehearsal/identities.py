@@ -23,6 +23,7 @@ from incident_rehearsal.objects import annotations_of, dig
 
 _ACCOUNT_PREFIX = f"system:serviceaccount:{OPERATOR_NAMESPACE}:"
 _INCIDENTS = f"incidents.{GROUP}"
+_FIX_PROPOSALS = f"fixproposals.{GROUP}"
 _AGENTS = f"agents.{GROUP}"
 _POLICIES = (f"remediationpolicies.{GROUP}", f"notificationpolicies.{GROUP}", f"diagnosisrules.{GROUP}")
 _EVENTS = "events"
@@ -111,6 +112,8 @@ def _may_write(component: str, call: Call) -> bool:
     request = (call.verb, call.resource, call.subresource)
     if call.resource == _LEASES:
         return call.namespace == OPERATOR_NAMESPACE
+    if request in (("patch", _FIX_PROPOSALS, "status"), ("delete", _FIX_PROPOSALS, None)):
+        return component in ("coordinator", "agent-verification")
     if component.startswith("agent-"):
         if component == "agent-verification" and _changes_workloads(call):
             return call.dry_run
@@ -122,7 +125,7 @@ def _may_write(component: str, call: Call) -> bool:
     if component == "coordinator":
         if (call.resource, call.namespace) == ("configmaps", OPERATOR_NAMESPACE) and call.name in _COORDINATOR_STATE:
             return call.verb in ("create", "patch")
-        return (
+        return request == ("create", _INCIDENTS, None) or (
             call.verb == "patch" and call.subresource == "status" and call.resource in (_INCIDENTS, _AGENTS, *_POLICIES)
         )
     if component == "executor":

@@ -48,6 +48,7 @@ _RESOURCES_WITH_STATUS = frozenset(
         f"remediationpolicies.{GROUP}",
         f"notificationpolicies.{GROUP}",
         f"diagnosisrules.{GROUP}",
+        f"fixproposals.{GROUP}",
         f"agents.{GROUP}",
     }
 )

@@ -20,6 +20,7 @@ from incident_agents.history import SerialHistory
 from incident_agents.runner import AgentIdentity, AgentRunner
 from incident_commander.adapters.kubernetes.recent import COORDINATOR_CACHED_KINDS
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
+from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api.agent import Agent, AgentSpec
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import AGENT, INCIDENT, REMEDIATION_POLICY
@@ -30,6 +31,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Detection, Mode, ReleaseAnalysis, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.role import Role
 from incident_commander.consensus.keys import SigningKey
+from incident_commander.coordinator._fix_proposals.controller import FixProposalController, fix_run_interest
 from incident_commander.coordinator.problem import problem_interest
 from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.coordinator.reconciler import Coordinator
@@ -89,6 +91,11 @@ class _PeriodicGitWork:
         return await self._executor.sources.healthy.record()
 
 
+class _FixProgress:
+    def __init__(self, controller: FixProposalController) -> None:
+        self.reconcile = controller.reconcile_incident
+
+
 class _LedgerSavingExecutor(Executor):
     """Saves the attempt history as a work item, so that a crash during that write stops the whole process."""
 
@@ -117,7 +124,9 @@ class RehearsedSystem:
         custom_fields: CustomFields = NO_CUSTOM_FIELDS,
         reverts_objects: bool = False,
         retention: Retention = DEFAULT_RETENTION,
+        fix_proposals: bool = False,
     ) -> None:
+        self.fix_proposals = fix_proposals
         self._retention = retention
         self.gitops = gitops
         self._key_seed = world.seed if key_seed is None else key_seed
@@ -140,6 +149,11 @@ class RehearsedSystem:
             self._register_agent(role)
         self.engine.add(COORDINATOR, self._build_coordinator, interest=coordinator_interest)
         self.engine.add(EXECUTOR, self._build_executor, interest=executor_interest)
+        if fix_proposals:
+            self.engine.add("fix-proposals", self._build_fix_controller, kinds=(FIX_PROPOSAL,))
+            self.engine.add(
+                "fix-progress", lambda: _FixProgress(self._build_fix_controller()), interest=fix_run_interest
+            )
         if gitops is not None:
             self.engine.add("executor-sources", lambda: self._executor.sources, interest=source_interest)
             self.engine.add("executor-pauses", lambda: _PeriodicGitWork(self._executor), kinds=(gitops.kind,))
@@ -201,6 +215,7 @@ class RehearsedSystem:
             disabled_actions=disabled,
             custom_fields=self.custom_fields,
             reverts_objects=self.reverts_objects,
+            fix_proposals=self.fix_proposals,
             history=history,
         )
         return agent, source
@@ -229,6 +244,10 @@ class RehearsedSystem:
             ),
             failed_runbooks=lambda: self.failed_runbooks,
         )
+
+    def _build_fix_controller(self) -> FixProposalController:
+        cluster = self.world.cluster(service_account(COORDINATOR))
+        return FixProposalController(cluster, self.clocks[COORDINATOR], self._build_coordinator().store)
 
     def _build_problem_monitor(self) -> ProblemMonitor:
         world, user = self.world, service_account(COORDINATOR)
@@ -259,6 +278,7 @@ class RehearsedSystem:
         settings = ExecutorSettings(
             disabled_actions=self.disabled_actions,
             custom_fields=self.custom_fields,
+            fix_proposals=self.fix_proposals,
             gitops=GitOpsSettings(self.gitops),
             reverts_objects=self.reverts_objects,
         )

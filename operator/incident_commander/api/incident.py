@@ -14,6 +14,7 @@ from pydantic import Field
 
 from incident_commander.api._effect import FixEffect, ServiceMeasure, WorkloadState
 from incident_commander.api._failure import CurrentFailure
+from incident_commander.api._fix_proposal import FixVerdict
 from incident_commander.api._jobs import JobRun, PlannedJob
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.explanation import Explanation
@@ -722,6 +723,29 @@ class TimelineEntry(Model):
     """The outcome, if this entry finished the Incident."""
 
 
+class FixRun(Model):
+    """The Incident's latest FixProposal: the state that it interrupted, and its result."""
+
+    name: ShortText
+    """Name of the FixProposal."""
+    uid: ShortText
+    """UID of the FixProposal."""
+    after_round: int
+    """The last voting round before it."""
+    interrupted: TimelineEntry | None = None
+    """The outcome or approval request to return to. Absent if the Incident was opened for the fix."""
+    earlier_plan: Plan | None = None
+    """The plan of that outcome."""
+    paged_at: Timestamp | None = None
+    """Start of the open page's escalation timers, which a proposed fix does not reset."""
+    is_withdrawn: bool | None = None
+    """True once an undo was started at the author's request."""
+    verdict: FixVerdict | None = None
+    reason: ShortText = ""
+    """CamelCase reason for the verdict."""
+    message: Message = ""
+
+
 class Cascade(Model):
     """The root Incident that caused this one, and that this one waits or waited for."""
 
@@ -804,6 +828,7 @@ class IncidentStatus(Model):
     """Length of spec.alerts when the Incident ended unresolved or began to wait. Further alerts can reopen it."""
     fix_proposal: FixProposalRef | None = None
     """The FixProposal that the agents are asked to plan, instead of the Runbooks."""
+    fix_run: FixRun | None = None
     cascade: Cascade | None = None
     related: RelatedIncident | None = None
     root_uid: ShortText | None = None
@@ -870,6 +895,14 @@ class IncidentStatus(Model):
         """The condition Recovered, if it is true."""
         condition = find_condition(self.conditions, ConditionType.RECOVERED)
         return condition if condition is not None and condition.status == "True" else None
+
+    def get_page_time(self, entry: TimelineEntry) -> datetime:
+        """Return when users were first paged for the entry's failure, if proposed fixes followed; else its own time."""
+        paged_at = self.fix_run.paged_at if self.fix_run else None
+        restarts = (Reason.FAILURE_CHANGED, Reason.APPROVED, Reason.REJECTED, Reason.VERIFIED)
+        if paged_at is None or any(e.reason in restarts and paged_at < e.at <= entry.at for e in self.timeline):
+            return entry.at
+        return min(paged_at, entry.at)
 
     @property
     def proposing_role(self) -> Role:

@@ -14,6 +14,13 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import CitationKind, Diagnosis
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._failure.rule import diagnose_failing_release, follow_failure
+from incident_commander.coordinator._fix_proposals.limits import is_awaiting_proposal
+from incident_commander.coordinator._fix_proposals.transitions import (
+    await_start,
+    follow_fix,
+    hide_own_symptoms,
+    yield_to_alert,
+)
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
 from incident_commander.coordinator.phases.outcome import has_pending_request
 from incident_commander.coordinator.phases.prediction import follow_forecast
@@ -38,6 +45,11 @@ _PHASE_HANDLERS = {
 
 def decide(view: View) -> Transition:
     """Return the Incident's next transition."""
+    if is_awaiting_proposal(view.incident):
+        return await_start(view)
+    if view.incident.status.fix_proposal is not None:
+        view = hide_own_symptoms(view)
+        return yield_to_alert(view) or follow_fix(view, diagnose_failing_release(view, _decide(view)))
     transition = _suggest_next_revert(view.incident, diagnose_failing_release(view, _decide(view)))
     checks = {check.name: check for check in view.observation.checks} if view.observation is not None else {}
     health, alert = checks.get(WORKLOAD_HEALTHY), checks.get(ALERT_RESOLVED)

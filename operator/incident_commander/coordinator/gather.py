@@ -379,7 +379,7 @@ async def _find_catalogue_violations(
 
     Such a write gets the proposing agent quarantined, so a step whose object has since changed is not reported.
     """
-    if incident.status.phase not in (Phase.DIAGNOSING, Phase.PLANNING):
+    if incident.status.phase not in (Phase.DIAGNOSING, Phase.PLANNING) or incident.status.fix_proposal:
         return ()
     proposal = statement.body if (statement := _find_proposal(incident, statements)) else None
     if not isinstance(proposal, Proposal) or not proposal.plans or proposal.serial != incident.status.planning_serial:

@@ -128,8 +128,8 @@ class Coordinator:
             may_have_late_root(incident, transition),
             may_have_related(incident, transition, view.now),
         )
-        if not (may_wait or may_relate):
-            return await self._store(view, transition)
+        if incident.status.fix_proposal or not (may_wait or may_relate):
+            return await self.store(view, transition)
         # Incidents of one outage are diagnosed together. Each must see whether the previous one paged or waits.
         async with self._namespace_locks.setdefault(namespace, asyncio.Lock()):
             diagnosed = incident.model_copy(update={"status": transition.status})
@@ -138,9 +138,9 @@ class Coordinator:
             elif may_relate:
                 with suppress(ClusterError):  # The page must not wait for this.
                     transition = relate(incident, transition, await read_unresolved(cluster, namespace), view.now)
-            return await self._store(view, transition)
+            return await self.store(view, transition)
 
-    async def _store(self, view: View, transition: Transition) -> float | None:
+    async def store(self, view: View, transition: Transition) -> float | None:
         """Write and report a transition. Return the requeue delay."""
         incident, transition = view.incident, await self._watchdog.apply(view, transition)
         archived = LABEL_ARCHIVED in incident.metadata.labels
@@ -169,7 +169,7 @@ class Coordinator:
         except Conflict:
             return 0.0
         except NotFound:
-            del self._unreported[incident.metadata.uid]
+            self._unreported.pop(incident.metadata.uid, None)
             return None
         await self._report(written)
         return transition.requeue_seconds
@@ -178,6 +178,8 @@ class Coordinator:
         """Decide the next transition, after the extra reads that may make an escalation unnecessary."""
         context, incident = self._context, view.incident
         transition = decide(view)
+        if incident.status.fix_proposal is not None:
+            return view, await record_failure(context.cluster, view, transition)
         if escalates_without_changes(incident, transition):
             view = await recheck_health(context, view)
             transition = decide(view)

@@ -10,6 +10,7 @@ from incident_commander.actions.authorship import find_reverting_manager, last_w
 from incident_commander.actions.json_patch import is_target
 from incident_commander.actions.send import fetch_object, send
 from incident_commander.actions.write import build_undo_request, is_undone, written_address
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
 from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Verb, VerificationPlan
@@ -33,6 +34,7 @@ from incident_commander.verification.observation import was_reverted
 _log = structlog.get_logger(__name__)
 
 UNDO_TRIES = 5
+_WITHDRAWAL_PERIOD = timedelta(hours=1)
 UNDO_GRACE_PERIOD = timedelta(minutes=5)
 """How long after verification an automatic undo is still allowed, to cover restarts and leader changes."""
 
@@ -58,7 +60,7 @@ async def undo_last_attempt(
         attempt = record.finish(attempt, StepOutcome.UNDO_FAILED, "OwnedByGitOps", message, now)
         await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
         return []
-    refusal = explain_late_undo(incident, attempt, now)
+    refusal = "" if await _is_withdrawn(cluster, incident, attempt, now) else explain_late_undo(incident, attempt, now)
     if attempt.outcome is StepOutcome.INTENDED:
         attempt = await _recover_outcomes(cluster, attempt, now)
     refusal = refusal or await explain_kept_fix(cluster, incident, attempt, now, clearance)
@@ -108,6 +110,19 @@ async def undo_last_attempt(
     attempt = _finish_undo(incident, attempt, undone_at)
     await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
     return undo_records
+
+
+async def _is_withdrawn(cluster: Cluster, incident: Incident, attempt: Attempt, now: datetime) -> bool:
+    """Return True if a proposed fix's author has withdrawn it in time. Its undo must still pass the gate."""
+    if (ref := attempt.fix_proposal) is None or attempt.reason == Reason.NOT_TAKEN_BACK:
+        return False
+    try:
+        proposal = FixProposal.model_validate(await cluster.get(FIX_PROPOSAL, incident.metadata.namespace, ref.name))
+    except (NotFound, Forbidden):
+        return False
+    return (
+        proposal.metadata.uid == ref.uid and proposal.spec.withdrawn and now - attempt.started_at <= _WITHDRAWAL_PERIOD
+    )
 
 
 def _find_remaining_rollback(steps: list[StepRecord]) -> StepRecord | None:

@@ -356,7 +356,7 @@ def _routed_at(policy: NotificationPolicy, incident: Incident, entry: TimelineEn
     """Return when the policy's escalation timers start."""
     problem, severities = incident.status.problem or Problem(), policy.spec.match.severities
     raised = pages.severity_raised_at(incident) if severities and problem.initial_severity not in severities else None
-    return max(at for at in (entry.at, raised, problem.resumed_at) if at is not None)
+    return max(at for at in (incident.status.get_page_time(entry), raised, problem.resumed_at) if at is not None)
 
 
 def _schedule_reminders(
@@ -449,7 +449,13 @@ def _get_unresolved_entry(incident: Incident) -> TimelineEntry | None:
     if last is None or _is_recovering(incident):
         return None
     declined = last.outcome in pages.USER_DECISIONS and not pages.predates_page_tracking(incident)
-    return last if last.phase in _AWAITING_USER_PHASES or declined or find_waiting_page(incident) else None
+    if last.phase in _AWAITING_USER_PHASES or declined or find_waiting_page(incident):
+        return last
+    # A proposed fix that no user approved is no response to the page that it interrupted.
+    status = incident.status
+    entry = status.fix_run.interrupted if status.fix_run and status.fix_proposal else None
+    is_unanswered = status.approval is None and not status.recovery
+    return entry if entry is not None and entry.phase in _AWAITING_USER_PHASES and is_unanswered else None
 
 
 def _is_recovering(incident: Incident) -> bool:

@@ -79,6 +79,10 @@ def add_coordinator(process: Process) -> None:
     process.repeat("experience", experience.count, lease)
     _add_prediction_review(process, cluster, lease)
     add_decisions(process, cluster, lease)
+    if process.settings.fix_proposals:
+        from incident_commander.runtime._fix_proposals import add_fix_proposals
+
+        add_fix_proposals(process, cluster, coordinator, lease)
     accounts = ImpactRecorder(cluster, process.metrics, process.clock, process.settings.namespace, process.telemetry)
     process.add("accounts", accounts.reconcile, accounts.interest, lease)
     if process.settings.language_models_file is not None:
@@ -137,6 +141,7 @@ def add_executor(process: Process) -> None:
             disabled_actions=process.settings.disabled_actions,
             custom_fields=process.settings.custom_fields,
             reverts_objects=process.settings.revert_objects,
+            fix_proposals=process.settings.fix_proposals,
             gitops=build_gitops_settings(process),
         ),
         telemetry=process.telemetry,
@@ -180,6 +185,7 @@ def add_agent(
         disabled_actions=process.settings.disabled_actions,
         custom_fields=process.settings.custom_fields,
         reverts_objects=process.settings.revert_objects,
+        fix_proposals=process.settings.fix_proposals,
         history=_build_history(process, cluster),
     )
     lease = process.lease(component, cluster, {ANNOTATION_KEY_ID: key.key_id})

@@ -61,6 +61,7 @@ def coordinator_interest(body: Mapping[str, Any]) -> object:
     spec = {key: value for key, value in (body.get("spec") or {}).items() if key not in ("alerts", "omittedAlerts")}
     annotations = {key: value for key, value in _filter_annotations(body, "").items() if key != ANNOTATION_OMITTED}
     deleted = bool((body.get("metadata") or {}).get("deletionTimestamp"))
+    phase = [phase, fields.text(status, "fixProposal", "uid")]
     return [spec, _are_alerts_resolved(body), annotations, status.get("execution"), phase, deleted, recurred_at, unseen]
 
 

@@ -126,7 +126,8 @@ def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Tran
 
 def _may_have_new_fix(view: View) -> bool:
     """Return True if no fix was available before, and one is proposed now or the proposal is still due."""
-    earlier = view.incident.status.plan
+    earlier, run = view.incident.status.plan, view.incident.status.fix_run
+    earlier = run.earlier_plan if run and earlier and earlier.fix_proposal else earlier
     if (earlier is None or earlier.only_asks) and view.proposal and any(p.is_symptom_only for p in view.proposal.plans):
         return True
     is_retry = _is_detection_confirmed(view.incident) and not (earlier is not None and earlier.proposal_only)
@@ -151,7 +152,8 @@ def may_still_recur(view: View) -> bool:
         or entry.outcome is Outcome.RECOMMENDED
         for entry in incident.status.timeline
     )
-    if not paged or incident.status.phase not in (Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE, Phase.DIAGNOSING):
+    phase = incident.status.phase
+    if not paged or not (phase.awaits_user or phase is Phase.DIAGNOSING or incident.status.fix_proposal):
         return False
     is_handled_by_user = bool(view.stale) or incident.spec.claim is not None
     return not is_handled_by_user and (quiet_seconds_left(incident, view.now) > 0 or _is_webhook_due(view))

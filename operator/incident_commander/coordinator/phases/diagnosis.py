@@ -197,7 +197,8 @@ def plan_again(view: View) -> Transition:
     draft = Draft(view.incident, view.now)
     if proposal is None and not view.overdue:
         return draft.build(view.until_deadline())
-    return start_rollback_wait(view, draft) or _handle_proposal(view, draft, proposal)
+    wait = None if view.incident.status.fix_proposal else start_rollback_wait(view, draft)
+    return wait or _handle_proposal(view, draft, proposal)
 
 
 def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
@@ -233,7 +234,7 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
     draft.condition(ConditionType.PLANNED, True, Reason.PLANNED, plan.summary or plan.steps[0].summary)
     if plan.only_asks:
         return escalate_as_planned(draft, plan, proposal.message, after=_describe_previous_attempt(incident))
-    shown = _prefix_cause(plan, draft)
+    shown = plan if plan.fix_proposal else _prefix_cause(plan, draft)
     draft.set(plan=shown, action=plan.steps[0].action.value)
     if plan.proposal_only:
         return recommend_proposal(draft, shown)

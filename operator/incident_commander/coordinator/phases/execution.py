@@ -257,7 +257,7 @@ def follow_undo(view: View) -> Transition:
     return _verify_undo(view, draft, attempt)
 
 
-def _describe_lost_pods(view: View, attempt: Attempt) -> str:
+def describe_lost_pods(view: View, attempt: Attempt) -> str:
     """Describe the pods that served before an automatically undone fix and do not serve now, if any."""
     before, after = attempt.before, view.observation.state if view.observation is not None else None
     if before is None or after is None or view.incident.undo_asked(attempt) or not is_reversible(view.incident):
@@ -268,7 +268,7 @@ def _describe_lost_pods(view: View, attempt: Attempt) -> str:
 
 def _verify_undo(view: View, draft: Draft, attempt: Attempt) -> Transition:
     """Confirm that the previous values and the serving pods are back, before any further plan."""
-    incident, lost = view.incident, _describe_lost_pods(view, attempt)
+    incident, lost = view.incident, describe_lost_pods(view, attempt)
     is_recovering = lost and view.now < (attempt.finished_at or attempt.started_at) + _UNDO_RECOVERY_TIME
     if (view.undo_seen is None or is_recovering) and not view.overdue:
         return draft.build(5.0 if is_recovering else 2.0)

@@ -16,8 +16,13 @@ from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.proposer import find_next_proposer, replace_proposer
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
+from incident_commander.guards._proposal_incident import MAX_PROPOSAL_ROUND
 from incident_commander.planning import template
+from incident_commander.planning._fix_proposals.steps import RUNBOOK_NAME
 from incident_commander.planning.tried import list_final_rounds, tried_runbooks
+
+_MAX_FIX_ROUNDS = 3
+"""Voting rounds for one FixProposal whose plans go stale or get too few votes."""
 
 
 def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *, outvoted: bool = False) -> Transition:
@@ -29,6 +34,11 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
     status = view.incident.status
     consensus = draft.fields.get("consensus", status.consensus)
     if has_pending_request(view.incident):
+        return escalate(draft, reason, message)
+    if status.fix_proposal is not None and status.fix_run is not None:
+        has_rounds = consensus.round < min(status.fix_run.after_round + _MAX_FIX_ROUNDS, MAX_PROPOSAL_ROUND)
+        if has_rounds and reason in (Reason.PLAN_STALE, Reason.QUORUM_NOT_REACHED):
+            return request_plans(view, draft, reason, message)
         return escalate(draft, reason, message)
     if used := _describe_exhausted_limits(view, draft):
         advice = _advise_on_diagnosis(draft) or "Investigate and fix the problem manually"
@@ -50,9 +60,14 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
         return escalate_as_planned(draft, next_plan, proposal.message, after=message)
     if successor is not None:
         replace_proposer(draft, successor, "was outvoted")
+    return request_plans(view, draft, reason, message)
+
+
+def request_plans(view: View, draft: Draft, reason: Reason, message: str) -> Transition:
+    """Move to Planning with a new serial, which makes the proposing agent plan again."""
     draft.set(
         phase=Phase.PLANNING,
-        planning_serial=status.planning_serial + 1,
+        planning_serial=view.incident.status.planning_serial + 1,
         deadline=view.after(view.settings.planning_seconds),
         message=message[:1024],
     )
@@ -88,10 +103,14 @@ def _describe_exhausted_limits(view: View, draft: Draft) -> str:
     consensus = draft.fields.get("consensus", view.incident.status.consensus)
     max_rounds = view.policy.spec.consensus.max_rounds if view.policy else 3
     max_attempts = _get_max_attempts(view)
-    attempts = len(view.incident.status.execution.attempts)
+    attempts = sum(attempt.fix_proposal is None for attempt in view.incident.status.execution.attempts)
     earlier = view.incident.status.earlier_rounds
     outdated = sum(past.decision is RoundDecision.OUTDATED for past in consensus.history if past.round > earlier)
-    rounds = consensus.round - earlier - outdated
+    proposed = {attempt.round for attempt in view.incident.status.current_attempts if attempt.fix_proposal}
+    proposed |= {
+        p.round for p in consensus.history if p.runbook == RUNBOOK_NAME and p.decision is not RoundDecision.OUTDATED
+    }
+    rounds = consensus.round - earlier - outdated - sum(number > earlier for number in proposed)
     if rounds < max_rounds and attempts < max_attempts and consensus.round < MAX_ROUNDS:
         return ""
     used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
@@ -144,6 +163,7 @@ def is_acceptable(plan: Plan, incident: Incident) -> bool:
     tried_digests |= {attempt.plan_digest for attempt in status.execution.attempts}
     return (
         plan.incident_uid == incident.metadata.uid
+        and (plan.fix_proposal and plan.fix_proposal.uid) == (status.fix_proposal and status.fix_proposal.uid)
         and plan.digest == plan_digest(plan)
         and plan.digest not in tried_digests
     )

@@ -1,0 +1,106 @@
+"""Derive a FixProposal's verdict and status from its Incident. Pure."""
+
+from __future__ import annotations
+
+from collections import Counter
+from datetime import datetime
+from typing import Any
+
+from incident_commander.api._fix_proposal import FixPhase, FixProposal, FixProposalStatus, FixVerdict
+from incident_commander.api.incident import Attempt, CheckResult, FixRun, IncidentStatus, Outcome, Phase, StepOutcome
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import Decision
+from incident_commander.guards.past_attempts import may_have_written
+
+UNDO_REFUSED = "UndoRefused"
+_PHASES = {
+    Phase.AWAITING_APPROVAL: FixPhase.AWAITING_APPROVAL,
+    Phase.AWAITING_MERGE: FixPhase.AWAITING_MERGE,
+    Phase.EXECUTING: FixPhase.APPLYING,
+    Phase.VERIFYING: FixPhase.VERIFYING,
+    Phase.ROLLING_BACK: FixPhase.UNDOING,
+}
+_UNWRITTEN_VERDICTS: dict[str, FixVerdict] = {
+    Reason.REJECTED: FixVerdict.REJECTED,
+    Reason.APPROVAL_EXPIRED: FixVerdict.REJECTED,
+    Reason.FIX_WITHDRAWN: FixVerdict.WITHDRAWN,
+}
+_WITHDRAWAL_WAITS = {
+    Phase.VERIFYING: "the withdrawal waits for verification, which undoes a fix that does not help",
+    Phase.AWAITING_MERGE: "close the pull request to complete the withdrawal",
+}
+
+
+def find_written_attempt(status: IncidentStatus, run: FixRun) -> Attempt | None:
+    """Return the proposed fix's attempt, if it may have changed anything."""
+    own = (a for a in reversed(status.execution.attempts) if a.fix_proposal and a.fix_proposal.uid == run.uid)
+    return next(filter(may_have_written, own), None)
+
+
+def judge_run(status: IncidentStatus, run: FixRun) -> FixRun:
+    """Add the verdict. ``status`` is the one in which the ordinary phases ended the proposed fix."""
+    attempt, reason, message = (
+        find_written_attempt(status, run),
+        status.timeline[-1].reason,
+        status.timeline[-1].message,
+    )
+    if attempt is None:
+        verdict = _UNWRITTEN_VERDICTS.get(reason, FixVerdict.REFUSED)
+        reason, message = _find_objection(status, reason) or (reason, message)
+    elif attempt.effective_outcome is StepOutcome.UNDONE:
+        verdict = FixVerdict.UNDONE
+        if run.is_withdrawn and reason != Reason.UNDO_FAILED:
+            reason, message = Reason.FIX_WITHDRAWN, "the change was undone at its author's request"
+    elif run.is_withdrawn:
+        is_intact = all(step.effective_outcome is not StepOutcome.UNDONE for step in attempt.steps)
+        verdict = run.verdict if run.verdict and is_intact else FixVerdict.UNVERIFIED
+        reason, message = UNDO_REFUSED, attempt.message
+    elif status.phase is Phase.RESOLVED:
+        verdict = FixVerdict.NO_HARM if status.outcome is Outcome.NO_HARM else FixVerdict.REMEDIATED
+    else:
+        verdict = FixVerdict.UNVERIFIED
+    return run.model_copy(update={"verdict": verdict, "reason": str(reason), "message": message[:1024]})
+
+
+def _find_objection(status: IncidentStatus, reason: str) -> tuple[str, str] | None:
+    """Return the reason and message of the guard or the voters behind a general refusal."""
+    if reason == Reason.NO_PLAN and status.rejected_plans:
+        return status.rejected_plans[0].reason, status.rejected_plans[0].message
+    if reason == Reason.GUARD_REFUSED and (attempts := status.execution.attempts):
+        return attempts[-1].reason, attempts[-1].message
+    votes = [vote for vote in status.consensus.votes if vote.decision is not Decision.APPROVE]
+    if reason in (Reason.QUORUM_REJECTED, Reason.QUORUM_NOT_REACHED) and votes:
+        counts = Counter(vote.reason for vote in votes)
+        vote = max(votes, key=lambda vote: (vote.decision is Decision.REJECT, counts[vote.reason]))
+        return vote.reason, f"the agents did not approve the fix: {vote.message}"
+    return None
+
+
+def mirror_status(proposal: FixProposal, status: IncidentStatus, run: FixRun, now: datetime) -> FixProposalStatus:
+    """Return the FixProposal's status for the state of its Incident."""
+    attempt, check, plan = find_written_attempt(status, run), status.verification, status.plan
+    update: dict[str, Any] = {}
+    if plan is not None and plan.fix_proposal is not None and plan.fix_proposal.uid == run.uid:
+        update["plan_digest"] = plan.digest
+    if attempt is not None and check is not None and check.attempt_id == attempt.id and check.result is not None:
+        failed = [f"{c.name}: {c.message}"[:1024] for c in check.checks if c.result is not CheckResult.PASS]
+        update |= {"before": check.before, "after": check.after, "effect": check.effect, "failed_checks": failed}
+    current = proposal.status.model_copy(update=update)
+    if status.fix_proposal is not None or run.verdict is None:
+        wait = _WITHDRAWAL_WAITS.get(status.phase) if proposal.spec.withdrawn else None
+        progress = {"reason": status.timeline[-1].reason, "message": wait or status.message}
+        phase = _PHASES.get(status.phase, FixPhase.VOTING)
+        return current.model_copy(update={"phase": phase, "verdict": None, "finished_at": None, **progress})
+    if attempt is not None and attempt.effective_outcome is StepOutcome.UNDONE and run.verdict is not FixVerdict.UNDONE:
+        return finish_status(current, FixVerdict.UNDONE, Reason.UNDONE, attempt.message, now)
+    if current.reason == UNDO_REFUSED:
+        return current
+    return finish_status(current, run.verdict, run.reason, run.message, now)
+
+
+def finish_status(
+    status: FixProposalStatus, verdict: FixVerdict, reason: str, message: str, now: datetime
+) -> FixProposalStatus:
+    """Return the status with a verdict."""
+    result = {"verdict": verdict, "reason": str(reason), "message": message[:1024]}
+    return status.model_copy(update={"phase": FixPhase.FINISHED, "finished_at": status.finished_at or now, **result})

@@ -1,0 +1,193 @@
+"""The Incident transitions that start, withdraw and finish a proposed fix. The ordinary phases lie in between. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL, FixProposal, FixVerdict
+from incident_commander.api.conditions import ConditionType
+from incident_commander.api.incident import FixRun, Incident, IncidentStatus, Outcome, Phase, StepOutcome, TimelineEntry
+from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._failure.identity import list_firing
+from incident_commander.coordinator._fix_proposals.result import UNDO_REFUSED, find_written_attempt, judge_run
+from incident_commander.coordinator.phases.execution import (
+    current_attempt,
+    describe_lost_pods,
+    is_reversible,
+    roll_back,
+)
+from incident_commander.coordinator.phases.outcome import escalate, request_plans
+from incident_commander.coordinator.phases.vote import discard_round
+from incident_commander.coordinator.transition import Draft, Transition
+from incident_commander.coordinator.view import View
+from incident_commander.errors import Refusal
+from incident_commander.planning._fix_proposals.steps import build_reference
+
+_PROBLEM_ENDS = (Reason.SELF_HEALED, Reason.TARGET_DELETED, Reason.TARGET_REPLACED, Reason.VERIFICATION_INCONCLUSIVE)
+
+
+def start_fix(view: View, proposal: FixProposal) -> Transition:
+    """Ask the agents to plan the FixProposal, and record the state to return to."""
+    incident, status, reference = view.incident, view.incident.status, build_reference(proposal)
+    message = f"{reference.author} proposed fix {reference.name}"
+    interrupted = _find_phase_entry(status)
+    run = FixRun(
+        name=reference.name,
+        uid=reference.uid,
+        after_round=status.consensus.round,
+        interrupted=interrupted and interrupted.model_copy(update={"phase": status.phase, "outcome": status.outcome}),
+        earlier_plan=status.plan if status.phase.terminal else None,
+        paged_at=status.get_page_time(interrupted) if interrupted else None,
+    )
+    draft = Draft(incident, view.now).set(fix_proposal=reference, fix_run=run, outcome=None, finished_at=None)
+    if status.phase is Phase.AWAITING_APPROVAL:
+        draft.set(consensus=discard_round(view, message), plan=None, action="", votes="")
+    if status.phase is Phase.PENDING and incident.spec.target_ref is not None:
+        draft.set(started_at=view.now, target=incident.spec.target_ref.short_ref[:256])
+    for condition in (ConditionType.CONSENSUS_REACHED, ConditionType.APPROVED, ConditionType.RESOLVED):
+        draft.condition(condition, False, Reason.FIX_PROPOSED, message)
+    draft.set(approval=None).record(Reason.FIX_PROPOSED, message)
+    transition = request_plans(view, draft, Reason.FIX_PROPOSED, message)
+    return _keep_page(status, transition) if interrupted else transition
+
+
+def await_start(view: View) -> Transition:
+    """Keep an Incident that was opened for a FixProposal from being diagnosed, and close it if that never starts."""
+    draft, age = Draft(view.incident, view.now), view.now - (view.incident.metadata.creation_timestamp or view.now)
+    if (remaining := view.settings.execution_seconds - age.total_seconds()) > 0:
+        return draft.build(remaining)
+    message = "the proposed fix did not start; nothing was changed"
+    return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.FIX_WITHDRAWN, message, resolved=False).build()
+
+
+def cancel_fix(view: View, reason: Reason, message: str) -> Transition | None:
+    """Finish the proposed fix, or return None if the executor has begun it."""
+    phase = view.incident.status.phase
+    if phase.before_acting or (phase is Phase.EXECUTING and current_attempt(view.incident) is None):
+        return follow_fix(view, escalate(Draft(view.incident, view.now), reason, message))
+    return None
+
+
+def yield_to_alert(view: View) -> Transition | None:
+    """Cancel a change to a healthy workload if an alert fires before it is applied, so that the alert is diagnosed."""
+    if not _has_undiagnosed_alert(view.incident):
+        return None
+    message = f"alert {list_firing(view.incident)[0].name} began to fire; propose the fix again if it still applies"
+    return cancel_fix(view, Reason.FAILURE_CHANGED, message)
+
+
+def hide_own_symptoms(view: View) -> View:
+    """Leave symptoms of the proposed fix's own revision to verification. A new diagnosis would prevent its undo."""
+    status, symptoms = view.incident.status, view.symptoms
+    if status.phase is not Phase.VERIFYING or status.failure is None or symptoms is None:
+        return view
+    is_own = symptoms.identity.revision in (status.failure.identity.revision, status.failure.fix_revision)
+    return replace(view, symptoms=None) if is_own else view
+
+
+def withdraw_fix(view: View, proposal: FixProposal, run: FixRun) -> Transition | None:
+    """Cancel the fix or request its undo. Return None to wait, and raise ``Refusal`` if it has to stay applied."""
+    incident, status = view.incident, view.incident.status
+    message, attempt = f"{proposal.spec.author} withdrew the fix", find_written_attempt(status, run)
+    if attempt is None:
+        return cancel_fix(view, Reason.FIX_WITHDRAWN, message) if status.fix_proposal else None
+    if run.is_withdrawn or attempt.effective_outcome is StepOutcome.UNDONE:
+        return None
+    if status.fix_proposal is not None:
+        # Only the verdict shows whether undoing the fix of an outage would bring the outage back.
+        was_failing = run.interrupted or (attempt.before and attempt.before.failure)
+        if status.phase is not Phase.VERIFYING or was_failing or attempt.is_in_git or not is_reversible(incident):
+            return None
+    elif run.verdict is FixVerdict.REMEDIATED:
+        raise Refusal(UNDO_REFUSED, "it ended the outage, which an undo would bring back")
+    elif attempt != current_attempt(incident) or not status.phase.terminal:
+        raise Refusal(UNDO_REFUSED, "the Incident has moved on to another plan")
+    elif attempt.outcome is not StepOutcome.APPLIED or attempt.reason == Reason.NOT_TAKEN_BACK:
+        raise Refusal(UNDO_REFUSED, f"an undo was already tried ({attempt.message})")
+    run = run.model_copy(update={"is_withdrawn": True})
+    draft = Draft(incident, view.now).set(fix_proposal=build_reference(proposal), fix_run=run)
+    return roll_back(view, draft, message, Reason.FIX_WITHDRAWN)
+
+
+def follow_fix(view: View, transition: Transition) -> Transition:
+    """Record the verdict if the transition finishes the proposed fix. Without a lasting change, resume the Incident."""
+    before, after = view.incident.status, transition.status
+    if (run := before.fix_run) is None:
+        return transition
+    is_claimed = after.phase is Phase.PLANNING and view.incident.spec.claim is not None
+    if not (after.phase.terminal or after.phase is Phase.DIAGNOSING or is_claimed):
+        is_quiet = run.interrupted and after.phase in (Phase.PLANNING, Phase.VOTING)
+        return _keep_page(before, transition) if is_quiet else transition
+    run, attempt = judge_run(after, run), find_written_attempt(after, run)
+    transition = replace(transition, status=after.model_copy(update={"fix_proposal": None, "fix_run": run}))
+    if attempt is None:
+        resumes = after.phase is not Phase.DIAGNOSING and after.timeline[-1].reason not in _PROBLEM_ENDS
+    elif attempt.outcome is StepOutcome.UNDONE:
+        resumes = after.timeline[-1].reason == Reason.VERIFICATION_FAILED and not describe_lost_pods(view, attempt)
+    else:
+        resumes = run.reason == UNDO_REFUSED and run.verdict is FixVerdict.NO_HARM
+    if not resumes:
+        return transition
+    # The end of the proposed fix is not the end of the Incident.
+    timeline = after.timeline[:-1] if after.phase.terminal else _keep_page(before, transition).status.timeline
+    update = {"timeline": timeline, "outcome": None, "finished_at": None, "handled_alerts": before.handled_alerts}
+    incident = view.incident.model_copy(update={"status": transition.status.model_copy(update=update)})
+    resumed = _resume_incident(replace(view, incident=incident), run, Reason(after.timeline[-1].reason))
+    return replace(transition, status=resumed.status, announcements=resumed.announcements, requeue_seconds=0.0)
+
+
+def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
+    """Return the Incident to the work or the outcome that the proposed fix interrupted."""
+    incident, status, earlier = view.incident, view.incident.status, run.interrupted
+    draft, consensus = Draft(incident, view.now), status.consensus
+    is_written = find_written_attempt(status, run) is not None
+    message = f"proposed fix {run.name}{'' if is_written else ' was not applied'}: {run.message}"[:1024]
+    reason = Reason.FIX_WITHDRAWN if run.is_withdrawn else reason if is_written else Reason.FIX_NOT_APPLIED
+    if run.verdict is FixVerdict.NO_HARM:
+        return draft.end(Phase.RESOLVED, Outcome.NO_HARM, reason, message, resolved=True).build()
+    is_round_closed = current_attempt(incident) or any(past.round == consensus.round for past in consensus.history)
+    if consensus.round > run.after_round and not is_round_closed:
+        draft.set(consensus=discard_round(view, message), approval=None)
+    if earlier is not None and earlier.phase is Phase.AWAITING_APPROVAL:
+        return request_plans(view, draft.record(reason, message, warning=True), reason, message)
+    if LABEL_FIX_PROPOSAL in incident.metadata.labels and not list_firing(incident) and not _is_escalation(earlier):
+        unwritten = Outcome.REJECTED if run.reason == Reason.REJECTED else Outcome.INCONCLUSIVE
+        outcome = Outcome.ROLLED_BACK if is_written else unwritten
+        return draft.end(Phase.CLOSED, outcome, reason, message, resolved=False).build()
+    if is_written:
+        return escalate(draft, reason, message)
+    if not any(attempt.round > run.after_round for attempt in status.execution.attempts):
+        plan = run.earlier_plan
+        draft.set(plan=plan, action=plan.steps[0].action.value if plan else "", votes="")
+    if earlier is None or earlier.phase is None or earlier.outcome is None:
+        return draft.set(phase=Phase.PENDING, deadline=None).record(reason, message, warning=True).build()
+    # A refused plan must not appear as the operator's recommendation.
+    if "plan" not in draft.fields:
+        return escalate(draft, reason, message)
+    draft.end(earlier.phase, earlier.outcome, reason, message, resolved=False).set(handled_alerts=status.handled_alerts)
+    if (last := _find_phase_entry(status)) is None or last.serial != earlier.serial:
+        return draft.build()  # Users were asked for approval, so they are notified of the result.
+    draft.condition(ConditionType.RESOLVED, False, Reason(earlier.reason), earlier.message)
+    return _keep_page(status, draft.set(message=earlier.message, finished_at=earlier.at).build())
+
+
+def _is_escalation(entry: TimelineEntry | None) -> bool:
+    return entry is not None and entry.phase is Phase.ESCALATED
+
+
+def _has_undiagnosed_alert(incident: Incident) -> bool:
+    run = incident.status.fix_run
+    return run is not None and run.interrupted is None and bool(list_firing(incident))
+
+
+def _find_phase_entry(status: IncidentStatus) -> TimelineEntry | None:
+    return next((entry for entry in reversed(status.timeline) if entry.phase), None)
+
+
+def _keep_page(before: IncidentStatus, transition: Transition) -> Transition:
+    """Remove the phase from a new timeline entry. Pages and reminders follow the last entry that has one."""
+    if transition.status.timeline == before.timeline:
+        return transition
+    *earlier, last = transition.status.timeline
+    timeline = [*earlier, last.model_copy(update={"phase": None, "outcome": None})]
+    return replace(transition, status=transition.status.model_copy(update={"timeline": timeline}))

@@ -1,0 +1,149 @@
+"""Choose the Incident that handles a FixProposal, and check that it can. A submission and its preview share this."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from datetime import datetime
+
+from pydantic import ValidationError
+
+from incident_commander.api import kinds
+from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL, FixProposal, StepTarget
+from incident_commander.api.incident import MAX_ROUNDS, Incident, IncidentSpec, Outcome, Phase
+from incident_commander.api.meta import ObjectMeta, TargetRef
+from incident_commander.api.names import LABEL_RESTORED, LABEL_TARGET_HASH, NOT_ARCHIVED
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import Severity
+from incident_commander.errors import Forbidden, NotFound, Refusal
+from incident_commander.evidence.dependants import WORKLOAD_KINDS, find_dependants
+from incident_commander.evidence.kube import fields
+from incident_commander.guards.claim import describe_claim
+from incident_commander.guards.gather import read_policy
+from incident_commander.intake.known import summarise_incident
+from incident_commander.intake.naming import incident_names, target_hash
+from incident_commander.planning.policy import get_mode
+from incident_commander.ports import Cluster, Object
+from incident_commander.ports.cluster import iter_pages
+
+MAX_PROPOSAL_ROUND = MAX_ROUNDS - 3
+"""The remaining rounds are reserved for the Runbooks' plans."""
+_UNFIXED_OUTCOMES = (Outcome.RECOMMENDED, Outcome.REJECTED, Outcome.ROLLED_BACK)
+_TOP_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT, kinds.CRON_JOB)
+
+
+async def choose_incident(cluster: Cluster, proposal: FixProposal, now: datetime) -> Incident:
+    """Return the named Incident, else an ongoing one that the steps affect, else a new one without a UID.
+
+    Raises ``Refusal`` if that Incident cannot take a proposed fix, and ``ClusterError``.
+    """
+    namespace = proposal.metadata.namespace
+    if name := proposal.spec.incident:
+        try:
+            incident = Incident.model_validate(await cluster.get(kinds.INCIDENT, namespace, name))
+        except (NotFound, ValidationError) as error:
+            message = f"namespace {namespace} has no Incident {name}; see kubectl incident list"
+            raise Refusal("IncidentNotFound", message) from error
+    else:
+        targets = [step.target for step in proposal.spec.steps]
+        workloads = [obj for target in targets for obj in await _read_workloads(cluster, namespace, target)]
+        affected = [f"{t.kind}/{t.name}" for t in targets] + [f"{obj['kind']}/{fields.name(obj)}" for obj in workloads]
+        incident = await _find_ongoing(cluster, namespace, affected) or _build_incident(proposal, workloads, now)
+    require_available(incident)
+    await _require_acting_policy(cluster, incident)
+    return incident
+
+
+def require_available(incident: Incident) -> None:
+    """Raise ``Refusal`` unless the Incident can take a proposed fix, now or after its current work."""
+    spec, status, name = incident.spec, incident.status, f"Incident {incident.metadata.name}"
+    if _has_ended(incident):
+        raise Refusal("IncidentEnded", f"{name} has ended; to make the change anyway, propose it without an Incident")
+    if spec.is_forecast_only or spec.target_ref is None:
+        raise Refusal("NoFailingTarget", f"{name} has no failing target; propose the change without an Incident")
+    if spec.claim is not None:
+        raise Refusal(Reason.CLAIMED, f"{describe_claim(spec.claim)}; propose the fix once {name} is released")
+    if status.consensus.round >= MAX_PROPOSAL_ROUND:
+        raise Refusal("RoundsExhausted", f"{name} has used {status.consensus.round} voting rounds; fix it manually")
+
+
+def _has_ended(incident: Incident) -> bool:
+    status, meta = incident.status, incident.metadata
+    if meta.deletion_timestamp or LABEL_RESTORED in meta.labels:
+        return True
+    is_unfixed = status.phase is Phase.ESCALATED or status.outcome in _UNFIXED_OUTCOMES
+    is_over = incident.spec.closure or (status.problem and status.problem.recovered_at)
+    return status.phase.terminal and (bool(is_over) or not is_unfixed)
+
+
+async def _require_acting_policy(cluster: Cluster, incident: Incident) -> None:
+    ref, target = incident.spec.target_ref, None
+    if ref is not None and (kind := kinds.find_kind(ref.api_version, ref.kind)):
+        with suppress(NotFound):
+            target = await cluster.get(kind, ref.namespace, ref.name)
+    if get_mode(policy := await read_policy(cluster, incident, target)) is Mode.OBSERVE:
+        state = f"RemediationPolicy {policy.metadata.name} only observes" if policy else "no RemediationPolicy matches"
+        raise Refusal("ObserveMode", f"{state} {ref}; a proposed fix needs a policy in mode Approve or Auto")
+
+
+async def _read_workloads(cluster: Cluster, namespace: str | None, target: StepTarget) -> list[Object]:
+    """Return the target if it is a workload, otherwise the workloads that depend on it or have its name."""
+    if (kind := kinds.find_kind_by_name(target.kind)) is None or not kind.namespaced or kind is kinds.SECRET:
+        return []
+    obj = kind.body(metadata={"namespace": namespace, "name": target.name})
+    if kind is not kinds.CONFIG_MAP:  # Its readers are found by its name.
+        with suppress(NotFound, Forbidden):
+            obj |= await cluster.get(kind, namespace, target.name)
+    if kind in _TOP_KINDS:
+        return [obj] if "spec" in obj else []
+    objects = {listed.resource: await cluster.list(listed, namespace) for listed in (*WORKLOAD_KINDS, kinds.SERVICE)}
+    dependants = [dependant.workload for dependant in find_dependants(obj, objects)]
+    return dependants or [
+        o for top in _TOP_KINDS for o in objects.get(top.resource, ()) if fields.name(o) == target.name
+    ]
+
+
+async def _find_ongoing(cluster: Cluster, namespace: str | None, affected: list[str]) -> Incident | None:
+    """Return the ongoing Incident whose target or diagnosed object is affected, preferring a root to its effects."""
+    ranked: dict[tuple[bool, int, str], Incident] = {}
+    async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
+        for obj in page:
+            known = summarise_incident(obj)
+            if not (known.open or known.escalated or (known.phase == Phase.ESCALATED and not known.alerts)):
+                continue
+            with suppress(ValidationError):
+                incident = Incident.model_validate(obj)
+                refs = [incident.spec.target_ref, *(top.object for top in incident.status.hypotheses[:1])]
+                ranks = [
+                    n for n, ref in enumerate(refs) if ref and ref.namespace == namespace and ref.short_ref in affected
+                ]
+                if ranks and refs[0] and not (_has_ended(incident) or incident.spec.is_forecast_only):
+                    ranked[incident.status.cascade is not None, ranks[0], known.name] = incident
+    return ranked[min(ranked)] if ranked else None
+
+
+def _build_incident(proposal: FixProposal, workloads: list[Object], now: datetime) -> Incident:
+    """Build the Incident for a change to a workload that has none. Its name is the same on every retry."""
+    meta, first = proposal.metadata, proposal.spec.steps[0].target
+    if not workloads:
+        raise Refusal(
+            "NoWorkload",
+            f"{first.kind}/{first.name} does not exist in namespace {meta.namespace}, or no workload uses it, so the "
+            "change cannot be verified; check its name, or name the Incident that it fixes",
+        )
+    workload = workloads[0]
+    target = TargetRef(
+        api_version=workload["apiVersion"],
+        kind=workload["kind"],
+        namespace=meta.namespace,
+        name=fields.name(workload),
+        uid=fields.text(workload, "metadata", "uid"),
+    )
+    name = next(incident_names(target.name, meta.uid, "", meta.creation_timestamp or now, ""))
+    labels = {LABEL_TARGET_HASH: target_hash(target), LABEL_FIX_PROPOSAL: meta.uid}
+    return Incident(
+        metadata=ObjectMeta(name=name, namespace=meta.namespace, labels=labels),
+        spec=IncidentSpec(
+            severity=Severity.INFO, target_ref=target, description=f"Opened for FixProposal {meta.name}."
+        ),
+    )

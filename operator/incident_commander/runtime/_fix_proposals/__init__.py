@@ -1,0 +1,54 @@
+"""Run the FixProposal controller in the coordinator's process."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+
+import structlog
+
+from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander.api._fix_proposal import FIX_PROPOSAL
+from incident_commander.coordinator._fix_proposals.controller import FixProposalController, fix_run_interest
+from incident_commander.coordinator.reconciler import Coordinator
+from incident_commander.errors import ClusterError
+from incident_commander.evidence.kube import fields
+from incident_commander.runtime.lease import LeaseHold
+from incident_commander.runtime.process import Process
+from incident_commander.runtime.watcher import WATCH_RETRY_SECONDS
+from incident_commander.runtime.workqueue import Key, WorkQueue
+
+_LEASE_POLL_SECONDS = 0.5
+_log = structlog.get_logger(__name__)
+
+
+def add_fix_proposals(process: Process, cluster: KubernetesCluster, coordinator: Coordinator, lease: LeaseHold) -> None:
+    """Reconcile FixProposals when they or their Incidents change."""
+    controller = FixProposalController(cluster, process.clock, coordinator.store)
+    process.add("fix-progress", controller.reconcile_incident, fix_run_interest, lease)
+    queue = process.add("fix-proposals", controller.reconcile, lambda incident: None, lease)
+
+    async def watch_while_leader() -> None:
+        """Restart the watch in each term, because its initial list queues the work that a standby has dropped."""
+        while not process.stop.is_set():
+            watch = asyncio.create_task(_watch(cluster, queue)) if (term := lease.term()) else None
+            try:
+                while lease.term() == term and not process.stop.is_set() and not (watch and watch.done()):
+                    with suppress(TimeoutError):
+                        await asyncio.wait_for(process.stop.wait(), _LEASE_POLL_SECONDS)
+            finally:
+                if watch is not None and not watch.cancel():
+                    watch.result()
+
+    process.serve(watch_while_leader)
+
+
+async def _watch(cluster: KubernetesCluster, queue: WorkQueue) -> None:
+    while True:
+        try:
+            async for _, proposals in cluster.follow(FIX_PROPOSAL, metadata_only=True):
+                for proposal in proposals:
+                    queue.add(Key(fields.namespace(proposal), fields.name(proposal)))
+        except ClusterError as error:
+            _log.warning("FixProposals cannot be watched; check that their CRD is installed", error=str(error))
+            await asyncio.sleep(WATCH_RETRY_SECONDS)
