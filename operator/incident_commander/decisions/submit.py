@@ -81,5 +81,9 @@ async def _write_change(cluster: Cluster, incident: Incident, change: SpecChange
         if isinstance(decision, UndoRequest):
             message = f"this undo needs a user who may {writes}, and {decision.requester} may not"
             raise PermissionMissing(message, "ask a user with that access to request it", "undo") from error
+        plan = incident.status.plan
+        if plan and plan.fix_proposal and plan.fix_proposal.author == decision.approver:
+            message = f"{decision.approver} proposed this fix, and can approve it only with permission to {writes}"
+            raise PermissionMissing(message, "ask another user to approve it", "approve") from error
         message = f"this plan needs an approver who may {writes}, and {decision.approver} may not"
         raise PermissionMissing(message, "ask a user with that access to approve it", "approve") from error

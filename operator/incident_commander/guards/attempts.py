@@ -31,6 +31,9 @@ def check_max_attempts(inputs: GuardInput) -> GuardVerdict:
     made = sum(_get_author(a) == _get_author(inputs.plan) for a in (*list_incident_attempts(inputs), *earlier))
     if made < limit:
         return allow("AttemptsLeft", f"attempt {made + 1} of {limit}")
+    if author := _get_author(inputs.plan):
+        message = f"{author} has made {made} of {limit} attempts on this outage (spec.limits.maxAttempts)"
+        return deny("AttemptsExhausted", f"{message}; raise the limit, or hand the outage over to another user")
     return deny(
         "AttemptsExhausted",
         f"{made} of {limit} attempts were made (spec.limits.maxAttempts); manual action is required",

@@ -36,7 +36,9 @@ async def undo(
     with explain_refusals(ctx, incident):
         attempt = get_undoable_attempt(incident, digest)
         await check_undo(ctx.cluster, attempt)
-    failed, scope = await _count_failures_after_undo(ctx, incident, operator_namespace)
+    failed, scope = (
+        (0, None) if attempt.fix_proposal else await _count_failures_after_undo(ctx, incident, operator_namespace)
+    )
     risks = [*warn_about_fault(incident, attempt), *_warn_about_breaker(failed, scope)]
     warnings = [("" if index else "Warning", risk) for index, risk in enumerate(risks)]
     ctx.out.print(build_table([*undo_rows(attempt), *warnings]))
@@ -44,8 +46,9 @@ async def undo(
     request = DecisionRequest(Action.UNDO, await ctx.username(), attempt.plan_digest, reason=reason)
     change = await record_decision(ctx, incident, request)
     ctx.out.print(styled(f"{change.confirmation} Follow it with `{ctx.program} show {name} {ctx.flag()}`."))
+    blocked = "Automatic remediation of these fields" if attempt.fix_proposal else "Remediation of this object"
     for command in dict.fromkeys(format_allow_command(step.target) for step in attempt.steps if step.undo_possible):
-        ctx.print_command("Remediation of this object is now blocked. To re-enable it", command)
+        ctx.print_command(f"{blocked} is now blocked. To re-enable it", command)
     if failed is not None and failed >= _RULE.failures - 1:
         when = (
             "The circuit breaker trips now;"

@@ -78,7 +78,8 @@ def _evaluate_action(incident: Incident, action: Action, user: str, now: datetim
             warnings = [*warn_about_rating(incident)] if action is Action.APPROVE else []
         elif action is Action.UNDO:
             attempt = get_undoable_attempt(incident, None)
-            digest, warnings = attempt.plan_digest, [*warn_about_fault(incident, attempt), _UNDO_WARNING]
+            block = "an undo blocks automatic fixes of the same fields" if attempt.fix_proposal else _UNDO_WARNING
+            digest, warnings = attempt.plan_digest, [*warn_about_fault(incident, attempt), block]
         elif action is Action.LIFT:
             digest, warnings = get_undoable_attempt(incident, None).plan_digest, [LIFT_WARNING]
         elif action is Action.CLAIM and incident.spec.claim is not None:
