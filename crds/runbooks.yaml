@@ -19,6 +19,8 @@ spec:
     - name: v1alpha1
       served: true
       storage: true
+      subresources:
+        status: {}
       additionalPrinterColumns:
         - name: Causes
           type: string
@@ -32,6 +34,14 @@ spec:
           type: integer
           jsonPath: .spec.priority
           description: Higher is tried first.
+        - name: Accepted
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Accepted")].status
+          description: Whether the Runbook is usable.
+        - name: Problem
+          type: string
+          jsonPath: .status.conditions[?(@.status=="False")].message
+          description: Why the Runbook is unusable.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -72,8 +82,7 @@ spec:
                       message: list at least one cause, or set both alerts and promql
                   properties:
                     causes:
-                      description: >-
-                        Causes that the Runbook addresses. Omit them to run a custom fix on alerts and promql alone.
+                      description: Causes that the Runbook addresses. Omit them to act on alerts and promql alone.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
@@ -292,3 +301,42 @@ spec:
                   description: Link to the team's written runbook.
                   type: string
                   maxLength: 1024
+            status:
+              description: The result of validating the Runbook.
+              type: object
+              properties:
+                conditions:
+                  description: 'Accepted: whether the Runbook can be used, and otherwise why not.'
+                  type: array
+                  maxItems: 4
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    required: [lastTransitionTime, reason, status, type]
+                    properties:
+                      type:
+                        description: Condition type, for example Resolved.
+                        type: string
+                        maxLength: 256
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                        pattern: ^(True|False|Unknown)$
+                      reason:
+                        description: CamelCase reason, also used in the transition's Event.
+                        type: string
+                        maxLength: 256
+                      message:
+                        description: Human-readable details.
+                        type: string
+                        maxLength: 1024
+                      observedGeneration:
+                        description: The metadata.generation that this condition reflects.
+                        type: integer
+                        format: int64
+                      lastTransitionTime:
+                        description: When status last changed.
+                        type: string
+                        format: date-time

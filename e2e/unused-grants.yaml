@@ -162,8 +162,8 @@
   why: who is told is asked where destinations are configured, as in the scenario `messages`
 - identities: [coordinator]
   verbs: [patch]
-  resources: [diagnosisrules/status.incidentcommander.io]
-  why: no scenario creates a DiagnosisRule; tests/functional/operator covers its status
+  resources: [diagnosisrules/status.incidentcommander.io, runbooks/status.incidentcommander.io]
+  why: written only when a DiagnosisRule or a Runbook is new or edited
 - identities: [executor, agent-verification]
   verbs: [patch]
   resources: [replicasets.apps]

@@ -155,6 +155,8 @@ RESOURCES = (
             Column("Causes", "spec.match.causes", "Causes that the Runbook addresses."),
             Column("Action", "spec.steps[0].action", "The first step."),
             Column("Priority", "spec.priority", "Higher is tried first.", "integer"),
+            Column("Accepted", 'status.conditions[?(@.type=="Accepted")].status', "Whether the Runbook is usable."),
+            Column("Problem", 'status.conditions[?(@.status=="False")].message', "Why the Runbook is unusable."),
         ),
         wide=(Column("Confidence", "spec.match.minConfidence", "Minimum confidence.", "integer"),),
     ),

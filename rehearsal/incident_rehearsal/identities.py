@@ -25,7 +25,9 @@ _ACCOUNT_PREFIX = f"system:serviceaccount:{OPERATOR_NAMESPACE}:"
 _INCIDENTS = f"incidents.{GROUP}"
 _FIX_PROPOSALS = f"fixproposals.{GROUP}"
 _AGENTS = f"agents.{GROUP}"
-_POLICIES = (f"remediationpolicies.{GROUP}", f"notificationpolicies.{GROUP}", f"diagnosisrules.{GROUP}")
+_POLICIES = tuple(
+    f"{name}.{GROUP}" for name in ("remediationpolicies", "notificationpolicies", "diagnosisrules", "runbooks")
+)
 _EVENTS = "events"
 _COORDINATOR_STATE = ("incident-commander-model-costs", *records.NAMES)
 _LEASES = "leases.coordination.k8s.io"

@@ -47,6 +47,7 @@ _RESOURCES_WITH_STATUS = frozenset(
         f"incidents.{GROUP}",
         f"remediationpolicies.{GROUP}",
         f"notificationpolicies.{GROUP}",
+        f"runbooks.{GROUP}",
         f"diagnosisrules.{GROUP}",
         f"fixproposals.{GROUP}",
         f"agents.{GROUP}",

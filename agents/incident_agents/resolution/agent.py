@@ -29,7 +29,7 @@ from incident_agents.resolution.vote import vote_on_proposal
 from incident_commander.actions import rollouts
 from incident_commander.actions.edits import is_journal_behind
 from incident_commander.api.causes.facts import KNOWN
-from incident_commander.api.incident import Phase
+from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import RUNBOOK
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
@@ -38,7 +38,9 @@ from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis, Proposa
 from incident_commander.errors import Unavailable
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.planning._symptoms import list_matching_alerts
+from incident_commander.planning._unusable import list_unusable
 from incident_commander.planning.fact_names import unknown_facts
+from incident_commander.planning.planner import Candidates, Declined
 from incident_commander.planning.promql import find_invalid_queries
 from incident_commander.planning.provenance import same_object
 from incident_commander.planning.runbooks import parse_runbooks
@@ -101,13 +103,13 @@ class ResolutionAgent:
         is_due = previous is None or previous.provisional or previous.hold is not None
         if not (is_due and status.planning_serial and incident.spec.alerts and case.diagnosis()):
             return None
-        runbooks = [
-            r for r in await self._load_runbooks() if not r.spec.match.causes and list_matching_alerts(incident, r)
-        ]
-        if not runbooks:
+        runbooks, unusable = await self._load_runbooks(incident)
+        runbooks = [r for r in runbooks if not r.spec.match.causes and list_matching_alerts(incident, r)]
+        if not (runbooks or unusable):
             return None
         tried = tried_runbooks(status.current_rounds, status.current_attempts)
         candidates, rulebook = await self._rules.candidates(incident, [], runbooks, tried, case.now, case.now)
+        candidates = _add_unusable(candidates, unusable)
         if candidates.plans:
             proposal = build_proposal(incident, candidates, rulebook.find_temporary_denial(candidates.plans[0]))
             return None if has_same_hold(proposal, previous) else proposal
@@ -141,8 +143,9 @@ class ResolutionAgent:
             hypotheses = [add_reported_facts(own, case.diagnosis(), read_logs=read_logs) for own in hypotheses]
         incident, status = case.incident, case.incident.status
         tried = tried_runbooks(status.current_rounds, status.current_attempts)
-        runbooks = await self._load_runbooks()
+        runbooks, unusable = await self._load_runbooks(incident)
         candidates, rulebook = await self._rules.candidates(incident, hypotheses, runbooks, tried, case.now, case.now)
+        candidates = _add_unusable(candidates, unusable)
         lacks_history = any(entry.reason in _NEEDS_JOURNAL for entry in candidates.declined)
         if lacks_history and any(is_journal_behind(situation, case.now) for situation in rulebook.situations.values()):
             raise Unavailable("the change journals have not stored the latest edit yet; planning is retried")
@@ -172,16 +175,22 @@ class ResolutionAgent:
         rulebook = await self._rules.read(case.incident, (step.target for step in plan.steps), case.now)
         return vote_on_proposal(case, plan, rulebook, self.role)
 
-    async def _load_runbooks(self) -> list[Runbook]:
-        """Return the cluster's Runbooks merged with the packaged ones, and log those that are invalid."""
-        installed, problems = parse_runbooks(await self._cluster.list(RUNBOOK))
+    async def _load_runbooks(self, incident: Incident) -> tuple[list[Runbook], Sequence[Declined]]:
+        """Return the cluster's and the packaged Runbooks, and the invalid ones that name the Incident's alerts."""
+        stored = await self._cluster.list(RUNBOOK)
+        installed, problems = parse_runbooks(stored)
         for problem in problems:
             _log.warning("Skipping a Runbook that cannot be parsed", problem=problem)
         errors = {problem for runbook in installed for problem in _lint_runbook(runbook)}
         for problem in sorted(errors - self._logged_errors):
             _log.warning("Runbook is invalid: it can never be planned or never be verified", problem=problem)
         self._logged_errors = errors
-        return merge_runbooks(installed, self._packaged)
+        return merge_runbooks(installed, self._packaged), list_unusable(incident, stored)
+
+
+def _add_unusable(candidates: Candidates, unusable: Sequence[Declined]) -> Candidates:
+    judged = {plan.runbook for plan in candidates.plans} | {entry.runbook for entry in candidates.declined}
+    return replace(candidates, declined=(*candidates.declined, *(d for d in unusable if d.runbook not in judged)))
 
 
 def _lint_runbook(runbook: Runbook) -> list[str]:

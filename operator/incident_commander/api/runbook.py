@@ -8,6 +8,7 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from incident_commander.api.causes import Cause
+from incident_commander.api.conditions import Condition
 from incident_commander.api.markers import Key, Rule
 from incident_commander.api.meta import LongText, Model, ObjectMeta, Percent, ShortText, Text
 from incident_commander.api.names import API_VERSION
@@ -47,7 +48,7 @@ class RunbookMatch(Model):
     """Selects the causes or the symptom that the Runbook applies to. Empty lists match all."""
 
     causes: Annotated[list[Cause], Field(max_length=16)] = []
-    """Causes that the Runbook addresses. Omit them to run a custom fix on alerts and promql alone."""
+    """Causes that the Runbook addresses. Omit them to act on alerts and promql alone."""
     kinds: Annotated[list[ShortText], Field(max_length=16)] = []
     """Kinds of the target."""
     alerts: Annotated[list[ShortText], Field(max_length=32)] = []
@@ -132,6 +133,13 @@ class RunbookSpec(Model):
     """Link to the team's written runbook."""
 
 
+class RunbookStatus(Model):
+    """The result of validating the Runbook."""
+
+    conditions: Annotated[list[Condition], Field(max_length=4), Key("type")] = []
+    """Accepted: whether the Runbook can be used, and otherwise why not."""
+
+
 class Runbook(Model):
     """Maps diagnosed causes to remediation steps. Teams can copy and adapt the built-in Runbooks."""
 
@@ -139,3 +147,4 @@ class Runbook(Model):
     kind: Literal["Runbook"] = "Runbook"
     metadata: ObjectMeta = ObjectMeta()
     spec: RunbookSpec
+    status: RunbookStatus | None = None

@@ -13,7 +13,7 @@ from incident_commander.api.policy import RemediationPolicy, RemediationPolicySt
 from incident_commander.coordinator.gather import read_agents
 from incident_commander.coordinator.policy_review import build_unparsable_conditions, review
 from incident_commander.coordinator.query_checks import QueryValidator
-from incident_commander.coordinator.rule_status import review_rules
+from incident_commander.coordinator.rule_status import review_rules, review_runbooks
 from incident_commander.errors import NotFound
 from incident_commander.planning.policy import parse_stored_policy
 from incident_commander.ports import Clock, Cluster, Metrics, Object, PatchType
@@ -63,6 +63,7 @@ class PolicyReviewer:
         for body in bodies:
             await self._store(body, statuses[body["metadata"]["name"]].to_json())
         await review_rules(self._cluster, self._clock)
+        await review_runbooks(self._cluster, self._clock)
         return REVIEW_SECONDS
 
     async def _store(self, body: Object, status: Object) -> None:

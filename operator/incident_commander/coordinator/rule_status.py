@@ -1,4 +1,4 @@
-"""Updates of ``DiagnosisRule.status``."""
+"""Updates of ``DiagnosisRule.status`` and ``Runbook.status``."""
 
 from __future__ import annotations
 
@@ -10,9 +10,11 @@ from incident_commander.api.conditions import PolicyConditionType, set_condition
 from incident_commander.api.diagnosis_rule import DiagnosisRuleStatus
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.reasons import PolicyReason
+from incident_commander.api.runbook import RunbookStatus
 from incident_commander.errors import Conflict, NotFound
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.kube import fields
+from incident_commander.planning._unusable import explain_unusable
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 from incident_commander.rules.loader import InvalidRule, parse_resource
 from incident_commander.rules.validation import compile_rule
@@ -27,19 +29,32 @@ async def review_rules(cluster: Cluster, clock: Clock) -> None:
     for body in bodies:
         meta = body["metadata"]
         if fields.integer(body, "status", "observedGeneration") != meta["generation"]:
-            with suppress(NotFound, Conflict):
-                await cluster.patch(
-                    kinds.DIAGNOSIS_RULE,
-                    meta["namespace"],
-                    meta["name"],
-                    {
-                        "metadata": {"resourceVersion": meta["resourceVersion"]},
-                        "status": _build_status(body, clock.now()),
-                    },
-                    patch_type=PatchType.MERGE,
-                    subresource="status",
-                    field_manager=FIELD_MANAGER_COORDINATOR,
-                )
+            await _store_status(cluster, kinds.DIAGNOSIS_RULE, body, _build_status(body, clock.now()))
+
+
+async def review_runbooks(cluster: Cluster, clock: Clock) -> None:
+    """Validate every Runbook, because an upgrade can change the result too. Raises ``ClusterError``."""
+    for body in await cluster.list(kinds.RUNBOOK):
+        problem, before = explain_unusable(body), RunbookStatus.model_validate(body.get("status") or {}).conditions
+        reason = PolicyReason.INVALID_VALUE if problem else PolicyReason.ACCEPTED
+        verdict, generation = (not problem, reason, problem or "the Runbook is valid"), body["metadata"]["generation"]
+        after = set_condition(before, PolicyConditionType.ACCEPTED, *verdict, generation=generation, now=clock.now())
+        if after != before:
+            await _store_status(cluster, kinds.RUNBOOK, body, RunbookStatus(conditions=after).to_json())
+
+
+async def _store_status(cluster: Cluster, kind: kinds.Kind, body: Object, status: Object) -> None:
+    meta = body["metadata"]
+    with suppress(NotFound, Conflict):
+        await cluster.patch(
+            kind,
+            meta.get("namespace"),
+            meta["name"],
+            {"metadata": {"resourceVersion": meta["resourceVersion"]}, "status": status},
+            patch_type=PatchType.MERGE,
+            subresource="status",
+            field_manager=FIELD_MANAGER_COORDINATOR,
+        )
 
 
 def _build_status(body: Object, now: datetime) -> Object:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import RemediationPolicy
@@ -19,13 +20,15 @@ def pin_runbook(runbook: Runbook) -> str:
 
 
 def explain_custom_fix(plan: Plan, runbook: Runbook, policy: RemediationPolicy | None) -> str | None:
-    """Return why a custom fix needs approval, or None if the plan has none or the policy lists its Runbook."""
-    if not any(step.is_custom_fix for step in plan.steps):
+    """Return why a custom or standing fix needs approval, or None if there is none or the policy lists it."""
+    # No entry can automate a standing fix that is not low-risk: its approver needs the write permission.
+    if not any(step.is_custom_fix or (plan.is_standing_fix and is_low_risk(step)) for step in plan.steps):
         return None
     entry = pin_runbook(runbook)
     if policy is not None and entry in (policy.spec.auto_runbooks or ()):
         return None
-    return f"a custom fix needs approval unless the policy's spec.autoRunbooks lists {entry}"
+    subject = "a fix without a diagnosis" if plan.is_standing_fix else "a custom fix"
+    return f"{subject} needs approval unless the policy's spec.autoRunbooks lists {entry}"
 
 
 def require_offered(incident: Incident, plan: Plan, runbook: Runbook) -> None:

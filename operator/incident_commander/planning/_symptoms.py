@@ -28,6 +28,18 @@ from incident_commander.planning.promql import find_syntax_error
 from incident_commander.planning.template import ALERT_LABELS, LABEL_REFERENCE
 
 _NAMESPACE_LABELS = ("exported_namespace", "namespace")
+_STANDING_ACTIONS = (
+    ActionName.RESTART_ROLLOUT,
+    ActionName.ROLLBACK_ROLLOUT,
+    ActionName.ABORT_ROLLOUT,
+    ActionName.SCALE_WORKLOAD,
+    ActionName.SET_RESOURCES,
+    ActionName.PATCH_HPA,
+    ActionName.SET_ENV,
+    ActionName.DELETE_POD,
+    ActionName.EVICT_POD,
+)
+"""The actions that need no diagnosis: their effect can be measured, and they have an undo or only replace pods."""
 _NEGATIONS = {"<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "!=", "!=": "=="}
 _LITERAL = re.compile(r"""(?P<matcher>=\s*"[^"\\\n]*")|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|#[^\r\n]*""")
 _TEMPLATE = re.compile(r"\$\{\w+\.")
@@ -38,6 +50,18 @@ def list_used_labels(runbook: Runbook) -> list[str]:
     """Return the names of the alert labels that the Runbook's steps and queries refer to."""
     text = runbook.spec.model_dump_json(include={"match", "steps", "verification"})
     return sorted(set(LABEL_REFERENCE.findall(text)))
+
+
+def drop_unknown_cause(runbook: Runbook) -> Runbook:
+    """Treat ``causes: [Unknown]`` with a query like no causes.
+
+    The unused ``minConfidence`` is cleared, so that the other spelling's entry in ``autoRunbooks`` does not apply.
+    """
+    match = runbook.spec.match
+    if match.causes != [Cause.UNKNOWN] or not match.promql:
+        return runbook
+    match = match.model_copy(update={"causes": [], "min_confidence": 0})
+    return runbook.model_copy(update={"spec": runbook.spec.model_copy(update={"match": match})})
 
 
 def needs_symptom(runbook: Runbook) -> bool:
@@ -148,16 +172,16 @@ def iter_match_errors(runbook: Runbook) -> Iterator[tuple[str, str]]:
         yield "spec.match.causes", "list at least one cause, or set both spec.match.alerts and spec.match.promql"
     if match.causes and runbook.spec.default_target:
         yield "spec.defaultTarget", "applies only without spec.match.causes; remove one of them"
+    acts = any(not (step.action is ActionName.ESCALATE or _is_custom_fix(step)) for step in runbook.spec.steps)
+    if match.causes == [Cause.UNKNOWN] and acts:
+        yield "spec.match.promql", "without a known cause, a fix needs an alert and a query that measures the symptom"
     if not match.promql and not list_used_labels(runbook):
         return
     if not match.alerts:
         yield "spec.match.alerts", f"name the alert; spec.match.promql and ${{{ALERT_LABELS}NAME}} need one"
     if Cause.UNKNOWN in match.causes:
-        yield "spec.match.causes", "remove the causes to match on the symptom alone"
-    for index, step in enumerate(() if match.causes else runbook.spec.steps):
-        if not (_is_custom_fix(step) or (index and step.action is ActionName.ESCALATE)):
-            advice = "add spec.match.causes, or use a Job template or a custom resource's field instead"
-            yield f"spec.steps[{index}].action", f"this {step.action} step needs a diagnosed cause; {advice}"
+        yield "spec.match.causes", "remove Unknown, or list no other cause and set spec.match.promql"
+    yield from () if match.causes else _iter_undiagnosed_step_errors(runbook.spec.steps)
     names = set()
     for field, checks in (("match", match.promql), ("verification", runbook.spec.verification.promql)):
         for index, check in enumerate(checks):
@@ -166,6 +190,17 @@ def iter_match_errors(runbook: Runbook) -> Iterator[tuple[str, str]]:
             names.add(check.name)
             if problem := _find_query_error(check.query):
                 yield f"spec.{field}.promql[{index}].query", problem
+
+
+def _iter_undiagnosed_step_errors(steps: Sequence[RunbookStep]) -> Iterator[tuple[str, str]]:
+    for index, step in enumerate(steps):
+        if _is_custom_fix(step) or (index and step.action is ActionName.ESCALATE):
+            continue
+        if step.action not in _STANDING_ACTIONS:
+            advice = f"name it in spec.match.causes, or use a custom fix or one of {', '.join(_STANDING_ACTIONS)}"
+            yield f"spec.steps[{index}].action", f"this {step.action} step needs a diagnosed cause; {advice}"
+        elif step.on not in ("Target", "Object"):
+            yield f"spec.steps[{index}].actOn", f"only a diagnosis identifies the {step.on}; use Target"
 
 
 def _is_custom_fix(step: RunbookStep) -> bool:

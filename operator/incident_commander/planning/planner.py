@@ -49,6 +49,7 @@ from incident_commander.planning._fix_proposals.provenance import require_revers
 from incident_commander.planning._fix_proposals.steps import ProposedFix
 from incident_commander.planning._offer.ranking import insert_offer, mention_offer
 from incident_commander.planning._symptoms import build_verification, needs_symptom
+from incident_commander.planning._verifiable import require_verifiable
 from incident_commander.planning.data import require_data_kept
 from incident_commander.planning.delivery import choose_delivery, unwrap_proposal
 from incident_commander.planning.policy import get_bounds
@@ -376,8 +377,9 @@ def derive(
     plan = extend_verification(incident, plan)
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
     require_data_kept(plan, hypothesis, situations, policy)
-    if fix_proposal:
+    if plan.is_proposed_fix:
         require_reversible(plan)
+        require_verifiable(plan, situations)
     else:
         require_confidence(plan, hypothesis, situations, policy)
     plan = add_blast_radius(plan, situations, policy)

@@ -15,7 +15,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import ConfigurationError, InvalidPayload
 from incident_commander.planning._change_steps import FACT_BY_ACTION
-from incident_commander.planning._symptoms import iter_match_errors
+from incident_commander.planning._symptoms import drop_unknown_cause, iter_match_errors
 from incident_commander.planning.parsed_once import parsed_once
 from incident_commander.planning.template import list_references
 
@@ -84,7 +84,7 @@ def parse_runbook(document: object, source: str) -> Runbook:
             f"{source}: {unknown[0]}", f"is not a field of a Runbook; valid fields: {', '.join(_KEYS)}"
         )
     try:
-        runbook = Runbook.model_validate(document)
+        runbook = drop_unknown_cause(Runbook.model_validate(document))
     except ValidationError as error:
         first = error.errors()[0]
         advice = "; put it in quotes" if first["type"] == "string_type" else ""
@@ -117,7 +117,7 @@ def parse_runbooks(objects: Sequence[Mapping[str, object]]) -> tuple[list[Runboo
 @parsed_once
 def _parse_resource(obj: Mapping[str, object]) -> Runbook:
     """Parse a Runbook resource. Raises ``ValidationError`` or ``InvalidPayload``."""
-    runbook = Runbook.model_validate(obj)
+    runbook = drop_unknown_cause(Runbook.model_validate(obj))
     _check_steps(runbook, f"Runbook {runbook.metadata.name}")
     return runbook
 

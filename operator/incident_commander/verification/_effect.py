@@ -62,4 +62,8 @@ def _has_lost_pods(before: WorkloadState, after: WorkloadState) -> bool:
 
 
 def _is_resize(attempt: Attempt) -> bool:
-    return any(step.action is ActionName.SET_RESOURCES for step in attempt.steps)
+    return any(
+        step.action is ActionName.SET_RESOURCES
+        or (step.action is ActionName.PATCH_OBJECT and all("/resources" in op.path for op in step.operations))
+        for step in attempt.steps
+    )

@@ -52,7 +52,10 @@ MAY_WRITE: dict[str, set[tuple[str, str]]] = {
     },
     "coordinator": EVENTS
     | {("delete", INCIDENTS), ("patch", INCIDENTS)}
-    | {("patch", f"{plural}/status.{GROUP}") for plural in ("agents", "diagnosisrules", "incidents", *POLICIES)},
+    | {
+        ("patch", f"{plural}/status.{GROUP}")
+        for plural in ("agents", "diagnosisrules", "runbooks", "incidents", *POLICIES)
+    },
     "executor": EXECUTOR_WRITES | {("patch", STATUS)},
     **{agent: {("patch", INCIDENTS)} for agent in AGENTS},
     "agent-detection": {("patch", INCIDENTS)} | QUERY_WRITES,

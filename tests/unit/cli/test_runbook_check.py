@@ -29,8 +29,8 @@ def test_valid_files_need_no_cluster(check, encoding):
     [
         (
             "action: RunJob",
-            "action: RestartRollout",
-            "spec.steps[0].action: this RestartRollout step needs a diagnosed",
+            "action: DrainNode",
+            "spec.steps[0].action: this DrainNode step needs a diagnosed",
         ),
         ("template: end-idle, ", "", "spec.steps[0].action"),
         ("    alerts: [IdleSessions]\n", "", "spec.match.alerts: name the alert"),

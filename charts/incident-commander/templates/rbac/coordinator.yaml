@@ -61,7 +61,7 @@ rules:
     verbs: [delete, get, list, patch, watch]
   # Record agent quarantine and suspicion, Incident progress and policy validity.
   - apiGroups: [incidentcommander.io]
-    resources: [agents/status, diagnosisrules/status, incidents/status, notificationpolicies/status, remediationpolicies/status]
+    resources: [agents/status, diagnosisrules/status, incidents/status, notificationpolicies/status, remediationpolicies/status, runbooks/status]
     verbs: [patch]
   # Outage cost estimates.
   - apiGroups: [incidentcommander.io]

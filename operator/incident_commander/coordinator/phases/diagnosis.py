@@ -143,7 +143,7 @@ def _has_symptom_fix(view: View) -> bool:
 def _escalate_unknown(view: View, draft: Draft, summary: str) -> Transition:
     message = f"no cause was identified with enough confidence for an automatic fix: {summary}"
     if view.proposal is not None and view.proposal.provisional:
-        message = f"the custom fix was not started ({truncate_middle(view.proposal.message, 400)}), and {message}"
+        message = f"the alert's Runbook was not started ({truncate_middle(view.proposal.message, 400)}), and {message}"
         draft.set(rejected_plans=view.proposal.rejected)
         _record_rejected_plans(draft, view.proposal.message)
     step = suggest_next_step(draft.fields.get("hypotheses", draft.incident.status.hypotheses))

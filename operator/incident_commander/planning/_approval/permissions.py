@@ -20,7 +20,8 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
     A proposed step needs one unless it is low-risk and the approver is not its author.
     """
     proposed = plan.fix_proposal if plan else None
-    is_restricted = proposed is not None and (approver == proposed.author or not is_low_risk(step))
+    is_risky = plan is not None and plan.is_proposed_fix and not is_low_risk(step)
+    is_restricted = is_risky or (proposed is not None and approver == proposed.author)
     if step.verb is Verb.NONE or not (is_restricted or needs_approver(step)):
         return None
     ref = step.target
@@ -48,7 +49,7 @@ def list_required_permissions(plan: Plan, approver: str | None = None) -> list[P
 def explain_required_approver(step: Step, plan: Plan) -> str | None:
     """Name the permission that the step's approver needs."""
     needed = find_required_permission(step, plan)
-    reason = "the proposed change is not low-risk" if plan.fix_proposal else "the change may be deliberate"
+    reason = "the proposed change is not low-risk" if plan.is_proposed_fix else "the change may be deliberate"
     return f"{reason}, so the approver must have permission to {needed}" if needed else None
 
 

@@ -71,7 +71,7 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     WriteRule(
         "ApproverPermissions",
         "The step reverts a creation or a deletion, or a change to a NetworkPolicy, ResourceQuota or LimitRange, "
-        "or it comes from a FixProposal and is not low-risk.",
+        "or it comes from a FixProposal or a standing Runbook and is not low-risk.",
         lambda w: permissions.explain_required_approver(w.step, w.plan),
     ),
     WriteRule(
@@ -86,7 +86,7 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     ),
     PlanRule(
         "CustomFix",
-        "The plan runs a custom fix whose Runbook is not listed in `autoRunbooks`.",
+        "The plan runs a custom fix or acts without a diagnosis, and its Runbook is not listed in `autoRunbooks`.",
         lambda d: explain_custom_fix(d.plan, d.runbook, d.policy),
     ),
     PlanRule(

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Collection, Iterator
+import math
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import timedelta
 
@@ -65,31 +66,36 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
     before, latest, pods = measure_before(history, change), measure_latest(history), change.pods_before
     start, subjects = change.delivered_at + _SCRAPE_DELAY, {latest.target.name, *signals.subjects}
     whole, is_settled = history.measure(start, history.now), history.now >= start + _MINUTE
+    # Callers have other reasons to fail. They speak for the subjects only if those show no successful requests.
+    caller_limit = math.inf if _describe_successes(whole, subjects) else _MAX_CALLER_ERROR_RATIO
+    limits = {w.name: MAX_ERROR_RATIO if w.name in subjects else caller_limit for w in latest.workloads}
     had_failing_pods = pods is not None and bool(pods.failure or not pods.serving)
-    was_failing = signals.was_alerting or had_failing_pods or bool(_describe_failures(before, subjects))
     gains = [
         gain
         for gain in compare_service(before, latest).select(Trend.BETTER)
         if not (gain.aspect is Aspect.PODS and signals.readiness_doubt)
     ]
+    repaired = {gain.workload for gain in gains if gain.aspect is Aspect.ERRORS}
+    was_failing = signals.was_alerting or had_failing_pods or bool(repaired or _describe_failures(before, limits))
     if loss := next(_iter_losses(history, change, latest, subjects), None):
         lasting = next(_iter_losses(history, change, whole, subjects), None)
         # A working fix may also break a source of metrics.
         if is_settled and lasting and not (gains and lasting.aspect is Aspect.TRAFFIC):
             return _build_not_served(loss.message, was_failing)
         return build_unknown_check(loss.message)
-    if failures := _describe_failures(latest, subjects):
+    if failures := _describe_failures(latest, limits):
         if not is_settled:
             return build_unknown_check(failures)
-        if any(gain.aspect is Aspect.ERRORS for gain in gains):
+        if repaired:
             return build_served_check(CheckResult.FAIL, ServedReason.BETTER, failures)
-        if any(_describe_errors(w, _OUTAGE_ERROR_RATIO) for w in whole.workloads if w.name in subjects):
+        is_down = any(_describe_errors(w, _OUTAGE_ERROR_RATIO) for w in whole.workloads if w.name in subjects)
+        if is_down or (signals.readiness_doubt and not _describe_successes(whole, subjects)):
             return _build_not_served(failures, was_failing)
         return build_served_check(CheckResult.FAIL, ServedReason.STILL_FAILING, failures)
     if signals.lost_series and not gains:
         message = f"{signals.lost_series} has had no data since the fix, and nothing else shows a recovery"
         return build_unknown_check(message)
-    evidence = _describe_successes(whole, {*subjects, *(g.workload for g in gains if g.aspect is Aspect.ERRORS)})
+    evidence = _describe_successes(whole, subjects | repaired)
     if not evidence and signals.readiness_doubt:
         return build_unknown_check(f"{signals.readiness_doubt}, and no metric shows a successful request")
     reason = ServedReason.BETTER if gains or signals.is_alert_improving else ServedReason.SERVED
@@ -123,10 +129,8 @@ def _select_source(workload: WorkloadService, source: str) -> ServiceMeasure:
     return ServiceMeasure(target=WorkloadService(name=workload.name, requests=requests))
 
 
-def _describe_failures(measure: ServiceMeasure, subjects: Collection[str]) -> str:
-    """Describe the failing workloads. A caller has other reasons for errors, so most of its requests must fail."""
-    limits = dict.fromkeys(subjects, MAX_ERROR_RATIO)
-    errors = (_describe_errors(w, limits.get(w.name, _MAX_CALLER_ERROR_RATIO)) for w in measure.workloads)
+def _describe_failures(measure: ServiceMeasure, limits: Mapping[str, float]) -> str:
+    errors = (_describe_errors(w, limits[w.name]) for w in measure.workloads)
     return "; ".join(filter(None, errors))
 
 

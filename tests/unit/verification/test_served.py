@@ -1,0 +1,68 @@
+"""The evidence that a proposed fix needs for the UsersServed check."""
+
+from dataclasses import replace
+from datetime import timedelta
+
+import pytest
+
+from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
+from incident_commander.verification._service.harm import Change
+from incident_commander.verification._service.served import Signals, check_served
+from tests.unit.verification.test_service import SOURCE, WRITE, build_pods, serve, step
+
+UNREADY, UNMEASURED = build_pods(serving=0, failure="NotReady"), WorkloadHistory(build_pods())
+
+
+def judge(target, *callers, pods=None, **signals):
+    change = Change(WRITE, WRITE + timedelta(seconds=30), pods or build_pods())
+    check = check_served(ServiceHistory(WRITE + timedelta(minutes=5), target, callers), change, Signals(**signals))
+    return f"{check.result} {check.reason}"
+
+
+CASES = {
+    "nothing fails": ("Pass NothingFailed", {}),
+    "a batch ends": ("Pass NothingFailed", {"rate": lambda t: 10 * (-300 < t <= 0)}),
+    "a long outage ends": ("Pass Better", {"errors": step(1, 0)}),
+    "fewer errors": ("Fail Better", {"errors": step(1, 0.3)}),
+    "the same errors": ("Fail StillFailing", {"errors": step(0.3, 0.3)}),
+    "failing traffic is dropped": ("Fail NotServed", {"errors": step(1, 0), "rate": step(10, 0)}),
+    "scraping breaks": ("Fail NotServed", {"errors": step(1, 0), "rate": step(10, None)}),
+    "healthy traffic is dropped": ("Fail NoLongerServed", {"rate": step(10, 0)}),
+    "scraping breaks later": ("Inconclusive Unknown", {"errors": step(1, 0), "rate": step(10, None, at=200)}),
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_requests_of_one_workload(name):
+    expected, shape = CASES[name]
+    assert judge(serve(**shape)) == expected
+
+
+def test_client_errors_are_no_recovery():
+    intervals = [
+        replace(i, requests=0, failures=0, client_errors=i.requests) if i.end > WRITE.timestamp() else i
+        for i in serve(step(1, 1)).series[0].intervals
+    ]
+    assert judge(replace(UNMEASURED, series=[RequestSeries(SOURCE, intervals)])) == "Fail NotServed"
+
+
+def test_a_changed_probe_passes_only_with_successful_requests():
+    context = {"pods": UNREADY, "readiness_doubt": "the probe changed"}
+    assert judge(serve(rate=step(None, 10)), **context) == "Pass Served"
+    assert judge(UNMEASURED, serve(step(1, 0), name="web"), **context) == "Pass Better"
+    assert judge(serve(step(1, 1), rate=step(None, 10)), **context) == "Fail NotServed"
+    assert judge(UNMEASURED, serve(step(1, 1), name="web"), **context) == "Fail NotServed"
+    assert judge(UNMEASURED, serve(name="web"), **context) == "Inconclusive Unknown"
+    assert judge(UNMEASURED, pods=UNREADY) == "Pass Better"
+
+
+def test_missing_data_neither_passes_nor_fails():
+    assert judge(serve(), was_alerting=True, lost_series="queue_length") == "Inconclusive Unknown"
+    assert judge(serve(rate=step(10, None)), is_scraping=False) == "Inconclusive Unknown"
+
+
+def test_a_caller_that_was_already_failing_does_not_fail_a_measured_fix():
+    broken = serve(step(1, 1), name="web")
+    assert judge(serve(step(1, 0)), broken) == "Pass Better"
+    assert judge(serve(), broken) == "Pass NothingFailed"
+    assert judge(serve(), broken, subjects={"Deployment/web"}) == "Fail NotServed"
