@@ -1,0 +1,178 @@
+"""Each voter and the executor check a proposed fix against the live FixProposal, whatever the coordinator stores."""
+
+import json
+from dataclasses import replace
+from datetime import timedelta
+from types import SimpleNamespace
+
+import pytest
+
+from incident_agents.agent import Case
+from incident_commander.api import kinds
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
+from incident_commander.api.incident import Incident
+from incident_commander.api.policy import Mode
+from incident_commander.api.role import Role
+from incident_commander.errors import Refusal
+from incident_commander.evidence.edited import list_edits
+from incident_commander.executor import check
+from incident_commander.history.changes.memory import Memory
+from incident_commander.planning._fix_proposals.steps import build_reference
+from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.identities import agent_account
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem, build_policy
+from incident_rehearsal.world import World
+
+CHECK = {"name": "up", "query": "min(up)", "operator": ">", "threshold": "0"}
+
+
+def step(target="Deployment/web", **fields):
+    kind, name = target.split("/", 1)
+    return {"target": {"kind": kind, "name": name}, **fields}
+
+
+def patch(target="Deployment/web", **body):
+    return step(target, patch=json.dumps(body))
+
+
+SCALE = patch(spec={"replicas": 3})
+
+
+class Shop:
+    """The proxy calls web, which calls db. The ledger is unrelated. No coordinator runs."""
+
+    def __init__(self, mode=Mode.AUTO):
+        self.world = world = World(1)
+        policy = build_policy(mode, release_grace_seconds=0, auto_proposers=["bot"])
+        self.system = RehearsedSystem(world, policies=[policy], fix_proposals=True)
+        self.history = Memory(world.cluster(), world.clock.now, "incident-commander")
+        world.add_namespace("shop", managed=True)
+        world.add_node("node", cpu="32", memory="64Gi")
+        for name, callee in {"proxy": "web", "web": "db", "db": "", "ledger": ""}.items():
+            world.set_config("shop", name, {"MODE": "fast"})
+            env = {"UPSTREAM_URL": f"http://{callee}:80"} if callee else {}
+            Service(world, "shop", name, lambda _: Behaviour(), ("1",), 2, env=env, config=name).deploy()
+        world.clock.advance(60)
+
+    def build_agent(self, role):
+        user = agent_account(role.value)
+        return self.system.build_voter(role, self.world.cluster(user), self.world.metrics(user), None)[0]
+
+    async def propose(self, *steps, failing=False, **spec):
+        now, self.name = self.world.clock.now(), f"fix-{len(list(self.world.api.store.scan(FIX_PROPOSAL)))}"
+        self.spec = {"author": "bot", "reason": "it helps", "steps": list(steps), **spec}
+        self.world.apply(FIX_PROPOSAL, "shop", {"metadata": {"name": self.name}, "spec": self.spec})
+        ref = build_reference(FixProposal.model_validate(self.world.api.get(FIX_PROPOSAL, "shop", self.name)))
+        alert = {"fingerprint": "f", "status": "firing", "labels": {"alertname": "Errors"}, "startsAt": now}
+        incident = {
+            "metadata": {"name": "web", "namespace": "shop", "uid": "uid"},
+            "spec": {"targetRef": kinds.DEPLOYMENT.body(namespace="shop", name="web"), "alerts": [alert] * failing},
+            "status": {"phase": "Planning", "planningSerial": 1, "fixProposal": ref},
+        }
+        self.case = Case(now, Incident.model_validate(incident))
+        self.statement = await self.build_agent(Role.RESOLUTION).speak(self.case)
+        return self.statement.plans[0] if self.statement.plans else self.statement.rejected[0]
+
+    def store(self, plan):
+        incident = self.case.incident
+        return incident.model_copy(update={"status": incident.status.model_copy(update={"plan": plan})})
+
+    async def vote(self, plan):
+        case = replace(self.case, incident=self.store(plan), previous_statement=SimpleNamespace(body=self.statement))
+        ballots = [await self.build_agent(role).vote(case, plan) for role in Role]
+        return {ballot.reason for ballot in ballots if ballot.decision != "Approve"}, {b.decision for b in ballots}
+
+    async def verify(self, plan, *, enabled=True, days=0):
+        now = self.case.now + timedelta(days=days)
+        try:
+            await check.verify_plan(self.world.cluster(), self.store(plan), now, self.history, fix_proposals=enabled)
+        except Refusal as refusal:
+            return refusal.reason
+        return None
+
+    async def expect_accepted(self, plan):
+        assert plan.steps
+        assert await self.vote(plan) == (set(), {"Approve"})
+        assert await self.verify(plan) is None
+
+
+@pytest.fixture
+def shop(monkeypatch):
+    """Accept every certificate, so that the executor's own checks decide."""
+    monkeypatch.setattr(check, "certified_plan", lambda incident, *_: incident.status.plan)
+    return Shop()
+
+
+async def test_patches_and_literal_actions_need_no_diagnosis(shop):
+    plan = await shop.propose(SCALE)
+    assert plan.approval_reason is None
+    await shop.expect_accepted(plan)
+    plan = await shop.propose(step(action="SetEnv", parameters={"name": "DIR", "value": "${HOME}"}), failing=True)
+    assert (plan.steps[0].parameters["value"], "not low-risk" in plan.approval_reason) == ("${HOME}", True)
+    await shop.expect_accepted(plan)
+
+
+async def test_a_recorded_change_is_reverted_by_its_id(shop):
+    shop.world.set_config("shop", "web", {"MODE": "slow"})
+    await shop.system.engine.run(seconds=30)
+    change = list_edits(await shop.history.versions(kinds.CONFIG_MAP, "shop", "web"))[0]
+    plan = await shop.propose(step("ConfigMap/web", revert=change.id), step(action="RestartRollout"))
+    assert [operation.path for operation in plan.steps[0].operations] == ["/data/MODE"]
+    await shop.expect_accepted(plan)
+
+
+async def test_objects_must_be_on_the_failing_path_or_the_workloads_own(shop):
+    bodies = {
+        "Deployment": {"spec": {"replicas": 3}},
+        "ConfigMap": {"data": {"MODE": "safe"}},
+        "Service": {"spec": {"ports": [{"port": 80, "targetPort": 9090}]}},
+    }
+    for kind, body in bodies.items():
+        for name, failing, reason in [
+            ("web", False, None),
+            ("db", True, None),
+            ("proxy", True, None),
+            ("db", False, "ActsElsewhere"),
+            ("ledger", True, "ActsElsewhere"),
+        ]:
+            result = await shop.propose(patch(f"{kind}/{name}", **body), failing=failing)
+            assert getattr(result, "reason", None) == reason, (kind, name, result)
+
+
+async def test_unusable_proposals_are_refused_with_a_reason(shop):
+    for reason, steps, spec in [
+        ("KindNotSupported", [step("Node/node", action="CordonNode")], {}),
+        ("KindNotSupported", [patch("Secret/web", data={})], {}),
+        ("ActionNotProposable", [step(action="RunJob", parameters={"template": "reset"})], {}),
+        ("UnknownParameter", [step(action="RestartRollout", parameters={"action": "SetField"})], {}),
+        ("BadParameter", [step("Deployment/../web", action="RestartRollout")], {}),
+        ("TargetNotFound", [step("Deployment/gone", action="RestartRollout")], {}),
+        ("NothingRemembered", [step(revert="0123456789ab")], {}),
+        ("DuplicateTarget", [SCALE, SCALE], {}),
+        ("OnlyPreview", [SCALE], {"previewKey": "0" * 64}),
+        ("OtherIncident", [SCALE], {"incident": "other"}),
+        ("InvalidQuery", [SCALE], {"checks": [CHECK | {"query": 'up{a="${alert.labels.a}"}'}]}),
+    ]:
+        assert (await shop.propose(*steps, **spec)).reason == reason
+    assert (await Shop(Mode.OBSERVE).propose(SCALE)).reason == "ObserveMode"
+
+
+async def test_a_plan_that_differs_from_its_proposal_gets_no_vote_and_no_write(shop):
+    larger, plan = await shop.propose(patch(spec={"replicas": 9})), await shop.propose(SCALE, author="ann")
+    for reason, update in [
+        ("PlanStale", {"steps": larger.steps}),
+        ("FixProposalDiffers", {"fix_proposal": plan.fix_proposal.model_copy(update={"author": "bot"})}),
+        ("FixProposalDiffers", {"verification": plan.verification.model_copy(update={"alert_resolved": False})}),
+    ]:
+        forged = plan.model_copy(update=update)
+        assert (await shop.vote(forged), await shop.verify(forged)) == (({reason}, {"Reject"}), reason)
+    assert await shop.verify(plan, enabled=False) == "FixProposalsDisabled"
+    assert await shop.verify(plan, days=2) == "FixProposalExpired"
+    shop.world.edit(FIX_PROPOSAL, "shop", shop.name, spec=shop.spec | {"withdrawn": True})
+    assert (await shop.vote(plan), await shop.verify(plan)) == (({"Withdrawn"}, {"Reject"}), "Withdrawn")
+
+
+async def test_the_authors_checks_are_confined_to_the_namespace(shop):
+    (added,) = (await shop.propose(SCALE, checks=[CHECK])).verification.promql
+    assert (added.name, added.query) == ("proposed: up", 'min(up{namespace="shop"})')
