@@ -61,7 +61,7 @@ def accounts_interest(body: Mapping[str, Any]) -> object:
     if status.get("impact") and not _is_impact_outdated(body):
         if spec.get("prediction"):
             return [status.get("finishedAt"), classify_prediction(dict(body))]
-        return status.get("finishedAt") if spec.get("undo") else None
+        return status.get("finishedAt") if spec.get("undo") or status.get("fixRun") else None
     return [fields.text(status, "problem", "recoveredAt"), *(alert.get("status") for alert in spec.get("alerts") or [])]
 
 
@@ -127,7 +127,7 @@ class ImpactRecorder:
             if now - finished > _MAX_AGE:
                 return None
             if status.impact is not None and not _is_impact_outdated(incident.to_json()):
-                may_change = incident.spec.undo is not None or incident.spec.prediction is not None
+                may_change = incident.spec.undo or incident.spec.prediction or status.fix_run
                 if may_change and LABEL_RESTORED not in incident.metadata.labels:
                     await self._store_record(
                         incident, status.impact, await read_service_profile(self._cluster, incident)

@@ -11,7 +11,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.record import Record
 from incident_commander.history.scorecard.gather import ScorecardData
-from incident_commander.history.scorecard.score import FixResult, Score
+from incident_commander.history.scorecard.score import FixResult, Score, ScoredProposal
 from incident_commander.history.scorecard.tally import AUTO_CRITERIA, ActionTally, Readiness, tally_actions
 from incident_commander.history.statistics import compute_wilson_interval, round_interval
 from incident_commander.planning.policy import parse_stored_policy
@@ -57,6 +57,19 @@ class Disagreement(View):
     """Whether the Incident still exists, if that was checked."""
 
 
+class ProposerScore(View):
+    """The record of one author's FixProposals in one namespace. Those that were never applied are not counted."""
+
+    author: str
+    applied: int
+    remediated: int
+    no_harm: int
+    failed: int
+    """Fixes that failed verification, or after which the Incident needed another fix."""
+    undone: int
+    """Fixes that the operator, their author or another user undid. They may also be in `failed`."""
+
+
 class NamespaceScore(View):
     """The scorecard of one namespace."""
 
@@ -66,6 +79,7 @@ class NamespaceScore(View):
     diagnoses_wrong: int
     disagreements: list[Disagreement]
     policy_change: PolicyChange | None
+    proposers: list[ProposerScore] = []
 
 
 class Scorecard(View):
@@ -105,7 +119,25 @@ def _build_namespace(
         diagnoses_wrong=verdicts.count(FeedbackVerdict.WRONG),
         disagreements=[item for record in records for item in _iter_disagreements(record, retained)],
         policy_change=_suggest_change(namespace, supported, data) if supported else None,
+        proposers=list(_iter_proposers(records)),
     )
+
+
+def _iter_proposers(records: Sequence[Record]) -> Iterator[ProposerScore]:
+    groups: dict[str, list[ScoredProposal]] = defaultdict(list)
+    for record in records:
+        for fix in record.score.proposed if record.score else ():
+            groups[fix.author].append(fix)
+    for author, fixes in sorted(groups.items()):
+        results = [fix.result for fix in fixes]
+        yield ProposerScore(
+            author=author,
+            applied=len(fixes),
+            remediated=results.count("Remediated"),
+            no_harm=results.count("NoHarm"),
+            failed=results.count("Failed"),
+            undone=sum(fix.is_undone for fix in fixes),
+        )
 
 
 def _suggest_change(namespace: str, actions: set[ActionName], data: ScorecardData) -> PolicyChange:

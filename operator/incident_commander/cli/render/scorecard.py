@@ -39,6 +39,10 @@ def _print_namespace(console: Console, score: NamespaceScore) -> None:
     console.print(styled(f"Namespace {score.namespace}", "bold"))
     for row in score.actions:
         _print_action(console, row)
+    for proposer in score.proposers:
+        _print_line(console, 2, styled(f"Proposed by {proposer.author}", "bold"))
+        results = f"{proposer.remediated} remediated, {proposer.no_harm} did no harm, {proposer.failed} failed"
+        _print_line(console, 4, styled(f"{proposer.applied} applied: {results}; {proposer.undone} undone"))
     if score.diagnoses_right or score.diagnoses_wrong:
         _print_line(
             console, 2, styled(f"Rated diagnoses: {score.diagnoses_right} right, {score.diagnoses_wrong} wrong")

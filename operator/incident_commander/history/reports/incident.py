@@ -10,6 +10,7 @@ from itertools import groupby
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import (
     AlertStatus,
+    Attempt,
     Consensus,
     Incident,
     Outcome,
@@ -20,7 +21,7 @@ from incident_commander.api.incident import (
     TimelineEntry,
 )
 from incident_commander.api.outcomes import Tone
-from incident_commander.api.plan import ActionName, Step
+from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
 from incident_commander.evidence._sparklines import without_plot
@@ -466,11 +467,16 @@ def _build_preceding_changes(changes: Sequence[ObjectChange], started_at: dateti
     return blocks
 
 
+def _describe_origin(fix: Plan | Attempt) -> str:
+    proposal = fix.fix_proposal
+    return f"{proposal.author} (FixProposal {proposal.name})" if proposal else f"runbook {fix.runbook}"
+
+
 def _build_remediation(incident: Incident) -> Iterator[Block]:
     """Yield the report's section on each remediation attempt and any unapplied plan, with diffs."""
     status = incident.status
     for number, attempt in enumerate(status.execution.attempts, 1):
-        by = f" by runbook {attempt.runbook}" if attempt.runbook else ""
+        by = f" by {_describe_origin(attempt)}" if attempt.runbook else ""
         result = split_camel_case(get_attempt_state(attempt))
         heading = f"Attempt {number}{by}, {format_datetime(attempt.started_at)}: {result}"
         yield Prose(f"{heading}. {attempt.message}".rstrip(". ") + ".")
@@ -484,7 +490,7 @@ def _build_remediation(incident: Incident) -> Iterator[Block]:
         and plan.digest not in {a.plan_digest for a in status.execution.attempts}
     ):
         why = f" {plan.proposal_reason}" if plan.proposal_only else ""
-        yield Prose(f"Planned by runbook {plan.runbook}, but not applied.{why}")
+        yield Prose(f"Planned by {_describe_origin(plan)}, but not applied.{why}")
         if status.outcome in _NOT_APPLIED and not plan.proposal_only:
             yield from _build_list([Line("To apply it", command) for command in list_commands(plan)])
         yield from _build_diffs(plan.steps)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterator, Sequence
 from datetime import datetime
+from typing import Literal
 
 from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.api.incident import Attempt, CheckResult, Incident, Outcome, StepOutcome, StepRecord
@@ -60,12 +61,22 @@ class ScoredFix(Model):
         return " + ".join(self.actions) + (f" ({self.runbook})" if self.runbook else "")
 
 
+class ScoredProposal(Model):
+    """A FixProposal that was applied. It is evidence about its author, and none about the operator's own fixes."""
+
+    author: ShortText
+    result: Literal["Remediated", "NoHarm", "Failed"] | None = None
+    """None if verification was inconclusive, or if the fix was undone without having failed."""
+    is_undone: bool = False
+
+
 class Score(Model):
     """An Incident's fixes, at most one for each action, and the rating of its diagnosis."""
 
     fixes: list[ScoredFix] = []
     verdict: FeedbackVerdict | None = None
     real_cause: ShortText = ""
+    proposed: list[ScoredProposal] = []
 
 
 def score_incident(incident: Incident) -> Score | None:
@@ -80,20 +91,44 @@ def score_incident(incident: Incident) -> Score | None:
         is_refuted = feedback and feedback.verdict is FeedbackVerdict.WRONG and fix.result.agrees is not False
         refuted = {"result": FixResult.WRONG_DIAGNOSIS, "seconds_saved": 0, "note": ""}
         fixes[fix.label] = fix.model_copy(update=refuted) if is_refuted else fix
-    if not fixes and feedback is None:
+    proposed = list(_iter_proposed(incident))
+    if not fixes and not proposed and feedback is None:
         return None
-    return Score(fixes=[*fixes.values()], verdict=feedback.verdict if feedback else None, real_cause=real_cause)
+    verdict = feedback.verdict if feedback else None
+    return Score(fixes=[*fixes.values()], verdict=verdict, real_cause=real_cause, proposed=proposed)
+
+
+def _iter_proposed(incident: Incident) -> Iterator[ScoredProposal]:
+    attempts = _list_attempts(incident)
+    for attempt in attempts:
+        if attempt.fix_proposal is None:
+            continue
+        author, check = attempt.fix_proposal.author, get_verification_result(incident, attempt)
+        is_undone = attempt.effective_outcome is StepOutcome.UNDONE
+        if check is CheckResult.FAIL or attempt is not attempts[-1]:
+            yield ScoredProposal(author=author, result="Failed", is_undone=is_undone)
+        elif check is CheckResult.PASS and not is_undone:
+            is_harmless = incident.status.outcome is Outcome.NO_HARM
+            yield ScoredProposal(author=author, result="NoHarm" if is_harmless else "Remediated")
+        else:
+            yield ScoredProposal(author=author, is_undone=is_undone)
+
+
+def _list_attempts(incident: Incident) -> list[Attempt]:
+    return [a for a in incident.status.execution.attempts if _has_run(a) and _list_actions(a.steps)]
 
 
 def _iter_fixes(incident: Incident) -> Iterator[ScoredFix]:
     status, approval = incident.status, incident.spec.approval
-    attempts = [a for a in status.execution.attempts if _has_run(a) and _list_actions(a.steps)]
-    for attempt in attempts:
+    attempts = _list_attempts(incident)
+    for attempt in (a for a in attempts if a.fix_proposal is None):
         result, note = _judge_attempt(incident, attempt, is_last=attempt is attempts[-1])
         is_approved = approval is not None and approval.plan_digest == attempt.plan_digest
         yield _build_fix(incident, attempt, result, note, attempt.started_at if is_approved else None).model_copy(
             update={"approved": is_approved}
         )
+    if status.plan is not None and status.plan.fix_proposal is not None:
+        return
     if status.outcome is Outcome.REJECTED and status.plan is not None and _list_actions(status.plan.steps):
         yield _build_fix(incident, status.plan, FixResult.REJECTED, approval.reason if approval else "", None)
     elif (plan := get_recommendation(incident)) and (follow_up := status.follow_up):
