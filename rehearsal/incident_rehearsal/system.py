@@ -49,12 +49,15 @@ from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules, find_idle_cursors
 from incident_commander.planning.runbooks import builtin_runbooks
 from incident_commander.ports import Cluster, Destination, Metrics, NullTelemetry
+from incident_commander.runtime._fix_previews.previewer import Previewer
+from incident_commander.runtime._fix_previews.responder import PreviewResponder
 from incident_commander.runtime.predicates import (
     agent_interest,
     coordinator_interest,
     executor_interest,
     source_interest,
 )
+from incident_commander.settings import Settings
 from incident_rehearsal.caching import cache_lists
 from incident_rehearsal.clock import SkewedClock
 from incident_rehearsal.detection import add_detector
@@ -150,6 +153,7 @@ class RehearsedSystem:
         self.engine.add(COORDINATOR, self._build_coordinator, interest=coordinator_interest)
         self.engine.add(EXECUTOR, self._build_executor, interest=executor_interest)
         if fix_proposals:
+            self.engine.add("fix-previews", self._build_preview_responder, kinds=(FIX_PROPOSAL,))
             self.engine.add("fix-proposals", self._build_fix_controller, kinds=(FIX_PROPOSAL,))
             self.engine.add(
                 "fix-progress", lambda: _FixProgress(self._build_fix_controller()), interest=fix_run_interest
@@ -248,6 +252,18 @@ class RehearsedSystem:
     def _build_fix_controller(self) -> FixProposalController:
         cluster = self.world.cluster(service_account(COORDINATOR))
         return FixProposalController(cluster, self.clocks[COORDINATOR], self._build_coordinator().store)
+
+    def _build_preview_responder(self) -> PreviewResponder:
+        user, clock = agent_account(Role.VERIFICATION.value), self.clocks[Role.VERIFICATION.value]
+        cluster = self.world.cluster(user)
+        history = Memory(cluster, clock.now, OPERATOR_NAMESPACE, limit=DEFAULT_LIMITS.versions)
+        settings = Settings(
+            disabled_actions=self.disabled_actions,
+            custom_fields=self.custom_fields,
+            revert_objects=self.reverts_objects,
+        )
+        previewer = Previewer(cluster, self.world.metrics(user), clock, history, settings)
+        return PreviewResponder(cluster, clock, previewer.compute)
 
     def _build_problem_monitor(self) -> ProblemMonitor:
         world, user = self.world, service_account(COORDINATOR)

@@ -109,6 +109,8 @@ def test_the_author_needs_get_on_every_target(cluster):
         return explain_denial(cluster.user("ci"), "POST", PATH, build_fix("ci", targets))
 
     readable = ["Deployment/web"] * MAX_PROPOSED_STEPS
+    assert "get Incidents" in propose(*readable)
+    cluster.allow("ci", "incident-viewer", "shop")
     assert propose(*readable) == ""
     for index in range(MAX_PROPOSED_STEPS):
         denial = propose(*readable[:index], "Deployment/db")

@@ -9,6 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.adapters.kubernetes.recent import COORDINATOR_CACHED_KINDS, LIST_CACHE_SECONDS
 from incident_commander.adapters.telemetry.gauges import AgentGauges, BreakerGauge
 from incident_commander.adapters.telemetry.predictions import PredictionGauge
@@ -199,6 +200,8 @@ def add_agent(
     )
     interest = agent_interest(name, role.value, agent.speaks_in)
     process.add(component, runner.reconcile, interest, lease, use_snapshot=True, only_open=True)
+    if role is Role.VERIFICATION and process.settings.fix_proposals:
+        _add_previews(process, process.cluster(component), lease)
     if role in WRITERS and process.settings.changes:
         journaling = Journaling(
             role,
@@ -210,6 +213,16 @@ def add_agent(
             resources=process.settings.changes_resources,
         )
         process.serve(partial(journaling.run, process.stop))
+
+
+def _add_previews(process: Process, cluster: KubernetesCluster, lease: LeaseHold) -> None:
+    from incident_commander.runtime._fix_previews.previewer import Previewer
+    from incident_commander.runtime._fix_previews.responder import PreviewResponder
+    from incident_commander.runtime._fix_proposals import add_fix_reconciler
+
+    previewer = Previewer(cluster, process.metrics, process.clock, _build_history(process, cluster), process.settings)
+    responder = PreviewResponder(cluster, process.clock, previewer.compute)
+    add_fix_reconciler(process, "fix-previews", cluster, responder.reconcile, lease)
 
 
 def _build_history(process: Process, cluster: Cluster) -> ChangeHistory | None:

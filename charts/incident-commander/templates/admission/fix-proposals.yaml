@@ -39,6 +39,12 @@ spec:
         '^{{ $account }}:(agent-.*|all-in-one|console|coordinator|detector|executor|gateway|investigator|renderer|scanner|setup)$')
       reason: Forbidden
       message: the operator's own ServiceAccounts may not propose fixes
+    # A preview and a status name the Incident and the affected workloads, which only the Incident's readers may learn.
+    - expression: >-
+        request.operation != 'CREATE' ||
+        authorizer.group('incidentcommander.io').resource('incidents').namespace(request.namespace).check('get').allowed()
+      reason: Forbidden
+      message: you need permission to get Incidents in this namespace; ClusterRole incident-proposer includes it
     # One expression per step, because the API server's cost limit allows only two authorization checks in each.
     {{- range until 4 }}
     {{- $target := printf "object.spec.steps[%d].target" . }}

@@ -14,7 +14,7 @@ class PreviewedStep(Model):
     target: str
     summary: str
     diff: str
-    """Unified diff of the object as YAML. Empty if the step patches nothing."""
+    """The diff that the approver would see: each field's path, its old value after - and its new value after +."""
     undo: str
     """How the step is undone, or why it cannot be."""
 

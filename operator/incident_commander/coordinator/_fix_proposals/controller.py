@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
+from datetime import datetime
 from typing import Any
 from weakref import WeakValueDictionary
 
@@ -44,6 +45,27 @@ def fix_run_interest(body: Mapping[str, Any]) -> object:
     status = fields.mapping(body, "status")
     outcomes = [attempt.get("outcome") for attempt in fields.items(status, "execution", "attempts")]
     return [status["fixRun"], status.get("phase"), status.get("message"), outcomes] if "fixRun" in status else None
+
+
+async def admit_proposal(cluster: Cluster, proposal: FixProposal, now: datetime) -> tuple[Incident, list[FixProposal]]:
+    """Return the FixProposal's Incident and that Incident's other FixProposals. Raises ``Refusal`` at a limit."""
+    others = await _list_others(cluster, proposal)
+    limits.require_within_rate(proposal, others, now)
+    incident = await choose_incident(cluster, proposal, now)
+    peers = [other for other in others if other.status.incident == incident.metadata.name]
+    limits.require_capacity(proposal, peers)
+    return incident, peers
+
+
+async def _list_others(cluster: Cluster, proposal: FixProposal) -> list[FixProposal]:
+    """List the namespace's other FixProposals that passed the rate limit."""
+    return [
+        FixProposal.model_validate(obj)
+        async for page in iter_pages(cluster, FIX_PROPOSAL, None, proposal.metadata.namespace)
+        for obj in page
+        if fields.name(obj) != proposal.metadata.name
+        and fields.text(obj, "status", "reason") not in ("", limits.RATE_LIMITED)
+    ]
 
 
 class FixProposalController:
@@ -111,11 +133,8 @@ class FixProposalController:
 
     async def _start(self, proposal: FixProposal) -> float:
         """Start the fix if its Incident is free. Raises ``Refusal``."""
-        now, others = self._clock.now(), await self._list_others(proposal)
-        limits.require_within_rate(proposal, others, now)
-        incident = await choose_incident(self._cluster, proposal, now)
-        peers = [other for other in others if other.status.incident == incident.metadata.name]
-        limits.require_capacity(proposal, peers)
+        now = self._clock.now()
+        incident, peers = await admit_proposal(self._cluster, proposal, now)
         if not incident.metadata.uid:
             incident = await self._create_incident(incident)
         wait = limits.explain_wait(proposal, peers, incident, now)
@@ -178,16 +197,6 @@ class FixProposalController:
         except (AlreadyExists, Forbidden, Invalid) as error:
             raise Refusal("IncidentNotOpened", f"cannot open an Incident for the change: {error}") from error
         return Incident.model_validate(stored)
-
-    async def _list_others(self, proposal: FixProposal) -> list[FixProposal]:
-        """List the namespace's other FixProposals that passed the rate limit."""
-        return [
-            FixProposal.model_validate(obj)
-            async for page in iter_pages(self._cluster, FIX_PROPOSAL, None, proposal.metadata.namespace)
-            for obj in page
-            if fields.name(obj) != proposal.metadata.name
-            and fields.text(obj, "status", "reason") not in ("", limits.RATE_LIMITED)
-        ]
 
     async def _read_proposal(self, namespace: str, name: str) -> FixProposal | None:
         try:

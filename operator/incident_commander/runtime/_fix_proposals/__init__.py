@@ -1,4 +1,4 @@
-"""Run the FixProposal controller in the coordinator's process."""
+"""Watch FixProposals for the coordinator's controller and the verification agent's previews."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.process import Process
 from incident_commander.runtime.watcher import WATCH_RETRY_SECONDS
-from incident_commander.runtime.workqueue import Key, WorkQueue
+from incident_commander.runtime.workqueue import Key, Reconcile, WorkQueue
 
 _LEASE_POLL_SECONDS = 0.5
 _log = structlog.get_logger(__name__)
@@ -26,7 +26,14 @@ def add_fix_proposals(process: Process, cluster: KubernetesCluster, coordinator:
     """Reconcile FixProposals when they or their Incidents change."""
     controller = FixProposalController(cluster, process.clock, coordinator.store)
     process.add("fix-progress", controller.reconcile_incident, fix_run_interest, lease)
-    queue = process.add("fix-proposals", controller.reconcile, lambda incident: None, lease)
+    add_fix_reconciler(process, "fix-proposals", cluster, controller.reconcile, lease)
+
+
+def add_fix_reconciler(
+    process: Process, component: str, cluster: KubernetesCluster, reconcile: Reconcile, lease: LeaseHold
+) -> None:
+    """Call ``reconcile`` for each FixProposal that changes while ``lease`` is held."""
+    queue = process.add(component, reconcile, lambda incident: None, lease)
 
     async def watch_while_leader() -> None:
         """Restart the watch in each term, because its initial list queues the work that a standby has dropped."""

@@ -1,0 +1,1 @@
+"""The verification agent's responses to previews of FixProposals."""

@@ -1,0 +1,110 @@
+"""Take a FixProposal through the coordinator's limits, the planner and a dry run, without storing anything."""
+
+from __future__ import annotations
+
+from incident_agents._proposed.planner import FixPlanner
+from incident_agents._rulebook import Rulebook
+from incident_agents.agent import Ballot, Case
+from incident_agents.assembly import build_evidence_source
+from incident_agents.history import SerialHistory
+from incident_agents.preflight import RulebookReader
+from incident_agents.verification.agent import VerificationAgent
+from incident_commander.api._fix_proposal import FixProposal
+from incident_commander.api._fix_proposal.preview import FixPreview, PreviewedStep, PreviewRefusal
+from incident_commander.api.blast_radius import BlastRadius
+from incident_commander.api.incident import Incident
+from incident_commander.api.plan import Plan, Step
+from incident_commander.api.policy import Mode
+from incident_commander.api.role import Role
+from incident_commander.api.statement import Decision
+from incident_commander.coordinator._fix_proposals.controller import admit_proposal
+from incident_commander.coordinator._fix_proposals.limits import explain_wait
+from incident_commander.coordinator._fix_proposals.transitions import start_fix
+from incident_commander.coordinator.view import CoordinatorSettings, View
+from incident_commander.guards.chain import BEFORE_APPROVAL
+from incident_commander.history.words.plans import describe_verification
+from incident_commander.planning._approval.permissions import list_required_permissions
+from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
+from incident_commander.settings import Settings
+from incident_commander.views._proposed_fix import build_whole_diff
+
+
+class Previewer:
+    """Computes previews with readers of its own, so that it takes no cache entry or collection slot from a vote."""
+
+    def __init__(
+        self, cluster: Cluster, metrics: Metrics | None, clock: Clock, history: ChangeHistory | None, settings: Settings
+    ) -> None:
+        self._cluster, self._clock = cluster, clock
+        history = SerialHistory(history) if history is not None else None
+        namespace, disabled = settings.namespace, settings.disabled_actions
+        rules = RulebookReader(
+            cluster,
+            namespace,
+            disabled,
+            history,
+            metrics,
+            settings.custom_fields,
+            settings.revert_objects,
+            fix_proposals=True,
+        )
+        # The evidence of a voter that reads no logs: the author may have no access to them.
+        source = build_evidence_source(
+            Role.COMMUNICATION, cluster, metrics, clock, operator_namespace=namespace, disabled_actions=disabled
+        )
+        self._verifier = VerificationAgent(cluster, metrics, rules, history)
+        self._planner = FixPlanner(cluster, rules, source, self._verifier.probe_checks)
+
+    async def compute(self, proposal: FixProposal) -> FixPreview:
+        """Return the preview, before redaction. Raises ``Refusal`` if there is no plan, and ``ClusterError``."""
+        now = self._clock.now()
+        chosen, peers = await admit_proposal(self._cluster, proposal, now)
+        status = start_fix(View(now, chosen, CoordinatorSettings()), proposal).status
+        # Evidence is cached by UID, which an Incident that is yet to be opened lacks.
+        metadata = chosen.metadata.model_copy(update={"uid": chosen.metadata.uid or proposal.metadata.uid})
+        incident = chosen.model_copy(update={"metadata": metadata, "status": status})
+        plan, rulebook, _ = await self._planner.derive(incident, proposal, now, now)
+        ballot = await self._verifier.vote(Case(now, incident), plan)
+        return _build_preview(chosen, plan, rulebook, ballot, explain_wait(proposal, peers, chosen, now))
+
+
+def _build_preview(incident: Incident, plan: Plan, rulebook: Rulebook, ballot: Ballot, wait: str) -> FixPreview:
+    denials, is_refused = rulebook.objections(plan), ballot.decision is not Decision.APPROVE
+    notes = [f"the fix would wait: {reason}" for reason in (wait, *(denial.message for denial in denials)) if reason]
+    if plan.delivery is not None:
+        notes.append(f"delivered through Git ({plan.delivery}), if the edit can be proven in the repository")
+    verification = plan.verification
+    if not incident.spec.alerts:
+        verification = verification.model_copy(update={"alert_resolved": False})
+    return FixPreview(
+        refusals=[PreviewRefusal(reason=ballot.reason, message=ballot.message)] if is_refused else [],
+        incident=incident.metadata.name if incident.metadata.uid else None,
+        steps=[_build_step(step) for step in plan.steps],
+        blast_radius=_confine_radius(plan.blast_radius, incident.metadata.namespace) if plan.blast_radius else None,
+        passed_guards=[name for name, _ in BEFORE_APPROVAL if all(denial.guard != name for denial in denials)],
+        checks=[f"{describe_verification(verification)}, for {verification.window_seconds} s"],
+        approval=_describe_approval(plan, rulebook.mode),
+        notes=[] if is_refused else notes,
+    )
+
+
+def _build_step(step: Step) -> PreviewedStep:
+    return PreviewedStep(
+        target=str(step.target),
+        summary=step.summary,
+        diff="".join(f"{mark:1} {text}\n" for hunk in build_whole_diff(step) for mark, text in hunk),
+        undo="the previous state is restored" if step.undo.possible else f"not possible: {step.undo.reason}",
+    )
+
+
+def _confine_radius(radius: BlastRadius, namespace: str | None) -> BlastRadius:
+    local = [workload for workload in radius.dependants or () if workload.namespace == namespace]
+    return radius.model_copy(update={"dependants": local or None})
+
+
+def _describe_approval(plan: Plan, mode: Mode) -> str | None:
+    if plan.approval_reason is None and mode is Mode.AUTO:
+        return None
+    reason = plan.approval_reason or f"the policy is in mode {mode}"
+    unnamed = [str(needed) for needed in list_required_permissions(plan) if str(needed) not in reason]
+    return f"{reason}; the approver must have permission to {' and '.join(unnamed)}" if unnamed else reason

@@ -1,0 +1,87 @@
+"""Previews of proposed fixes, and the proposers' record afterwards."""
+
+import json
+import zlib
+
+from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
+
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixVerdict
+from incident_commander.api._fix_proposal.preview import FixPreview
+from incident_commander.api.impact import Impact
+from incident_commander.history.audit.event import build_snapshot
+from incident_commander.history.changes._queries.encryption import decrypt
+from incident_commander.history.record import record_of
+from incident_commander.history.reports.incident import _build_remediation
+from incident_commander.history.scorecard.gather import ScorecardData
+from incident_commander.runtime._fix_previews.responder import MAX_PREVIEWS_PER_MINUTE
+from incident_commander.views.scorecard import ProposerScore, build_scorecard
+from tests.simulation.test_fix_proposals import Shop, set_mode
+
+KEY = X25519PrivateKey.generate()
+PUBLIC_KEY = KEY.public_key().public_bytes_raw().hex()
+
+
+def decode(response):
+    return FixPreview.model_validate_json(zlib.decompress(decrypt(response, KEY)))
+
+
+async def preview(shop, step, **spec):
+    name = f"preview-{len(list(shop.world.api.store.scan(FIX_PROPOSAL)))}"
+    shop.submit(step, name=name, previewKey=PUBLIC_KEY, **spec)
+    assert await shop.system.engine.run(seconds=3, until=lambda: bool(shop.status(name).preview))
+    return decode(shop.status(name).preview)
+
+
+def score(shop):
+    now = shop.world.clock.now()
+    record = record_of(shop.incident, Impact(since=now, until=now), None, followed=None)
+    return build_scorecard(ScorecardData(90, [record], [])).namespaces[0]
+
+
+async def test_a_preview_predicts_the_plan_and_the_results_are_credited_to_the_author():
+    shop = await Shop().escalate()
+    shown = await preview(shop, set_mode("slow"))
+    assert (shown.refusals, shown.incident, shop.mode) == ([], shop.incident.metadata.name, "fast")
+    assert '+ "slow"' in shown.steps[0].diff
+    assert "permission to patch" in shown.approval
+    assert (await shop.apply(set_mode("slow"), name="wrong")).verdict is FixVerdict.UNDONE
+    assert shown.steps[0].summary == shop.incident.status.plan.steps[0].summary
+
+    await shop.apply(set_mode("safe"))
+    assert score(shop).proposers == [
+        ProposerScore(author="bot", applied=2, remediated=1, no_harm=0, failed=1, undone=1)
+    ]
+    assert score(shop).actions == []
+    assert "by bot (FixProposal wrong)" in str(list(_build_remediation(shop.incident)))
+    attempts = build_snapshot(shop.incident.to_json())["status"]["execution"]["attempts"]
+    assert attempts[-1]["fixProposal"]["author"] == "bot"
+
+
+async def test_a_preview_is_redacted_leaves_nothing_behind_and_refuses_as_the_submission_does():
+    shop = Shop()
+    shop.world.set_config("shop", "settings", {"COLOUR": "red", "DB": "postgres://app:Zq8wT4kLm2@db/shop"})
+    await shop.wait(600)
+    target = {"kind": "ConfigMap", "name": "settings"}
+    shown = await preview(shop, {"target": target, "patch": json.dumps({"data": {"COLOUR": "blue"}})})
+    assert (shown.refusals, shown.incident) == ([], None)
+    assert [workload.name for workload in shown.blast_radius.dependants] == ["web"]
+    assert "Zq8wT4kLm2" not in str(await preview(shop, {"target": target, "patch": "data: {DB: none}"}))
+    forbidden = set_mode("") | {"patch": "spec: {template: {spec: {hostNetwork: true}}}"}
+    (refusal,) = (await preview(shop, forbidden)).refusals
+    shop.submit(set_mode("safe"), name="bad-key", previewKey="0" * 64)
+    await shop.wait(40)
+    assert (list(shop.world.api.store.scan(FIX_PROPOSAL)), shop.system.incidents()) == ([], [])
+    shop.submit(forbidden)
+    assert (await shop.finish()).reason == refusal.reason
+
+
+async def test_the_rate_limit_applies_to_each_author():
+    shop = Shop()
+
+    async def request(**spec):
+        return (await preview(shop, set_mode("safe"), incident="none", **spec)).refusals[0].reason
+
+    assert {await request() for _ in range(MAX_PREVIEWS_PER_MINUTE)} == {"IncidentNotFound"}
+    assert (await request(), await request(author="ada")) == ("RateLimited", "IncidentNotFound")
+    await shop.wait(60)
+    assert await request() == "IncidentNotFound"
