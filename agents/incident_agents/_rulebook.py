@@ -119,7 +119,7 @@ class Rulebook:
             raise Refusal("ObserveMode", f"no RemediationPolicy allows changes to {plan.object}; set mode Approve")
         for step in plan.steps:
             policy = self._policy_for(step.target)
-            if reason := explain_untrusted_proposer(plan, step, policy):
+            if reason := explain_untrusted_proposer(plan, policy):
                 return mark_unconfirmed(plan, reason)
             if get_mode(policy) is not Mode.AUTO:
                 return mark_unconfirmed(plan, f"the policy of {step.target} requires approval")

@@ -21,7 +21,7 @@ from incident_commander.api.statement import Decision, Proposal
 from incident_commander.errors import Refusal
 from incident_commander.guards.gather import read_fix_proposal
 from incident_commander.planning._fix_proposals.provenance import require_proposed
-from incident_commander.planning._fix_proposals.relevance import explain_unrelated, has_failure
+from incident_commander.planning._fix_proposals.relevance import explain_unrelated, list_other_objects
 from incident_commander.planning._fix_proposals.steps import RUNBOOK_NAME
 from incident_commander.planning.planner import Candidates, Declined
 from incident_commander.ports import Cluster
@@ -50,9 +50,11 @@ class FixPlanner:
         measurement = describe_measurement(plan, await self.probe_checks(incident, plan, now))
         if not measurement.measurable:
             raise Refusal(VoteReason.NOT_MEASURABLE, f"the fix could not be verified: {measurement.message}")
+        others = list_other_objects(plan, rulebook.situations)
+        if not others and (proposal.spec.preview_key or incident.status.phase is not Phase.VOTING):
+            return plan, rulebook, False  # Only a vote must state whether the logs were read.
         evidence = await self.source.evidence(incident)
-        is_failing = has_failure(incident, evidence)
-        if problem := explain_unrelated(evidence, plan, rulebook.situations, is_failing=is_failing):
+        if problem := explain_unrelated(incident, evidence, plan, others):
             raise Refusal(VoteReason.ACTS_ELSEWHERE, problem)
         return plan, rulebook, self.source.has_read_logs(evidence)
 

@@ -387,8 +387,8 @@ async def _find_catalogue_violations(
     bounds = get_bounds(await _read_plan_policy(cluster, incident, statements, target))
     violations = []
     for step in proposal.plans[0].steps:
-        if step.action is ActionName.REVERT_CHANGE:
-            continue  # derived from the change journals, which voters and the executor read
+        if step.action is ActionName.REVERT_CHANGE or proposal.plans[0].fix_proposal:
+            continue  # derived from the change journals or a FixProposal, which voters and the executor read
         try:
             situation = await read_situation(
                 cluster, step.target, with_callers=False, with_job_templates="template" in step.parameters

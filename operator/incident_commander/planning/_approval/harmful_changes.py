@@ -52,10 +52,9 @@ def explain_valid_edit(write: Write) -> str | None:
     edits = [(write.after, write.before), *_list_crossed_edits(write)]
     if write.step.changes_pod_template and all(_list_programs(old) != _list_programs(new) for old, new in edits):
         return None
-    return (
-        f"the plan reverts an edit of {write.step.target}, which may be deliberate "
-        "(spec.revertHarmfulEdits in the policy allows that when the harm was measured)"
-    )
+    reason = f"the plan reverts an edit of {write.step.target}, which may be deliberate"
+    waiver = "spec.revertHarmfulEdits in the policy allows that when the harm was measured"
+    return reason if write.plan.fix_proposal else f"{reason} ({waiver})"
 
 
 def explain_relying_reader(write: Write) -> str | None:

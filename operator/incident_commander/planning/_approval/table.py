@@ -76,8 +76,8 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     ),
     WriteRule(
         "ProposedFix",
-        "The step comes from a FixProposal whose author is not listed in `autoProposers`.",
-        lambda w: explain_untrusted_proposer(w.plan, w.step, w.policy),
+        "The plan comes from a low-risk FixProposal whose author is not listed in `autoProposers`.",
+        lambda w: explain_untrusted_proposer(w.plan, w.policy),
     ),
     PlanRule(
         "Unproven",

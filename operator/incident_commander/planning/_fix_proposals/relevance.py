@@ -16,25 +16,22 @@ from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.planning.blast_radius import compute_impact
 
 
-def has_failure(incident: Incident, evidence: Evidence) -> bool:
-    """Return True if one of the Incident's alerts is firing or its target is unhealthy."""
-    target = incident.spec.target_ref
-    is_unhealthy = target is not None and assess_workload_health(target, evidence.objects).healthy is False
-    return is_unhealthy or any(alert.status is AlertStatus.FIRING for alert in incident.spec.alerts)
-
-
-def explain_unrelated(evidence: Evidence, plan: Plan, situations: Mapping[str, Situation], *, is_failing: bool) -> str:
-    """Name an object that is not on the failing path or, if nothing fails, not the workload's own."""
+def list_other_objects(plan: Plan, situations: Mapping[str, Situation]) -> list[list[TargetRef]]:
+    """Return each changed object that is not the Incident's workload's own, followed by the workloads that use it."""
     subject = situations.get(str(plan.object))
     own = {str(ref) for ref in (plan.object, *(_list_workloads(subject) if subject else ()))}
-    for step in plan.steps:
-        refs = [step.target, *_list_affected(plan, step, situations[str(step.target)])]
-        if not own.isdisjoint(map(str, refs)):
-            continue
-        if not is_failing:
-            return f"{step.target} does not belong to {plan.object}, which is not failing; propose it separately"
+    changed = ([step.target, *_list_affected(plan, step, situations[str(step.target)])] for step in plan.steps)
+    return [refs for refs in changed if own.isdisjoint(map(str, refs))]
+
+
+def explain_unrelated(incident: Incident, evidence: Evidence, plan: Plan, others: list[list[TargetRef]]) -> str:
+    """Name one of the other objects that is not on the failing path. Without a failure, none of them is."""
+    is_firing = any(alert.status is AlertStatus.FIRING for alert in incident.spec.alerts)
+    for refs in others:
+        if not is_firing and assess_workload_health(plan.object, evidence.objects).healthy is not False:
+            return f"{refs[0]} does not belong to {plan.object}, which is not failing; propose it separately"
         if not any(assess_relevance(evidence, ref).relevant for ref in refs):
-            return f"no dependency links {step.target} to the failing {plan.object}; propose it without this Incident"
+            return f"no dependency links {refs[0]} to the failing {plan.object}; propose it without this Incident"
     return ""
 
 
