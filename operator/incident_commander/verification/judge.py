@@ -15,6 +15,7 @@ from incident_commander.api.stored_text import format_checks
 from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.evidence.health.custom import CANARY_RETAINED
 from incident_commander.verification._service.harm import SERVICE_NOT_WORSE, ServiceReason
+from incident_commander.verification._service.served import USERS_SERVED, ServedReason
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY, Observation
@@ -58,7 +59,7 @@ def decide_verdict(
 def _judge_harm(plan: VerificationPlan, observation: Observation, remaining: timedelta) -> Verdict | None:
     """End the window as soon as requests show lasting harm, and extend it while that is undecided."""
     reason = observation.reason(SERVICE_NOT_WORSE)
-    if reason == ServiceReason.WORSE:
+    if reason == ServiceReason.WORSE or observation.reason(USERS_SERVED) == ServedReason.NO_LONGER_SERVED:
         return Verdict(CheckResult.FAIL, _format_checks(observation, CheckResult.FAIL))
     # A slow start does not fail the fix, but the requests that it loses must still page.
     is_slow_start = observation.is_starting and not observation.failed_permanently and reason == ServiceReason.DEGRADED

@@ -46,6 +46,7 @@ async def read_signals(
         is_alert_improving=any(_is_draining(symptom, at) for symptom in symptoms),
         lost_series=next(filter(None, lost), ""),
         readiness_doubt=next(filter(None, doubts), ""),
+        reroutes=any(map(_is_rerouting, plan.steps)),
         is_scraping=await is_scraping(metrics, now),
     )
 
@@ -65,6 +66,10 @@ def _list_firing_alerts(incident: Incident, attempt: Attempt) -> list[Alert]:
     return [alert for alert in started if alert.status is AlertStatus.FIRING or (alert.ends_at or at) >= at]
 
 
+def _is_rerouting(step: Step) -> bool:
+    return step.target.kind in _ROUTING_KINDS and not all(op.path.startswith("/metadata") for op in step.operations)
+
+
 def _is_draining(symptom: Symptom, since: datetime) -> bool:
     """Return True if a series is improving, even if its failure began too long ago to show a baseline."""
     before = [point for point in symptom.points if point[0] <= since.timestamp()]
@@ -80,8 +85,7 @@ async def _find_readiness_doubt(
     name, paths = step.target.short_ref, [operation.path for operation in step.operations]
     relabels = any(path.startswith("/spec/template/metadata/labels") for path in paths)
     is_patch = step.action is ActionName.PATCH_OBJECT
-    reroutes = step.target.kind in _ROUTING_KINDS and any(path.startswith("/spec") for path in paths)
-    if step.action is ActionName.LIMIT_TRAFFIC or (is_patch and relabels) or (reroutes and not was_alerting):
+    if step.action is ActionName.LIMIT_TRAFFIC or (is_patch and relabels) or (_is_rerouting(step) and not was_alerting):
         return f"the fix may change which requests reach {name}"
     if is_patch and step.changes_pod_template and step.target.kind in MEASURED_KINDS:
         with suppress(NotFound):

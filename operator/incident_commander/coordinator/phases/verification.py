@@ -208,6 +208,14 @@ def _explain_inconclusive(plan: Plan, observation: Observation, verdict: Verdict
         return f"{_IDLE} ({verdict.message})" if observation.failing else _IDLE
     if plan.is_proposed_fix and verdict.result is CheckResult.PASS and observation.result(USERS_SERVED) is None:
         return _IDLE if observation.scaled_to_zero else "another client changed the workload during verification"
+    configs = [step.target.short_ref for step in plan.steps if step.target.kind == "ConfigMap"]
+    if (
+        configs
+        and verdict.result is CheckResult.PASS
+        and _was_healthy(observation)
+        and not observation.has_new_ready_pod
+    ):
+        return f"no pod has started with the new {configs[0]}, so the next restart may fail; propose a RestartRollout"
     if observation.progress is RolloutProgress.BLOCKED and observation.unhealthy_with_change:
         return verdict.message
     if relapse and observation.released_by:

@@ -17,6 +17,7 @@ from incident_commander.verification._service.harm import LOOKBACK, Change, meas
 USERS_SERVED = "UsersServed"
 MAX_ERROR_RATIO = 0.05
 _MAX_CALLER_ERROR_RATIO, _OUTAGE_ERROR_RATIO = 0.5, 0.9
+_MIN_RESTORED_REQUESTS = 20
 _MINUTE, _SCRAPE_DELAY = timedelta(minutes=1), timedelta(seconds=30)
 
 
@@ -30,7 +31,7 @@ class ServedReason(enum.StrEnum):
     NOT_SERVED = "NotServed"
     """Requests fail, are refused or have vanished, whatever the pods and the alerts report."""
     NO_LONGER_SERVED = "NoLongerServed"
-    """Like ``NOT_SERVED``, but nothing was failing before the write."""
+    """Like ``NOT_SERVED``, but most requests succeeded before the write."""
     UNKNOWN = "Unknown"
 
 
@@ -46,6 +47,7 @@ class Signals:
     """A metric behind an alert that had data at the write and has none now."""
     readiness_doubt: str = ""
     """Why Ready pods no longer show that users are served."""
+    reroutes: bool = False
     is_scraping: bool = True
 
 
@@ -76,12 +78,20 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
         if not (gain.aspect is Aspect.PODS and signals.readiness_doubt)
     ]
     repaired = {gain.workload for gain in gains if gain.aspect is Aspect.ERRORS}
-    was_failing = signals.was_alerting or had_failing_pods or bool(repaired or _describe_failures(before, limits))
+    was_serving = bool(_describe_successes(before, subjects))
+    has_traffic = any(counts.requests >= _MIN_RESTORED_REQUESTS for counts in latest.target.requests)
+    was_unreachable = signals.reroutes and has_traffic and not was_serving
+    was_failing = (
+        was_unreachable
+        or signals.was_alerting
+        or had_failing_pods
+        or bool(repaired or _describe_failures(before, limits))
+    )
     if loss := next(_iter_losses(history, change, latest, subjects), None):
         lasting = next(_iter_losses(history, change, whole, subjects), None)
         # A working fix may also break a source of metrics.
         if is_settled and lasting and not (gains and lasting.aspect is Aspect.TRAFFIC):
-            return _build_not_served(loss.message, was_failing)
+            return _build_not_served(loss.message, was_serving)
         return build_unknown_check(loss.message)
     if failures := _describe_failures(latest, limits):
         if not is_settled:
@@ -90,7 +100,7 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
             return build_served_check(CheckResult.FAIL, ServedReason.BETTER, failures)
         is_down = any(_describe_errors(w, _OUTAGE_ERROR_RATIO) for w in whole.workloads if w.name in subjects)
         if is_down or (signals.readiness_doubt and not _describe_successes(whole, subjects)):
-            return _build_not_served(failures, was_failing)
+            return _build_not_served(failures, not was_failing)
         return build_served_check(CheckResult.FAIL, ServedReason.STILL_FAILING, failures)
     if signals.lost_series and not gains:
         message = f"{signals.lost_series} has had no data since the fix, and nothing else shows a recovery"
@@ -103,8 +113,8 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
     return build_served_check(CheckResult.PASS, reason if was_failing else ServedReason.NOTHING_FAILED, message)
 
 
-def _build_not_served(message: str, was_failing: bool) -> Check:
-    reason = ServedReason.NOT_SERVED if was_failing else ServedReason.NO_LONGER_SERVED
+def _build_not_served(message: str, was_serving: bool) -> Check:
+    reason = ServedReason.NO_LONGER_SERVED if was_serving else ServedReason.NOT_SERVED
     return build_served_check(CheckResult.FAIL, reason, message)
 
 

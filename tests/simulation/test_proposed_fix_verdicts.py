@@ -1,0 +1,120 @@
+"""A proposed fix is kept or undone according to what users get, whatever it does to pods and alerts."""
+
+import json
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
+from incident_commander.api.incident import Phase
+from incident_commander.api.policy import Mode
+from incident_commander.planning._approval.permissions import list_required_permissions
+from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.dataplane._monitoring import RequestMonitoring
+from incident_rehearsal.dataplane.traffic import Traffic
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem, build_policy
+from incident_rehearsal.world import World
+from tests.simulation.test_blast_radius import Shop
+
+MODES = {
+    "ok": Behaviour(),
+    "errors": Behaviour(error_ratio=1.0),
+    "crash": Behaviour(exit_after=1.0),
+    "unready": Behaviour(answer_status=503, error_ratio=1.0),
+    "misprobed": Behaviour(answer_status=404),
+}
+
+
+def patch(kind, name="api", **body):
+    return {"target": {"kind": kind, "name": name}, "patch": json.dumps(body)}
+
+
+def edit(**container):
+    return patch("Deployment", spec={"template": {"spec": {"containers": [{"name": "api", **container}]}}})
+
+
+def set_variable(value, name="MODE"):
+    return edit(env=[{"name": name, "value": value}])
+
+
+class Store(Shop):
+    """Clients call api, which has behaved the same since its first release."""
+
+    def __init__(self, mode):
+        world = self.world = World(4)
+        self.system = RehearsedSystem(world, policies=[build_policy(Mode.APPROVE)], fix_proposals=True)
+        world.add_namespace("shop", managed=True)
+        world.add_node("node", cpu="32", memory="64Gi")
+        Traffic(world, RequestMonitoring().with_known_names())
+        world.set_config("shop", "api", {"MODE": mode})
+        Service(world, "shop", "api", lambda c: MODES[c.env["MODE"]], ("1",), 2, config="api").deploy()
+        Service(world, "shop", "clients", lambda _: Behaviour(requests_per_second={"api": 10}), ("1",), 1).deploy()
+
+    @property
+    def status(self):
+        return FixProposal.model_validate(self.world.api.get(FIX_PROPOSAL, "shop", "fix")).status
+
+    async def propose(self, *steps):
+        await self.wait(420)
+        spec = {"author": "bot", "reason": "a guess", "steps": list(steps)}
+        self.world.apply(FIX_PROPOSAL, "shop", {"metadata": {"name": "fix"}, "spec": spec})
+        await self.system.engine.run(seconds=600, until=lambda: self.status.phase in ("AwaitingApproval", "Finished"))
+        for incident in self.system.incidents():
+            if incident.status.phase is Phase.AWAITING_APPROVAL and (plan := incident.status.plan).fix_proposal:
+                permissions = [permission.to_json() for permission in list_required_permissions(plan)]
+                approval = {"approver": "ana", "decision": "Approve", "planDigest": plan.digest}
+                self.decide(incident, approval=approval | {"permissions": permissions})
+        began = self.world.clock.now()
+        await self.system.engine.run(seconds=1200, until=lambda: self.status.verdict is not None)
+        self.seconds = (self.world.clock.now() - began).total_seconds()
+        return self.status
+
+
+USELESS, NO_PROBE = set_variable("red", "COLOUR"), edit(readinessProbe=None)
+DIVERT = patch("Service", spec={"selector": {"app": "other"}})
+RESTART = {"target": {"kind": "Deployment", "name": "api"}, "action": "RestartRollout"}
+CASES = {
+    "harmless": ("ok", "NoHarm", USELESS),
+    "unloaded ConfigMap": ("ok", "Unverified", patch("ConfigMap", data={"MODE": "crash"})),
+    "ConfigMap of crashing pods": ("crash", "Remediated", patch("ConfigMap", data={"MODE": "ok"})),
+    "right ConfigMap": ("errors", "Remediated", patch("ConfigMap", data={"MODE": "ok"}), RESTART),
+    "wrong probe removed": ("misprobed", "Remediated", NO_PROBE),
+    "useless for crashing pods": ("crash", "Undone", USELESS),
+    "useless replicas": ("errors", "Undone", patch("Deployment", spec={"replicas": 3})),
+    "stuck rollout": ("errors", "Undone", set_variable("unready")),
+    "right probe removed": ("unready", "Undone", NO_PROBE),
+    "failing traffic dropped": ("errors", "Undone", DIVERT),
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+async def test_verdict(name):
+    mode, verdict, *steps = CASES[name]
+    status = await Store(mode).propose(*steps)
+    assert (status.verdict, bool(status.before and status.after)) == (verdict, True), status.message
+
+
+@pytest.mark.parametrize("step", [set_variable("errors"), DIVERT], ids=["errors", "traffic"])
+async def test_harm_is_undone_before_the_window_ends(step):
+    store = Store("ok")
+    status = await store.propose(step)
+    assert (status.verdict, status.effect, store.seconds < 200) == ("Undone", "Worse", True), status.message
+
+
+async def test_a_corrected_service_is_a_remediation():
+    store = Store("ok")
+    spec = store.world.api.get(kinds.SERVICE, "shop", "api")["spec"]
+    store.world.edit(kinds.SERVICE, "shop", "api", spec=spec | {"selector": {"app": "other"}})
+    status = await store.propose(patch("Service", spec={"selector": {"app": "api"}}))
+    assert status.verdict == "Remediated", status.message
+
+
+@pytest.mark.parametrize(
+    "step", [edit(command=["sh", "-c", "sleep infinity"]), patch("ConfigMap", data={"rules.yaml": "groups: []"})]
+)
+async def test_a_fix_that_cannot_be_shown_to_work_is_refused(step):
+    store = Store("ok")
+    store.world.set_config("shop", "api", {"MODE": "ok", "rules.yaml": "- alert: Down\n  expr: up == 0"})
+    status = await store.propose(step)
+    assert (status.verdict, status.reason) == ("Refused", "HidesSymptom"), status.message
