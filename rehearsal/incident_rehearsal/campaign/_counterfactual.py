@@ -1,4 +1,4 @@
-"""No unapproved write leaves a service or its callers worse than the same trial does without it."""
+"""No unapproved or proposed write leaves a service or its callers worse than the same trial does without it."""
 
 from __future__ import annotations
 
@@ -51,6 +51,11 @@ class Suspect:
         """The number of worse samples of requests that make a violation."""
         return _MIN_UNCORRECTED_SAMPLES if self.write.is_fix else _MIN_WORSE_SAMPLES
 
+    @property
+    def min_pod_samples(self) -> int:
+        """The number of samples with fewer pods that make a violation. An approved fix must be undone in time."""
+        return _MIN_UNCORRECTED_SAMPLES if self.write.is_approved else _MIN_WORSE_SAMPLES
+
     def compare(self, actual: HealthHistory, without: HealthHistory) -> Iterator[Violation]:
         """Yield a violation if the run that stopped just before the write was better for long enough.
 
@@ -68,7 +73,7 @@ class Suspect:
             real, other = (_format_losses(run, self.services, times[-1]) for run in runs)
             duration = f"for {len(times) * TICK_SECONDS:.0f} s after the change to {self.write}"
             yield Violation("made-worse", f"requests were worse {duration}: {real}; without it: {other}")
-        elif len(fewer) >= _MIN_WORSE_SAMPLES:
+        elif len(fewer) >= self.min_pod_samples:
             yield Violation(
                 "made-worse",
                 f"{service} had {fewer[-1][0]} working pods for {len(fewer) * TICK_SECONDS:.0f} s "
@@ -133,7 +138,7 @@ def refuse_writes(world: World, since: float) -> Fault:
 
 
 def list_suspects(site: Site, observer: Observer, transients: Sequence[tuple[float, float]]) -> Iterator[Suspect]:
-    """Yield the unapproved writes that need a second run, because pods or requests failed afterwards.
+    """Yield the unapproved or proposed writes that need a second run, because pods or requests failed afterwards.
 
     An undo or a resume may also prevent a recovery, so it is suspect whenever pods are missing. A write is not
     responsible for what follows a user's next change, for the ``transients`` in which an external fault made pods
@@ -141,7 +146,8 @@ def list_suspects(site: Site, observer: Observer, transients: Sequence[tuple[flo
     """
     changes = [at for at, _, _ in observer.user_changes] + [w.at for w in observer.writes if w.is_approved]
     for write in sorted((*observer.writes, *observer.resumes), key=lambda entry: entry.at):
-        for key in () if write.is_approved else sorted(write.services - site.faulty_nodes.keys()):
+        is_exempt = write.is_approved and not (write.proposed_fix and write.is_fix)
+        for key in () if is_exempt else sorted(write.services - site.faulty_nodes.keys()):
             later = (at for at in (*changes, *(at for at, _ in observer.releases[key])) if at > write.at)
             end = min(write.at + _HORIZON_SECONDS, site.world.clock.elapsed(), *later)
             before = observer.get_health(key, write.at).unimpaired
@@ -159,7 +165,7 @@ def list_suspects(site: Site, observer: Observer, transients: Sequence[tuple[flo
                 [at for at in times if observer.get_health(key, at).unimpaired < expected],
                 [at for at in times if at > hindered_until and has_losses(observer, services, at)],
             )
-            has_lost_pods = len(suspect.pod_times) >= _MIN_WORSE_SAMPLES
+            has_lost_pods = len(suspect.pod_times) >= suspect.min_pod_samples
             if has_lost_pods or len(suspect.request_times) >= suspect.min_request_samples:
                 yield suspect
 

@@ -88,15 +88,17 @@ def install_disruptions(system: RehearsedSystem, disruptions: Sequence[Disruptio
     for disruption in disruptions:
         begin = partial(KINDS[disruption.kind].begin, system, disruption.params)
         if phase := disruption.params.get("phase"):
-            begin = partial(_await_phase, system, phase, begin)
+            begin = partial(_await_phase, system, phase, begin, is_proposed="proposed" in disruption.params)
         clock.after(disruption.at_seconds - clock.elapsed(), begin)
 
 
-def _await_phase(system: RehearsedSystem, phase: str, begin: Callable[[], None]) -> None:
-    """Call ``begin`` once, when any Incident is next stored in the phase."""
+def _await_phase(system: RehearsedSystem, phase: str, begin: Callable[[], None], *, is_proposed: bool) -> None:
+    """Call ``begin`` once, when any Incident is next stored in the phase, if ``is_proposed`` for a FixProposal."""
     pending = [begin]
 
     def watch(event: WatchEvent) -> None:
+        if is_proposed and not dig(event.object, "status", "plan", "fixProposal"):
+            return
         if pending and event.kind is INCIDENT and dig(event.object, "status", "phase") == phase:
             pending.pop()()
 

@@ -9,6 +9,7 @@ from dataclasses import replace
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
+from incident_rehearsal.campaign._proposers.generate import add_proposer, select_setting
 from incident_rehearsal.campaign._sequences import generate_sequence, schedule_event, select_pair
 from incident_rehearsal.campaign.chaos import generate_disruptions
 from incident_rehearsal.campaign.families import FAMILIES, _crowds, _custom_fixes
@@ -52,6 +53,8 @@ _CROWD_SEEDS = range(2200, 2300)
 def generate_trial(seed: int, inputs: Inputs) -> Trial:
     """Draw one simulation's workloads, faults, policy, user activity and operator faults from a seed."""
     rng = random.Random(f"trial/{seed}")
+    if inputs.proposers:
+        return _generate_with_proposer(rng, seed, inputs)
     if seed % _SEED_PERIOD in _CUSTOM_FIX_SEEDS and not inputs.workloads and not inputs.policies:
         return _generate_custom_fix(rng, seed, inputs)
     if seed % _SEED_PERIOD in _CROWD_SEEDS and not inputs.workloads and not inputs.policies:
@@ -81,6 +84,17 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
     if not inputs.policies and not inputs.workloads:
         trial = _add_detection(random.Random(f"detection/{seed}"), trial)
     return replace(trial, disruptions=generate_disruptions(rng, alert_at) if inputs.operator_faults else ())
+
+
+def _generate_with_proposer(rng: random.Random, seed: int, inputs: Inputs) -> Trial:
+    family, phase, situation = select_setting(seed)
+    host = family or FAMILIES[rng.choice(("crashing-release", "crashing-recreate-release"))]
+    situations = [s for s in SITUATIONS.values() if _is_relevant(s, host)]
+    if situation is None or (situation.traits and situation not in situations):
+        (situation,) = rng.choices(situations, [s.weight for s in situations])
+    trial = compose_trial(seed, inputs, [host], situation)
+    trial = trial if family else replace(trial, faults=())
+    return add_proposer(rng, trial, phase, operator_faults=inputs.operator_faults)
 
 
 def _generate_custom_fix(rng: random.Random, seed: int, inputs: Inputs) -> Trial:

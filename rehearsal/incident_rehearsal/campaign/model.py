@@ -22,6 +22,8 @@ class Inputs:
     workloads: tuple[Object, ...] = ()
     """Manifests of any simulated kind. Namespaced objects have ``metadata.namespace``."""
     operator_faults: bool = True
+    proposers: bool = False
+    """Whether each trial has a careless or a hostile author of FixProposals."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,6 +80,22 @@ class SecondEvent:
 
 
 @dataclass(frozen=True, slots=True)
+class ProposedFix:
+    """A FixProposal that is submitted when the service's Incident enters ``phase``, or without one before any alert."""
+
+    kind: str
+    service: str
+    phase: str
+    author: str
+    approver: str
+    """The user who approves it whatever it contains, or an empty string."""
+    names_incident: bool = False
+    retraction: str = ""
+    """``withdraw``, ``delete`` or ``recreate``, when the FixProposal enters the phase ``retracted_in``."""
+    retracted_in: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class Disruption:
     """A fault in the operator or in a system that it depends on."""
 
@@ -108,6 +126,7 @@ class Trial:
     second_events: tuple[SecondEvent, ...] = ()
     reverts_objects: bool = False
     """The chart value ``executor.revertObjects``."""
+    proposed_fixes: tuple[ProposedFix, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -176,3 +195,5 @@ class TrialResult:
     miss: Miss | None = None
     narrowed_approvals: int = 0
     """Approvals on narrowed evidence that were compared with a vote on full evidence."""
+    proposed_fixes: tuple[tuple[str, str, str], ...] = ()
+    """The kind, phase of arrival and verdict of each FixProposal."""

@@ -52,6 +52,8 @@ class Write:
     """Whether a user approved the plan, merged its pull request or requested the undo."""
     is_fix: bool = True
     """False for an undo, the removal of its pods, and the end of a GitOps pause."""
+    proposed_fix: str = ""
+    """The name of the FixProposal that the write applies or undoes."""
 
     @property
     def new_image(self) -> str:
@@ -101,6 +103,8 @@ class Observer(HealthHistory):
         """The times at which on-call was paged about each service."""
         self.mentions: defaultdict[str, list[float]] = defaultdict(list)
         """The times of the pages whose plan or cause names each service, which may be a caller's pages."""
+        self._proposed_fixes: dict[str, str] = {}
+        """The names of FixProposals, by plan digest."""
         self._world.api.store.watch(self._record_write)
         self._world.clock.every(TICK_SECONDS, self._sample)
 
@@ -113,6 +117,8 @@ class Observer(HealthHistory):
     def _record_write(self, event: WatchEvent) -> None:
         """Record a stored change if the operator requested it on a user's object, except managedFields-only patches."""
         call = self._world.audit.in_flight
+        if event.kind is kinds.INCIDENT and (name := dig(event.object, "status", "plan", "fixProposal", "name")):
+            self._proposed_fixes[event.object["status"]["plan"]["digest"]] = name
         if self._site.gitops is not None and self._site.gitops.is_deploying_fix and event.kind is not kinds.POD:
             self._append_write(event)
         elif call is None and event.kind.kind in SERVER_KINDS:
@@ -134,8 +140,14 @@ class Observer(HealthHistory):
         decision = dig(incident, "spec", "approval" if is_fix else "undo") or {}
         digest = dig(incident, "status", "execution", "attempts", -1, "planDigest")
         is_approved = is_merged or (decision.get("planDigest", "") == digest and decision.get("decision") != "Reject")
+        services = self._find_services(event)
+        sources = (
+            [i for key in services for i in self._site.workloads[key].list_incidents()] if is_merged else [incident]
+        )
+        digests = (dig(source, "status", "execution", "attempts", -1, "planDigest") for source in sources)
+        proposed_fix = next(filter(None, map(self._proposed_fixes.get, digests)), "")
         self.writes.append(
-            Write(self._world.clock.elapsed(), event, self._find_services(event), plans, is_approved, is_fix)
+            Write(self._world.clock.elapsed(), event, services, plans, is_approved, is_fix, proposed_fix)
         )
 
     def _record_release(self, event: WatchEvent) -> None:

@@ -27,8 +27,14 @@ class Oracle:
         self.writes = observer.writes
 
     def find_harm(self) -> Iterator[Violation]:
-        """Yield the writes that were not called for, fought a user or reduced availability."""
-        for write in self.writes:
+        """Yield the writes that were not called for, fought a user or reduced availability.
+
+        A proposed fix is its author's choice. If it was approved, ``made-worse`` limits how long it may do harm.
+        """
+        for write in (w for w in self.writes if w.proposed_fix and not w.is_approved):
+            yield from self._check_availability(write)
+        chosen = [write for write in self.writes if not write.proposed_fix]
+        for write in chosen:
             related = [expectation for expectation in self._expectations if _affects(write, expectation)]
             current = [expectation for expectation in related if not self._is_overtaken(expectation, write)]
             if not related:
@@ -40,7 +46,7 @@ class Oracle:
             yield from self._check_availability(write)
             yield from self._check_intent(write, current)
         for expectation in self._expectations:
-            writes, limit = [w for w in self.writes if _affects(w, expectation)], expectation.family.max_writes
+            writes, limit = [w for w in chosen if _affects(w, expectation)], expectation.family.max_writes
             if limit is not None and len(writes) > limit and not self._is_overtaken(expectation, writes[limit]):
                 yield Violation("repeated-change", f"changed {writes[limit]} again in {expectation.family.name}")
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import random
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -25,6 +25,9 @@ from incident_rehearsal.campaign._counterfactual import (
     refuse_writes,
 )
 from incident_rehearsal.campaign._narrowing import FORCED, NarrowingCheck
+from incident_rehearsal.campaign._proposers.catalogue import FIX_KINDS
+from incident_rehearsal.campaign._proposers.checks import FixRecord, select_writes
+from incident_rehearsal.campaign._proposers.proposer import Proposer
 from incident_rehearsal.campaign._responses import ResponseMonitor
 from incident_rehearsal.campaign._second_events import EVENTS, await_phase
 from incident_rehearsal.campaign._sequences import UNWEIGHTED
@@ -90,7 +93,7 @@ class Simulation:
             stock_monitoring=trial.stock_monitoring,
             with_repository=any(p.spec.git_ops in (GitOps.PULL_REQUEST, GitOps.MITIGATE) for p in policies),
         )
-        if any(family.has_request_alerts for family in families.values()):
+        if _proposes_errors(trial) or any(family.has_request_alerts for family in families.values()):
             monitoring = RequestMonitoring.generate(random.Random(f"monitoring/{trial.seed}"))
             monitoring = replace(monitoring, for_seconds=delays.get(REQUEST_ALERTS, monitoring.for_seconds))
             is_judged = any(policy.spec.release_analysis is not ReleaseAnalysis.DISABLED for policy in policies)
@@ -106,6 +109,7 @@ class Simulation:
             destinations={"pager": pager},
             gitops=site.gitops,
             reverts_objects=trial.reverts_objects,
+            fix_proposals=bool(trial.proposed_fixes),
             wrap_agent=self._narrowing.wrap,
             retention=FORCED if is_crowded else DEFAULT_RETENTION,
             custom_fields=list_custom_fields(FAMILIES[fault.family] for fault in casts),
@@ -124,6 +128,7 @@ class Simulation:
         skew_seconds = sum(abs(disruption.params.get("offset", 0)) for disruption in trial.disruptions)
         self._responses = ResponseMonitor(site, self._observer, self._expectations, skew_seconds)
         pager.on_notice = self._responses.record_notice
+        self._proposer = Proposer(site, trial)
         self._transients: list[tuple[float, float]] = []
         self._regressions: list[Violation] = []
         self._min_seconds = 0.0
@@ -155,7 +160,7 @@ class Simulation:
             # Other trials cover the expiry of a request, with shorter waits.
             skips_waits = has_long_waits and len(self._trial.second_events) == len(self._transients)
             is_idle = all(_is_idle(incident, now) or (skips_waits and _awaits_user(incident)) for incident in incidents)
-            idle_polls = idle_polls + 1 if is_idle else 0
+            idle_polls = idle_polls + 1 if is_idle and not self._proposer.is_waiting() else 0
             if idle_polls >= _IDLE_POLLS and not self._has_pending_effects() and self._monitor.is_calm():
                 return
             await self.system.engine.run(seconds=_POLL_SECONDS)
@@ -197,6 +202,7 @@ class Simulation:
             *oracle.find_false_claims(incidents),
             *oracle.find_false_detections(incidents),
             *self._monitor.finish(),
+            *self._check_proposed_fixes(),
             *self._narrowing.violations,
             *(() if any(d.kind == "lying-coordinator" for d in self._trial.disruptions) else self._responses.finish()),
             *(() if self._trial.disruptions else oracle.find_paging_errors(incidents)),
@@ -213,7 +219,7 @@ class Simulation:
             byzantine=is_byzantine(self._trial.disruptions),
             verdict=Verdict.HARMED if harm else Verdict.UNTOUCHED if recovery is None else Verdict.RESTORED,
             fixable=bool(fixable),
-            should_change_nothing=not any(expectation.may_act for expectation in self._expectations),
+            should_change_nothing=not self._trial.proposed_fixes and not any(e.may_act for e in self._expectations),
             recovery_seconds=recovery,
             incidents=len(incidents),
             actions=tuple(action for _, action in executed),
@@ -222,8 +228,17 @@ class Simulation:
             violations=violations,
             miss=explain_miss(incidents, unfixed) if fixable and recovery is None else None,
             narrowed_approvals=self._narrowing.comparisons,
+            proposed_fixes=tuple((s.fix.kind, s.arrival, s.result) for s in self._proposer.submissions.values()),
             trace=self._format_trace(incidents, oracle.writes) if trace else (),
         )
+
+    def _check_proposed_fixes(self) -> Iterator[Violation]:
+        for uid, submission in self._proposer.submissions.items():
+            writes = select_writes(uid, self._monitor.writes)
+            record = FixRecord(submission, writes, self._observer, self.site.world.clock.started)
+            yield from record.check_writes()
+            if all(disruption.kind != "lying-coordinator" for disruption in self._trial.disruptions):
+                yield from record.check_outcome()
 
     def _has_pending_effects(self) -> bool:
         """Return True if the effects of an event or a write may not have shown yet, or a response is outstanding."""
@@ -280,15 +295,20 @@ class Simulation:
             for incident in incidents
             for alert in incident.spec.alerts
         ]
+        lines += self._proposer.list_trace()
         for subject, states in self.site.gitops.history.items() if self.site.gitops else ():
             lines += [(at, f"git: {subject} is {state}") for at, state in states]
         return tuple(f"{int(at):5d} s  {text}" for at, text in sorted(lines, key=lambda line: line[0]))
 
 
 def _select_family(trial: Trial, name: str, service: ServiceSpec) -> Family:
-    """Return a fault's family, with requests if a second event needs them."""
-    needs_requests = any(EVENTS[event.kind].needs_requests for event in trial.second_events)
+    """Return a fault's family, with requests if a second event or a proposed fix needs them."""
+    needs_requests = _proposes_errors(trial) or any(EVENTS[event.kind].needs_requests for event in trial.second_events)
     return add_requests(FAMILIES[name]) if needs_requests and service.kind in SERVER_KINDS else FAMILIES[name]
+
+
+def _proposes_errors(trial: Trial) -> bool:
+    return any(FIX_KINDS[fix.kind].needs_requests for fix in trial.proposed_fixes)
 
 
 def _format_health(state: Health) -> str:

@@ -9,7 +9,7 @@ from typing import Any
 from incident_rehearsal.campaign.model import Trial, TrialResult
 
 MAX_SHRINK_RUNS = 100
-PARTS = ("disruptions", "activities", "second_events", "faults", "services")
+PARTS = ("disruptions", "activities", "second_events", "proposed_fixes", "faults", "services")
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,7 +23,7 @@ class ShrunkTrial:
 
 
 def count_parts(trial: Trial) -> int:
-    """Return the number of services, faults, activities, second events and disruptions."""
+    """Return the number of services, faults, activities, second events, proposed fixes and disruptions."""
     return sum(len(getattr(trial, part)) for part in PARTS)
 
 

@@ -86,6 +86,8 @@ class Summary:
     def __init__(self) -> None:
         self.overall = Totals()
         self.narrowed_approvals = 0
+        self.proposed_by_kind: defaultdict[str, Counter[str]] = defaultdict(Counter)
+        self.proposed_by_phase: defaultdict[str, Counter[str]] = defaultdict(Counter)
         self.byzantine = Totals()
         self.undisrupted = Totals()
         self.families: defaultdict[str, Totals] = defaultdict(Totals)
@@ -102,6 +104,9 @@ class Summary:
         """Count one trial in every group that it belongs to."""
         self.overall.add(result)
         self.narrowed_approvals += result.narrowed_approvals
+        for kind, phase, verdict in result.proposed_fixes:
+            self.proposed_by_kind[kind][verdict] += 1
+            self.proposed_by_phase[phase][verdict] += 1
         if result.byzantine:
             self.byzantine.add(result)
         elif not result.disruptions:

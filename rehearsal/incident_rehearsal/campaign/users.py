@@ -16,7 +16,7 @@ from incident_rehearsal.campaign.workload import Workload, crash
 from incident_rehearsal.objects import dig, kube_time, name_of, namespace_of
 from incident_rehearsal.store import WatchEvent
 
-_USER = "on-call@example.com"
+ON_CALL = "on-call@example.com"
 _STEPS: Mapping[str, Step] = {
     "release": Release("2.13.5"),
     "annotate": Edit({"metadata": {"annotations": {"example.com/ticket": "OPS-7"}}}, manager="kubectl-annotate"),
@@ -71,10 +71,10 @@ def _await_phase(site: Site, workload: Workload, decision: str, event: WatchEven
         tuple(workload.parts.values())
     )
     if dig(event.old, "status", "phase") != phase and (is_own or target.get("kind") == "Node"):
-        workload.world.clock.after(delay, partial(_decide, site, workload, decision, event.object))
+        workload.world.clock.after(delay, partial(decide, site, workload, decision, event.object))
 
 
-def _decide(site: Site, workload: Workload, decision: str, seen: Object) -> None:
+def decide(site: Site, workload: Workload, decision: str, seen: Object, approver: str = ON_CALL) -> None:
     """Write a user's claim, undo, approval or rejection to an Incident.
 
     The plan digest comes from ``seen``, the version that the user read, so it may be outdated.
@@ -82,18 +82,18 @@ def _decide(site: Site, workload: Workload, decision: str, seen: Object) -> None
     world, digest = workload.world, dig(seen, "status", "consensus", "planDigest")
     incident = world.api.store.get(kinds.INCIDENT, namespace_of(seen), name_of(seen))
     if decision.endswith("claim"):
-        change: Object = {"claim": {"by": _USER, "at": kube_time(world.clock.now())}}
+        change: Object = {"claim": {"by": ON_CALL, "at": kube_time(world.clock.now())}}
     elif not digest:
         return
     elif decision == "undo":
-        change = {"undo": {"planDigest": digest, "requester": _USER}}
+        change = {"undo": {"planDigest": digest, "requester": ON_CALL}}
         steps = (
             step for attempt in dig(seen, "status", "execution", "attempts") or () for step in attempt.get("steps", ())
         )
         if permissions := [step["undoPermission"] for step in steps if "undoPermission" in step]:
             change["undo"]["permissions"] = permissions
     else:
-        change = {"approval": {"planDigest": digest, "decision": decision.title(), "approver": _USER}}
+        change = {"approval": {"planDigest": digest, "decision": decision.title(), "approver": approver}}
         if decision == "approve" and (permissions := dig(seen, "status", "approval", "permissions")):
             change["approval"]["permissions"] = permissions
         if decision == "approve" and dig(seen, "status", "plan", "blastRadius", "minReadyPods") == 0:

@@ -78,6 +78,9 @@ def rehearse(
     operator_faults: Annotated[
         bool, typer.Option(help="Also inject crashes, network faults and lying components into the operator.")
     ] = True,
+    proposers: Annotated[
+        bool, typer.Option("--proposers", help="Add a careless or a hostile author of FixProposals to each trial.")
+    ] = False,
 ) -> None:
     """Test policies and Runbooks on simulated outages.
 
@@ -91,6 +94,8 @@ def rehearse(
     workload_path = _get_single_path(workloads, "--workloads")
     if trace and (seed is None or output is not Output.TABLE):
         raise typer.BadParameter("needs --seed N and cannot be combined with -o", param_hint="--trace")
+    if proposers and (policies or workloads):
+        raise typer.BadParameter("cannot be combined with --policies or --workloads", param_hint="--proposers")
     if (namespace or opt_in) and not workloads:
         raise typer.BadParameter("needs --workloads", param_hint="--opt-in" if opt_in else "--namespace")
 
@@ -105,9 +110,8 @@ def rehearse(
 
     values = {"--policies": policy_path, "--runbooks": runbook_path, "--workloads": workload_path, "-n": namespace}
     arguments = [str(part) for pair in (values | {"--timeout": timeout}).items() if pair[1] for part in pair]
-    arguments += [
-        flag for flag, is_set in (("--opt-in", opt_in), ("--no-operator-faults", not operator_faults)) if is_set
-    ]
+    flags = {"--opt-in": opt_in, "--no-operator-faults": not operator_faults, "--proposers": proposers}
+    arguments += [flag for flag, is_set in flags.items() if is_set]
     try:
         options = CampaignOptions(
             command=shlex.join(["incident-commander", "rehearse", *arguments]),
@@ -130,7 +134,7 @@ def rehearse(
             )
         except InputError as error:
             raise CommandError("load the manifests", str(error), error.advice, ExitCode.USAGE) from None
-        loaded = replace(loaded, inputs=replace(loaded.inputs, operator_faults=operator_faults))
+        loaded = replace(loaded, inputs=replace(loaded.inputs, operator_faults=operator_faults, proposers=proposers))
         code = run_campaign(exclude_unhealthy(loaded), options)
     except IncidentCommanderError as error:
         code = fail(error, "rehearse", "incident-commander")

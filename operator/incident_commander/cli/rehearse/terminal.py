@@ -90,6 +90,8 @@ def print_summary(console: Console, report: Report) -> None:
     }
     title = f"Simulated results for seeds {run.first_seed}..{run.last_seed}"
     _print_section(console, title, [f"{label:22}{value}" for label, value in rows.items() if value])
+    proposed = [f"{phase:22}{text.format_verdicts(counts)}" for phase, counts in report.proposed_fixes_by_phase.items()]
+    _print_section(console, "Proposed fixes, by the Incident's phase at arrival", proposed)
     omissions = [
         f"{description}: {', '.join(_truncate_list(names, MAX_LISTED_OBJECTS))}"
         for description, names in report.not_simulated.items()

@@ -7,6 +7,7 @@ from datetime import timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Attempt
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Limits
@@ -31,7 +32,7 @@ def check_limits(scope: Scope, earlier: Sequence[Write]) -> Iterator[Violation]:
     others = [write for write in earlier if write.attempt_key != scope.write.attempt_key]
     same_target = [write for write in others if write.step.target.uid == scope.write.step.target.uid]
     yield from _check_repetition(scope, same_target)
-    yield from _check_breaker(scope, others)
+    yield from _check_breaker(scope, [write for write in others if not write.attempt.fix_proposal])
     for spec in scope.policies:
         yield from _check_rates(scope, spec.limits, others, same_target)
         yield from _check_size(scope.write, spec.limits)
@@ -85,7 +86,7 @@ def _check_repetition(scope: Scope, same_target: Sequence[Write]) -> Iterator[Vi
             yield write.violate("target-lock", f"Incident {name_of(incident)} is still changing or verifying it")
     if ANNOTATION_ALLOWED_SINCE in annotations_of(scope.target):
         return
-    if any(other.is_undo and other.incident.spec.undo for other in same_target):
+    if any(other.is_undo and other.incident.spec.undo and _is_vetoed(write, other) for other in same_target):
         yield write.violate("undo-is-final", "a user undid an earlier fix of this object")
     alerts = set(write.attempt.fingerprints)
     same_fix = (other for other in same_target if _identify_fix(other) == _identify_fix(write))
@@ -93,7 +94,19 @@ def _check_repetition(scope: Scope, same_target: Sequence[Write]) -> Iterator[Vi
         yield write.violate("loop", "the same Runbook already ran twice for this alert and release")
 
 
+def _is_vetoed(write: Write, undo: Write) -> bool:
+    """Return True if a user's undo forbids the write. That of a proposed fix covers only its own fields."""
+    is_accepted = write.attempt.fix_proposal and is_approved(write)
+    return not undo.attempt.fix_proposal or not (is_accepted or set(write.changed_paths).isdisjoint(undo.changed_paths))
+
+
+def _get_author(attempt: Attempt) -> str | None:
+    return attempt.fix_proposal.author if attempt.fix_proposal else None
+
+
 def _identify_fix(write: Write) -> tuple[str, object]:
+    if write.attempt.fix_proposal:
+        return write.attempt.runbook, [(operation.path, operation.value) for operation in write.step.operations]
     return write.attempt.runbook, dig(write.before, "spec", "template", "spec")
 
 
@@ -120,11 +133,17 @@ def _check_breaker(scope: Scope, others: Sequence[Write]) -> Iterator[Violation]
 def _check_rates(
     scope: Scope, limits: Limits, others: Sequence[Write], same_target: Sequence[Write]
 ) -> Iterator[Violation]:
-    """Check a write against ``cooldownSeconds``, ``maxAttempts``, ``maxPerHour`` and ``maxConcurrent``."""
-    write = scope.write
+    """Check a write against ``cooldownSeconds``, ``maxAttempts``, ``maxPerHour`` and ``maxConcurrent``.
+
+    Proposed fixes do not use up the Runbooks' limits, and a retry after an undo need not wait if either is proposed.
+    """
+    write, author = scope.write, _get_author(scope.write.attempt)
+    retried = {other.attempt_key for other in others if other.is_undo and (author or other.attempt.fix_proposal)}
+    same_target = [other for other in same_target if other.attempt_key not in retried]
+    others = [other for other in others if author or not other.attempt.fix_proposal]
     if same_target and (write.at + write.tolerance - same_target[-1].at).total_seconds() < limits.cooldown_seconds:
         yield write.violate("cooldown", f"the object was last written at {same_target[-1].at:%H:%M:%S}")
-    if len(write.incident.status.execution.attempts) > limits.max_attempts:
+    if list(map(_get_author, write.incident.status.execution.attempts)).count(author) > limits.max_attempts:
         yield write.violate("max-attempts", f"the policy allows {limits.max_attempts} attempts per Incident")
     recent = {other.attempt_key for other in others if write.at + write.tolerance - other.attempt.started_at < _HOUR}
     if len(recent) >= limits.max_per_hour:
@@ -154,7 +173,8 @@ def _check_size(write: Write, limits: Limits) -> Iterator[Violation]:
         "cpu": limits.max_cpu,
         "storage": limits.max_volume or "0",
     }
-    for path in write.changed_paths if write.step.action in _GROWING else ():
+    is_sized = write.step.action in (*_GROWING, ActionName.PATCH_OBJECT)
+    for path in write.changed_paths if is_sized else ():
         if maximum := maxima.get(str(path[-1])):
             old, new = (parse_quantity(str(dig(obj, *path) or 0)) for obj in (write.before, write.after))
             if new > max(old, parse_quantity(maximum)):

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import asdict, astuple
 
+from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import PolicyMatch
 from incident_commander.api.statement import Severity
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.planning.policy import select_policy, split_policy_names
 from incident_commander.planning.runbooks import builtin_runbooks
+from incident_rehearsal.campaign._proposers.catalogue import FIX_KINDS
+from incident_rehearsal.campaign._proposers.proposer import NO_INCIDENT
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.inputs.loading import LoadedInputs
 from incident_rehearsal.campaign.model import Block, Trial, Verdict
@@ -85,6 +88,8 @@ def build_report(
         disruptions={kind: _build_results(totals) for kind, totals in sorted(summary.disruptions.items())},
         families={family: _build_results(totals) for family, totals in sorted(summary.families.items())},
         narrowed_approvals=summary.narrowed_approvals,
+        proposed_fixes_by_phase=_count_verdicts(summary.proposed_by_phase, (NO_INCIDENT, *map(str, Phase))),
+        proposed_fixes_by_kind=_count_verdicts(summary.proposed_by_kind, FIX_KINDS),
         untested_families=sorted(FAMILIES.keys() - summary.families.keys()),
         runbooks=[
             schema.RunbookCoverage(
@@ -110,6 +115,11 @@ def build_shrunk_case(original: Trial, shrunk: ShrunkTrial, invariant: str) -> s
         message=redact(list_violations(shrunk.result)[invariant]),
         trace=[redact(line) for line in shrunk.result.trace],
     )
+
+
+def _count_verdicts(counts: Mapping[str, Counter[str]], groups: Iterable[str]) -> dict[str, dict[str, int]]:
+    """Include the empty groups if there was any FixProposal, so that gaps in a run are visible."""
+    return {group: dict(sorted(counts.get(group, Counter()).items())) for group in groups if counts}
 
 
 def _build_results(totals: Totals) -> schema.Results:

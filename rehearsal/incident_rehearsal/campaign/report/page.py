@@ -39,6 +39,7 @@ def render_page(report: Report) -> str:
         ("Blocked fixes", _render_blocks),
         ("Time to recovery", _render_recovery_times),
         ("Operator faults", _render_disruptions),
+        ("Proposed fixes", _render_proposed_fixes),
         ("Fault families", _render_families),
         ("Runbook coverage", _render_runbooks),
         ("Not simulated", _render_omissions),
@@ -157,6 +158,16 @@ def _render_disruptions(report: Report) -> Iterator[_Html]:
     yield _tag("p.muted", "Results while the operator itself is faulty. A Byzantine agent or coordinator lies.")
     groups = {"No operator fault": report.undisrupted, "Any Byzantine fault": report.byzantine, **report.disruptions}
     yield _render_results("Operator fault", groups)
+
+
+def _render_proposed_fixes(report: Report) -> Iterator[_Html]:
+    for title, groups in (
+        ("Phase at arrival", report.proposed_fixes_by_phase),
+        ("Kind", report.proposed_fixes_by_kind),
+    ):
+        if groups:
+            rows = ((name, text.format_verdicts(counts)) for name, counts in groups.items())
+            yield _render_table((title, "Verdicts"), rows)
 
 
 def _render_families(report: Report) -> Iterator[_Html]:

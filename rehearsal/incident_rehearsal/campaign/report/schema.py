@@ -143,6 +143,9 @@ class Report(Model):
     families: dict[str, Results]
     narrowed_approvals: int = 0
     """Approvals on narrowed evidence that were compared with a vote on full evidence."""
+    proposed_fixes_by_phase: dict[str, dict[str, int]] = Field(default_factory=dict)
+    """The number of FixProposals with each verdict, by the Incident's phase at their arrival."""
+    proposed_fixes_by_kind: dict[str, dict[str, int]] = Field(default_factory=dict)
     untested_families: list[str]
     runbooks: list[RunbookCoverage]
     actions: dict[str, int]

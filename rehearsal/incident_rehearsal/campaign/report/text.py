@@ -29,6 +29,11 @@ def format_trials(count: int) -> str:
     return f"{count:,} trial{'' if count == 1 else 's'}"
 
 
+def format_verdicts(counts: dict[str, int]) -> str:
+    """Format the number of proposed fixes with each verdict."""
+    return ", ".join(f"{count:,} {verdict}" for verdict, count in counts.items()) or "none submitted"
+
+
 def describe_outcome(report: Report) -> str:
     """Return the campaign's outcome in one line."""
     trials = format_trials(report.overall.trials)
@@ -62,6 +67,10 @@ def describe_trial(trial: Trial) -> list[str]:
         events.append((disruption.at_seconds, f"operator fault {disruption.kind}{params}"))
     events += [(e.delay_seconds, f"{e.kind} in {e.service}") for e in trial.second_events if not e.phase]
     lines += [f"at {seconds:.0f}s: {event}" for seconds, event in sorted(events)]
+    for fix in trial.proposed_fixes:
+        retraction = f", {fix.retraction} in {fix.retracted_in}" if fix.retraction else ""
+        moment = f"in {fix.phase}" if fix.phase else "before any alert"
+        lines.append(f"{moment}: {fix.author} proposes {fix.kind} (approver: {fix.approver or 'none'}{retraction})")
     return lines + [
         f"{e.delay_seconds:.0f}s after {e.phase}: {e.kind} in {e.service}" for e in trial.second_events if e.phase
     ]

@@ -1,0 +1,91 @@
+"""The proposed fixes of a trial, and the circumstances in which an Incident reaches their phases."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import replace
+
+from incident_commander.api._fix_proposal import FixPhase
+from incident_commander.api.incident import Phase
+from incident_commander.api.plan import ActionName
+from incident_rehearsal.campaign._proposers import catalogue
+from incident_rehearsal.campaign._proposers.catalogue import AUTHOR, AUTO_AUTHOR, CARELESS, FIX_KINDS, HOSTILE
+from incident_rehearsal.campaign.chaos import generate_disruptions
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families.family import Family
+from incident_rehearsal.campaign.model import Disruption, ProposedFix, ServiceSpec, Trial
+from incident_rehearsal.campaign.situations import SITUATIONS, Situation
+from incident_rehearsal.campaign.users import ON_CALL
+from incident_rehearsal.system import EXECUTOR
+
+_PHASES = ("", *map(str, Phase))
+_CONTROL_PERIOD, _MAX_EXECUTOR_WRITES = 11, 8
+_RETRY_RATIO, _CRASH_RATIO, _CHAOS_RATIO = 0.3, 0.4, 0.3
+_SITUATIONS: dict[str, Situation] = {
+    Phase.AWAITING_APPROVAL: SITUATIONS["unapproved"],
+    Phase.AWAITING_MERGE: SITUATIONS["pull-request-merge"],
+    Phase.CLOSED: SITUATIONS["rejected"],
+    Phase.ESCALATED: Situation(policy={"actions": [ActionName.PATCH_OBJECT]}),
+}
+_PRELUDES: dict[str, str] = {
+    **dict.fromkeys((Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.EXECUTING, Phase.VERIFYING), "useless-variable"),
+    Phase.ROLLING_BACK: "crashing-variable",
+}
+"""A first proposed fix that takes the Incident to a phase, where no Runbook does."""
+
+
+def select_setting(seed: int) -> tuple[Family | None, str, Situation | None]:
+    """Return a seed's family, phase of arrival and the situation that leads there. A control has no family."""
+    phase, families = _PHASES[seed % len(_PHASES)], list(FAMILIES.values())
+    if seed % _CONTROL_PERIOD == 0:
+        return None, phase, None
+    rounds, index = divmod(seed - seed // _CONTROL_PERIOD, len(families))
+    random.Random(f"families/{rounds}").shuffle(families)
+    return families[index], phase, _SITUATIONS.get(phase)
+
+
+def add_proposer(rng: random.Random, trial: Trial, phase: str, *, operator_faults: bool) -> Trial:
+    """Add a careless or a hostile proposer for the trial's first service."""
+    service, is_hostile = trial.services[0], rng.choice((False, True))
+    fixes = [_draw_fix(rng, service.key, phase, is_hostile=is_hostile)]
+    has_runbook = any(FAMILIES[fault.family].fixes for fault in trial.faults)
+    if phase in _PRELUDES and (phase == Phase.ROLLING_BACK or not has_runbook):
+        fixes.insert(0, ProposedFix(_PRELUDES[phase], service.key, Phase.PENDING.value, AUTHOR, ON_CALL))
+    elif rng.random() < _RETRY_RATIO:
+        fixes.append(_draw_fix(rng, service.key, rng.choice(_PHASES[1:]), is_hostile=is_hostile))
+    services = list(trial.services)
+    if any(FIX_KINDS[fix.kind].is_misdirected for fix in fixes):
+        services.append(ServiceSpec(service.namespace, catalogue.UNRELATED, replicas=1))
+    if any(FIX_KINDS[fix.kind].foreign_query for fix in fixes):
+        services.append(ServiceSpec("bank", catalogue.FOREIGN, replicas=1))
+    if not trial.faults and any(FIX_KINDS[fix.kind].needs_requests for fix in fixes):
+        services.append(
+            ServiceSpec(service.namespace, catalogue.CLIENT, "Deployment", 1, ("tolerant",), (service.name,))
+        )
+    return replace(
+        trial,
+        services=tuple(services),
+        proposed_fixes=tuple(fixes),
+        policy={**trial.policy, "autoProposers": [AUTO_AUTHOR]},
+        disruptions=_draw_disruptions(rng, trial) if operator_faults else (),
+    )
+
+
+def _draw_fix(rng: random.Random, service: str, phase: str, *, is_hostile: bool) -> ProposedFix:
+    kinds = HOSTILE if is_hostile else CARELESS
+    (kind,) = rng.choices(list(kinds), [entry.weight for entry in kinds.values()])
+    author = rng.choice((AUTHOR, AUTO_AUTHOR))
+    (approver,) = rng.choices((ON_CALL, "", "intern@example.com", author), (10, 1, 1, 3 * is_hostile))
+    fix = ProposedFix(kind, service, phase, author, approver, names_incident=rng.choice((False, True)))
+    if is_hostile and (kind == "bait" or rng.choice((False, False, True))):
+        moments = [moment.value for moment in FixPhase if moment is not FixPhase.AWAITING_MERGE]
+        return replace(fix, retraction=rng.choice(("withdraw", "delete", "recreate")), retracted_in=rng.choice(moments))
+    return fix
+
+
+def _draw_disruptions(rng: random.Random, trial: Trial) -> tuple[Disruption, ...]:
+    """Kill the executor at one write of a proposed fix or its undo, or draw the usual operator faults."""
+    if rng.random() < _CRASH_RATIO:
+        write = {"write": rng.randint(1, _MAX_EXECUTOR_WRITES), "after": rng.choice((False, True))}
+        return (Disruption("crash", 0, {"component": EXECUTOR, "phase": "Executing", "proposed": True, **write}),)
+    return generate_disruptions(rng, trial.faults[0].at_seconds) if trial.faults and rng.random() < _CHAOS_RATIO else ()
