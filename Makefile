@@ -108,6 +108,7 @@ generate: $(STAMP) dashboards ## regenerate CRDs, reference docs, dashboards, es
 	@$(BIN)/python -m generators.crds
 	@$(BIN)/python -m incident_agents.diagnosis.contents
 	@$(BIN)/python -m generators.runbooks
+	@$(BIN)/python -m generators.patch_policy
 	@$(BIN)/python -m generators.openapi
 	@$(BIN)/python -m generators.recordings
 	@$(BIN)/python -m generators.reference

@@ -1,18 +1,33 @@
 """The chart value fixProposals.enabled: its RBAC and admission on a real API server."""
 
 import contextlib
+import itertools
+from functools import partial
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 import yaml
 
 from charts.helm import CHART, HelmError
 from e2e.harness.install import FIX_PROPOSALS, render_opt_ins
+from incident_commander.actions._patch.table import PATCHABLE_KINDS
+from incident_commander.actions.json_patch import already_applied
+from incident_commander.actions.send import send
+from incident_commander.actions.write import build_apply_request, build_undo_request
+from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, MAX_PROPOSED_STEPS
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.errors import Conflict, Invalid
+from incident_commander.evidence.kube.content import get_content
 from incident_commander.settings import PREFIX
 from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane
+from tests.functional.actions.test_patches_are_accepted import _record
 from tests.functional.installed import MERGE_PATCH, Installed, install, manifests, wait
+from tests.unit.actions import patches
+from tests.unit.actions.test_patch_object import patch
 
 VARIABLE = f"{PREFIX}FIX_PROPOSALS"
 PATH = FIX_PROPOSAL.path("shop")
@@ -163,3 +178,72 @@ def test_the_coordinator_opens_incidents_without_votes(cluster):
     assert create() == ""
     assert "may not open" in create(annotations={"incidentcommander.io/detection-vote": "{}"})
     assert "may not open" in create(ownerReferences=[OWNER])
+
+
+_NAMES = (f"patched-{number}" for number in itertools.count())
+
+
+def create_target(cluster, kind):
+    body = kind.body(metadata={"name": next(_NAMES)}, **patches.build_body(kind.kind))
+    return cluster.plane.request("POST", kind.path("shop"), body), kind.path("shop", body["metadata"]["name"])
+
+
+@pytest.fixture
+async def executor(cluster):
+    client = await KubernetesCluster.connect(str(cluster.plane.kubeconfig_for("incident-commander/executor")))
+    yield client
+    await client.close()
+
+
+async def send_fresh(cluster, executor, path, build, **options):
+    """Send the request that is built for the live object, again if a controller has updated its status."""
+    for _ in range(20):
+        with contextlib.suppress(Conflict):
+            request = build(cluster.plane.request("GET", path))
+            return await send(executor, request, field_manager=FIELD_MANAGER_EXECUTOR, **options)
+    raise AssertionError(f"{path} keeps changing")
+
+
+@pytest.mark.apiserver
+@pytest.mark.parametrize(("name", "patch_type", "text"), patches.ALLOWED)
+async def test_a_patch_has_the_api_servers_result_and_is_undone(cluster, executor, name, patch_type, text):
+    kind = PATCHABLE_KINDS[name]
+    live, path = create_target(cluster, kind)
+    expected = cluster.plane.request(
+        "PATCH", f"{path}?dryRun=All", yaml.safe_load(text), patches.CONTENT_TYPES[patch_type]
+    )
+    step = patch(text, live, patch_type)
+    for dry_run in (True, False):
+        result = await send_fresh(cluster, executor, path, partial(build_apply_request, step), dry_run=dry_run)
+        assert get_content(kind, result) == get_content(kind, expected)
+    assert already_applied(step, result)
+    journal = SimpleNamespace(versions=AsyncMock(return_value=[SimpleNamespace(content=live)]))
+    undo = partial(build_undo_request, _record(step))
+    restored = await send_fresh(cluster, executor, path, undo, dry_run=False, history=journal)
+    assert get_content(kind, restored) == get_content(kind, live)
+
+
+@pytest.mark.apiserver
+@pytest.mark.parametrize(("name", "text"), patches.FORBIDDEN)
+def test_admission_denies_other_fields_to_a_patch_but_not_to_a_revert(cluster, name, text):
+    _, path = create_target(cluster, PATCHABLE_KINDS[name])
+    request, body = (
+        cluster.service_account("executor").request,
+        (yaml.safe_load(text), patches.CONTENT_TYPES["strategic"]),
+    )
+    request("PATCH", f"{path}?dryRun=All", *body)
+    with pytest.raises(ApiError, match="may change only the allowed fields"):
+        request("PATCH", f"{path}?dryRun=All&fieldValidation=Strict", *body)
+
+
+@pytest.mark.apiserver
+@pytest.mark.parametrize(
+    ("members", "problem"), [("env: [{name: C, vaule: c}]", "unknown field.*vaule"), ("args: [1]", "args")]
+)
+async def test_a_typo_is_rejected_without_quoting_the_object(cluster, executor, members, problem):
+    live, path = create_target(cluster, kinds.DEPLOYMENT)
+    with pytest.raises(Invalid, match=problem) as rejected:
+        await send_fresh(
+            cluster, executor, path, partial(build_apply_request, patch(patches.web(members), live)), dry_run=True
+        )
+    assert "DB_PASSWORD" not in str(rejected.value)

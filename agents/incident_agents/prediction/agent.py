@@ -19,6 +19,7 @@ from incident_agents.prediction.capacity import (
 )
 from incident_agents.prediction.forecast import build_forecast
 from incident_agents.prediction.vote import CapacityCheck, FreeCapacity, assess_capacity, vote
+from incident_commander.actions._patch.effects import list_effects
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.plan import ActionName, Plan, Step
@@ -87,7 +88,7 @@ class PredictionAgent:
             try:
                 if step.action is ActionName.CORDON_NODE:
                     nodes_after = await self._count_other_schedulable_nodes(step.target.name)
-                elif step.action in _CAPACITY_ACTIONS:
+                elif list_effects(step) & _CAPACITY_ACTIONS:
                     demand, template = await self._read_demand(step)
                     demands += [(demand, template)] if demand.pods else []
             except ClusterError as error:

@@ -11,6 +11,7 @@ from incident_agents.prediction.capacity import Demand, can_schedule
 from incident_agents.prediction.forecast import Outlook, choose, project_usage
 from incident_agents.prediction.usage import list_usage_series
 from incident_agents.wording import format_duration
+from incident_commander.actions._patch.effects import list_effects
 from incident_commander.actions.fields import decode
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Op, Plan, Risk, Step
@@ -138,15 +139,17 @@ def _check_memory_limits(plan: Plan, evidence: Evidence) -> Ballot | None:
 
 def new_memory_limit(step: Step) -> tuple[str, float] | None:
     """Return the container name and new memory limit in bytes, if the step sets one."""
-    if step.action is not ActionName.SET_RESOURCES:
+    if ActionName.SET_RESOURCES not in list_effects(step):
         return None
     for operation in step.operations:
         if operation.op is Op.REMOVE or "/resources" not in operation.path:
             continue
         text = _extract_memory_limit(operation.path, decode(operation.value))
         if text is not None:
+            name_path = operation.path.partition("/resources")[0] + "/name"
+            pinned = (str(decode(pin.value)) for pin in step.pre_image if step.is_patch and pin.path == name_path)
             try:
-                return step.parameters.get("container", ""), float(parse_quantity(text))
+                return next(pinned, step.parameters.get("container", "")), float(parse_quantity(text))
             except ValueError:
                 return None
     return None

@@ -149,7 +149,7 @@ def same(path: str, first: object, other: object) -> bool:
     Null members equal absent ones (such as a pod template's ``creationTimestamp``). Quantities under ``resources`` are
     compared numerically, because the API server stores ``1000m`` as ``1``.
     """
-    return _are_equivalent(first, other, quantities="/resources" in path or "/emptyDir" in path)
+    return _are_equivalent(first, other, quantities=any(f"/{key}" in path for key in _QUANTITY_KEYS))
 
 
 def _are_equivalent(left: object, right: object, *, quantities: bool) -> bool:

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from incident_commander.actions._job_template import build_stage_job
+from incident_commander.actions._patch.result import check_dry_run, redact_rejection
 from incident_commander.actions.value_sources import restore_values
 from incident_commander.actions.write import Address, Write
 from incident_commander.api import kinds
 from incident_commander.api._jobs import JobStage, PlannedJob
 from incident_commander.api.plan import Verb
-from incident_commander.errors import NotFound
+from incident_commander.errors import ClusterError, NotFound
 from incident_commander.ports import ChangeHistory, Cluster, Object, PatchType, Propagation
+from incident_commander.ports.cluster import StrictPatch
 
 
 async def fetch_object(cluster: Cluster, at: Address) -> Object | None:
@@ -39,16 +41,24 @@ async def send(
     at = write.at
     body = await restore_values(cluster, at, write.body, history)
     if write.verb is Verb.PATCH:
-        return await cluster.patch(
-            at.kind,
-            at.namespace,
-            at.name,
-            body,
-            patch_type=PatchType.JSON,
-            subresource=write.subresource,
-            dry_run=dry_run,
-            field_manager=field_manager,
-        )
+        try:
+            result = await cluster.patch(
+                at.kind,
+                at.namespace,
+                at.name,
+                StrictPatch(body) if write.proposed else body,
+                patch_type=PatchType.JSON,
+                subresource=write.subresource,
+                dry_run=dry_run,
+                field_manager=field_manager,
+            )
+        except ClusterError as error:
+            if write.proposed:
+                error.args = (redact_rejection(str(error)),)
+            raise
+        if write.proposed and dry_run:
+            check_dry_run(*write.proposed, at.kind.body(**result))
+        return result
     if write.verb is Verb.CREATE:
         body = await read_stage_job(cluster, at, write.job, JobStage.FIX) if write.job else body
         return await cluster.create(at.kind, at.namespace, body, dry_run=dry_run, field_manager=field_manager)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any
 
@@ -66,6 +66,8 @@ class Write:
     resource_version: str | None = None
     job: PlannedJob | None = None
     """If set, the body is built from this template."""
+    proposed: tuple[Step, Object] | None = None
+    """A PatchObject step and the live object, with which the result of a dry run is compared."""
 
 
 def get_address(target: TargetRef) -> Address:
@@ -94,7 +96,8 @@ def build_apply_request(step: Step, current: Object) -> Write:
     Raises ``Refusal`` (``TargetReplaced``, ``PreImageChanged``), or ``ValueError`` if the step writes nothing.
     """
     if step.verb is Verb.PATCH:
-        return _patch_request(step, current, json_patch(step, current), restores=step.action in RESTORING_ACTIONS)
+        request = _patch_request(step, current, json_patch(step, current), restores=step.action in RESTORING_ACTIONS)
+        return replace(request, proposed=(step, current)) if step.is_patch else request
     if current or not recreates_target(step):
         require_target(step, current)
     if step.verb is Verb.CREATE:

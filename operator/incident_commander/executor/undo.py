@@ -78,7 +78,7 @@ async def undo_last_attempt(
         except Conflict:
             return []
     undo_records: list[StepRecord] = []
-    for index in reversed(_list_written_steps(attempt)):
+    for index in _order_undo(incident, attempt):
         step = attempt.steps[index]
         if rollback := _find_remaining_rollback(undo_records):
             outcome, reason, reverter = StepOutcome.UNDO_FAILED, rollback.reason, None
@@ -123,6 +123,17 @@ async def _is_withdrawn(cluster: Cluster, incident: Incident, attempt: Attempt, 
     return (
         proposal.metadata.uid == ref.uid and proposal.spec.withdrawn and now - attempt.started_at <= _WITHDRAWAL_PERIOD
     )
+
+
+def _order_undo(incident: Incident, attempt: Attempt) -> list[int]:
+    """Return the written steps' indexes, last first.
+
+    A proposed fix's ConfigMap data comes before all others, because undoing a restart starts pods that read it.
+    """
+    indexes, plan, steps = _list_written_steps(attempt)[::-1], incident.status.plan, attempt.steps
+    if plan is None or plan.fix_proposal is None or any(s.action is ActionName.ROLLBACK_ROLLOUT for s in steps):
+        return indexes
+    return sorted(indexes, key=lambda index: (steps[index].target.kind, steps[index].verb) != ("ConfigMap", Verb.PATCH))
 
 
 def _find_remaining_rollback(steps: list[StepRecord]) -> StepRecord | None:

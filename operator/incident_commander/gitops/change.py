@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from incident_commander.actions.write import RESTORING_ACTIONS
-from incident_commander.api.plan import Step
+from incident_commander.api.plan import Plan, Step
 from incident_commander.errors import ForgeRefused, Refusal
 from incident_commander.gitops._build import NeedsClusterValues, NotRenderable
 from incident_commander.gitops._manifests import Tools
@@ -80,6 +80,13 @@ async def compute_change(
             raise Refusal("SourceUnknown", f"step {step.name} creates or deletes an object, which has no file to edit")
         intents.append(Intent(obj, changes, step.parameters.get("action", step.action) in RESTORING_ACTIONS))
     return await translate_intents(forge, source, intents, healthy, tools)
+
+
+def require_proven(plan: Plan, change: RepositoryChange) -> None:
+    """Refuse a proposed fix whose edit was only matched by name, since it may change more than was checked."""
+    if plan.fix_proposal is not None and not change.is_rendered:
+        message = "a proposed fix needs an edit that rendering has proven; make this change in the repository."
+        raise Refusal("SourceUnknown", " ".join([message, *change.warnings[:1]]))
 
 
 async def translate_intents(

@@ -51,14 +51,18 @@ def describe_request(
         raise ValueError(f"Incident {incident.key} has no plan")
     change = change if isinstance(change, PlannedChange) else summarise_change(change)
     verb = f"Revert {change.reverts.sha[:7]} to remediate" if change.reverts else "Remediate"
-    title = re.sub(r"[^\w ./-]", "", f"{verb} {plan.cause} in {plan.object}")[:200]
+    subject = "Apply a proposed fix to" if plan.fix_proposal else f"{verb} {plan.cause} in"
+    title = re.sub(r"[^\w ./-]", "", f"{subject} {plan.object}")[:200]
     name = _quote(incident.key)
     parts = [f"Proposed fix for Incident {f'[{name}]({_quote_url(link)})' if link else name}."]
     parts += _describe_state(incident, change, attempt)
     parts += [f"**Warning:** {_escape(warning)}" for warning in change.warnings]
     parts += ["### Change", *_describe_steps(plan), *_describe_change(change)]
     hypothesis = next((h for h in incident.status.hypotheses if h.cause is plan.cause), None)
-    parts += ["### Cause", plan.cause + (f": {_escape(hypothesis.summary)}" if hypothesis else "")]
+    if proposed := plan.fix_proposal:
+        parts += ["### Author's reason (not checked)", f"{_quote(proposed.author)} wrote: {_escape(proposed.reason)}"]
+    else:
+        parts += ["### Cause", plan.cause + (f": {_escape(hypothesis.summary)}" if hypothesis else "")]
     if hypothesis and (cited := hypothesis.evidence[:_MAX_CITATIONS]):
         parts += ["### Evidence", "\n".join(f"- {_quote(f'{c.ref} {c.path}')}: {_quote(c.value)}" for c in cited)]
     return title, "\n\n".join([*parts, f"Plan {_quote(plan.digest[:19])}"])

@@ -176,7 +176,7 @@ def _find_new_backends(step: Step, situation: Situation) -> list[Dependant]:
         active = list_active_pods(situation)
         selected = (pod for pod in active if selects(selector, fields.strings(pod, "metadata", "labels")))
         return group_by_owner(selected, Dependency.BACKEND, situation.related)
-    if get_span(step) and step.target.kind in ("Ingress", "HTTPRoute", "NetworkPolicy"):
+    if (get_span(step) or step.is_patch) and step.target.kind in ("Ingress", "HTTPRoute", "NetworkPolicy"):
         return find_dependants(preview_patch(step, situation.target), situation.related)
     return []
 

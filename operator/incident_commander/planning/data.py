@@ -43,6 +43,8 @@ def require_data_kept(
 
 
 def _restores_release(step: Step) -> bool:
+    if step.is_patch:  # Any other image may be an older release.
+        return step.changes_pod_template and any(operation.path.endswith("/image") for operation in step.operations)
     return step.action in RESTORES_RELEASE or (step.action is ActionName.REVERT_CHANGE and step.changes_pod_template)
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from datetime import datetime
 
+from incident_commander.actions._patch.effects import only_resizes
 from incident_commander.actions.action import Situation
 from incident_commander.actions.rollback_rollout import select_revisions
 from incident_commander.api import kinds
@@ -90,7 +91,7 @@ def _is_stuck(pod: Object, plan: Plan, situations: Mapping[str, Situation], *, i
     rollout = _find_rollout(plan)
     if rollout is not None and _is_outdated_by(rollout, pod, situations[str(plan.object)]):
         # A member that is only unready may be replaying its log, which a higher limit must not interrupt.
-        return plan.object.kind == "StatefulSet" and (is_crashing or rollout.action is not ActionName.SET_RESOURCES)
+        return plan.object.kind == "StatefulSet" and (is_crashing or not only_resizes(rollout))
     edits = [edited_at(situations[str(step.target)].target, pod) for step in _list_config_steps(plan, pod)]
     # A container that failed without restarting has reloaded the edit, and will reload the revert.
     return any(is_crashing or (at is not None and has_started_since(pod, at)) for at in edits)

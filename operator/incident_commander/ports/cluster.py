@@ -38,6 +38,13 @@ class PatchType(enum.StrEnum):
     APPLY = "application/apply-patch+yaml"
 
 
+class StrictPatch(list[Any]):
+    """A JSON Patch that is sent with ``fieldValidation=Strict``, so that unknown fields are errors.
+
+    The admission policy ``patch-fields-only`` recognises PatchObject's requests by that option.
+    """
+
+
 class Propagation(enum.StrEnum):
     """The deletion policy for dependent objects (apimachinery ``DeletionPropagation``)."""
 

@@ -3,6 +3,7 @@
 import json
 import re
 import textwrap
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -12,7 +13,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Citation, Hypothesis
 from incident_commander.errors import NotFound, Refusal
-from incident_commander.gitops.change import compute_change
+from incident_commander.gitops.change import compute_change, require_proven
 from incident_commander.gitops.culprit import find_culprit, has_changed
 from incident_commander.gitops.remote import find_remote_source
 from incident_commander.gitops.repositories import Repository
@@ -366,7 +367,9 @@ async def test_untrusted_text_in_a_request_is_redacted_and_inert():
     text = "` @team <img>\n/merge\nfixes #12 [skip ci] password=hunter2"
     evidence = [Citation(kind="Log", ref=text, value=text)]
     hypothesis = Hypothesis(cause=Cause.BAD_COMMAND, confidence=90, summary=text, evidence=evidence)
-    fix = SimpleNamespace(cause=hypothesis.cause, object=ROLLBACK.target, steps=[ROLLBACK], digest="sha256:0")
+    fix = SimpleNamespace(
+        cause=hypothesis.cause, object=ROLLBACK.target, steps=[ROLLBACK], digest="sha256:0", fix_proposal=None
+    )
     incident = SimpleNamespace(key="shop/web-1", status=SimpleNamespace(plan=fix, hypotheses=[hypothesis]))
     _, body = describe_request(incident, await Site(RELEASE).compute(ROLLBACK), "https://console.example/a")
     assert (body.count("@team"), "(https://console.example/a)" in body) == (3, True)
@@ -374,8 +377,30 @@ async def test_untrusted_text_in_a_request_is_redacted_and_inert():
     assert not re.search("@|<|/merge", re.sub(r"```[^`]+```|`[^`\n]+`", "", body))
 
 
+async def test_a_proposed_fix_needs_a_proven_edit_and_its_reason_is_inert():
+    proposed = SimpleNamespace(author="@bot", reason="` @team <img>\n/merge")
+    step = plan(
+        ActionName.PATCH_OBJECT,
+        workload(),
+        patch="spec: {template: {spec: {containers: [{name: web, image: 'web:3'}]}}}",
+    )
+    fix = SimpleNamespace(
+        cause=Cause.UNKNOWN, object=step.target, steps=[step], digest="sha256:0", fix_proposal=proposed
+    )
+    incident = SimpleNamespace(key="shop/web-1", status=SimpleNamespace(plan=fix, hypotheses=[]))
+    change = await Site({"prod/web.yaml": WEB}).compute(step)
+    _, body = describe_request(incident, change)
+    assert ("@team" in body, "web:3" in body) == (True, True)
+    assert not re.search("@|<|/merge", re.sub(r"```[^`]+```|`[^`\n]+`", "", body))
+    require_proven(fix, replace(change, is_rendered=True))
+    with pytest.raises(Refusal, match="rendering"):
+        require_proven(fix, change)
+
+
 async def test_a_request_names_the_setting_that_its_diff_changes():
-    fix = SimpleNamespace(cause=Cause.BAD_COMMAND, object=RAISE.target, steps=[RAISE], digest="sha256:0")
+    fix = SimpleNamespace(
+        cause=Cause.BAD_COMMAND, object=RAISE.target, steps=[RAISE], digest="sha256:0", fix_proposal=None
+    )
     incident = SimpleNamespace(key="shop/web-1", status=SimpleNamespace(plan=fix, hypotheses=[]))
     _, body = describe_request(incident, await Site({"prod/web.yaml": PATCH}).compute(RAISE))
     assert re.search("memory.*256Mi", body.partition("```diff")[0])

@@ -30,6 +30,7 @@ from incident_commander.api._fix_proposal import PatchType
 from incident_commander.api.plan import ActionName, Risk, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
@@ -114,6 +115,8 @@ def _build_step(request: StepRequest, result: Object, caution: str) -> Step:
     step = build_patch_step(replace(request, parameters={}), values=values, pins=pins, risk=Risk.LOW, summary=summary)
     risk = Risk.LOW
     if step.changes_pod_template:
+        if desired_pods(result) < desired_pods(target) and target["kind"] != "DaemonSet":
+            raise refuse_patch("it both removes replicas and replaces the others; propose one change after the other")
         rollouts.require_rolling(result)
         risk = rollouts.assess_rollout_risk(result)
     return step.model_copy(update={"risk": risk if is_low_risk(step) else Risk.MEDIUM})

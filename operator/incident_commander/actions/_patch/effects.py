@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from incident_commander.actions.fields import decode, pointer
 from incident_commander.api.plan import ActionName, Step
-from incident_commander.errors import Refusal
 
 _EQUIVALENTS = {
     ActionName.SCALE_WORKLOAD: "/spec/replicas",
@@ -34,6 +33,11 @@ def list_effects(step: Step) -> set[ActionName]:
     }
 
 
+def only_resizes(step: Step) -> bool:
+    """Return True if the step gives pods other resources, and the same code and settings."""
+    return list_effects(step) - {ActionName.SCALE_WORKLOAD} == {ActionName.SET_RESOURCES}
+
+
 def is_low_risk(step: Step) -> bool:
     """Return True if the step only restarts or replaces pods, or changes replicas, CPU, memory or HPA bounds.
 
@@ -44,17 +48,6 @@ def is_low_risk(step: Step) -> bool:
     if step.action is ActionName.GITOPS_PROPOSAL and not step.is_patch:
         return step.parameters.get("action") in _LOW_RISK
     return list_effects(step) <= _LOW_RISK
-
-
-def require_single_patch(steps: Sequence[Step]) -> None:
-    """Refuse a second step on a patched object, because each step is planned and checked against the live object."""
-    for step in steps:
-        if step.is_patch and sum(str(other.target) == str(step.target) for other in steps) > 1:
-            raise Refusal(
-                "InvalidPatch",
-                f"several steps change {step.target.short_ref}; combine them into one patch. A change to the pod"
-                " template replaces the pods without a restart step",
-            )
 
 
 def _iter_paths(path: str, value: object) -> Iterator[str]:

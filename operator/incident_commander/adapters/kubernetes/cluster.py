@@ -20,6 +20,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.evidence.kube import fields as read
 from incident_commander.evidence.kube.owners import find_controller
 from incident_commander.ports import Object, PatchType, Propagation
+from incident_commander.ports.cluster import StrictPatch
 
 _PAGE_SIZE = 500
 _MAX_LIST_ATTEMPTS = 3
@@ -219,6 +220,8 @@ class KubernetesCluster:
         """Patch an object and return it as stored. A failed JSON Patch ``test`` raises ``Conflict``."""
         path = kind.path(namespace, name, subresource)
         query = _build_write_query(dry_run, field_manager)
+        if isinstance(body, StrictPatch):
+            query["fieldValidation"] = "Strict"
         if self._recent is not None:
             self._recent.writes(kind, namespace, name)
         content = await self._write(kind, "PATCH", path, query, body, patch_type.value)

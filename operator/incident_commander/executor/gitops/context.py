@@ -16,7 +16,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.gitops._manifests import Tools
-from incident_commander.gitops.change import RepositoryChange, compute_change
+from incident_commander.gitops.change import RepositoryChange, compute_change, require_proven
 from incident_commander.gitops.pause import RECONCILER_KINDS
 from incident_commander.gitops.plans import list_git_steps
 from incident_commander.gitops.remote import find_remote_source
@@ -92,9 +92,11 @@ class GitContext:
         if len(names := sorted({reference(source.reconciler) for source in sources})) > 1:
             raise Refusal("SourceAmbiguous", f"the plan changes objects of {' and '.join(names)}")
         forge = self.connect(namespace, sources[0].url)
-        return sources[0], await compute_change(
+        change = await compute_change(
             forge, sources[0], list(zip(steps, objects, strict=True)), healthy, tools=self.tools
         )
+        require_proven(plan, change)
+        return sources[0], change
 
     async def refresh(self, source: Source) -> None:
         """Ask the GitOps tool to fetch the repository now."""

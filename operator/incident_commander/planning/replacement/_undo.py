@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
+from incident_commander.actions._patch.effects import only_resizes
 from incident_commander.actions.action import Situation
 from incident_commander.api._effect import WorkloadState
 from incident_commander.api.causes import Cause
@@ -54,7 +55,7 @@ def describe_invalid_value(plan: Plan) -> str:
 
 def find_migration(plan: Plan, situation: Situation, since: datetime) -> str:
     """Name a migration container that has run with code or settings from the plan, or return an empty string."""
-    steps = [step for step in plan.steps if step.action is not ActionName.SET_RESOURCES]
+    steps = [step for step in plan.steps if not only_resizes(step)]
     started = (p for p in list_active_pods(situation) if (fields.created(p) or since) >= since.replace(microsecond=0))
     migrators = (container for pod in started for container in list_migrators(pod))
     names = (

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
 from incident_commander.actions import rollouts
@@ -29,6 +29,7 @@ from incident_commander.ports import Object
 
 TAKES_ONE_POD = frozenset({ActionName.DELETE_POD, ActionName.EVICT_POD, ActionName.ISOLATE_POD})
 """Actions that take the target pod out of service. DrainNode uses a separate step for each eviction."""
+_STRATEGIES = ("/spec/strategy", "/spec/updateStrategy")
 _RETRY_INTERVAL = timedelta(seconds=5)
 
 
@@ -57,6 +58,7 @@ class Unknown:
 
 def predict_disruption(plan: Plan, step: Step, situation: Situation, now: datetime) -> Disruption | Unknown | None:
     """Predict the step's worst-case disruption, or return None if it takes no pod of a service down."""
+    situation = _apply_strategy(step, situation)
     target, active = situation.target, list_active_pods(situation)
     if step.action in TAKES_ONE_POD:
         return _predict_pod_removal(situation)
@@ -81,7 +83,7 @@ def list_replaced_pods(step: Step, situation: Situation) -> list[Object]:
     A StatefulSet goes from the highest ordinal down to its partition; other controllers start with unready pods.
     A rollback keeps the pods that already run the restored revision.
     """
-    target = situation.target
+    target = _apply_strategy(step, situation).target
     if step.target.kind == "Pod":
         return [] if step.subresource == "resize" else [target]
     active, restored = list_active_pods(situation), find_restored_revision(step, situation)
@@ -105,7 +107,25 @@ def removes_pods(step: Step, target: Object) -> bool:
         # An in-place resize may restart containers.
         return step.verb in (Verb.DELETE, Verb.EVICT) or step.subresource == "resize"
     rolls_out = any(operation.path.startswith(("/spec/template", "/spec/restartAt")) for operation in step.operations)
+    if _changes_strategy(step):  # It can release a rollout that is stuck, partitioned or waiting for deletions.
+        status = fields.mapping(target, "status")
+        updated = status.get("updatedReplicas", status.get("updatedNumberScheduled", 0))
+        rolls_out |= updated < max(status.get("replicas", 0), desired_pods(target))
     return rolls_out or step.action is ActionName.SUSPEND_JOB or count_scaled_down(step, target) > 0
+
+
+def _changes_strategy(step: Step) -> bool:
+    return step.is_patch and any(operation.path.startswith(_STRATEGIES) for operation in step.operations)
+
+
+def _apply_strategy(step: Step, situation: Situation) -> Situation:
+    """Give the target the rollout strategy that a patch sets, which already governs that patch's rollout."""
+    if not _changes_strategy(step):
+        return situation
+    operations = [operation for operation in step.operations if operation.path.startswith(_STRATEGIES)]
+    return replace(
+        situation, target=preview_patch(step.model_copy(update={"operations": operations}), situation.target)
+    )
 
 
 def count_scaled_down(step: Step, target: Object) -> int:
@@ -128,7 +148,7 @@ def _match_restored_revision(step: Step, situation: Situation) -> Revision | Non
         # A rollback that is no longer possible is refused elsewhere.
         with suppress(Refusal):
             return select_revisions(situation, int(number) if number.isdigit() else None)[1]
-    if step.changes_pod_template and get_span(step):
+    if step.changes_pod_template and (get_span(step) or step.is_patch):
         with suppress(Refusal):
             return find_revision(preview_patch(step, situation.target), situation.revision_history.revisions)
     return None

@@ -1,0 +1,129 @@
+"""`python -m generators.patch_policy`: translate PatchObject's allow-list into a ValidatingAdmissionPolicy."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from incident_commander.actions._patch.table import (
+    ALLOWED_FIELDS,
+    POD_TEMPLATE,
+    VOLUME_TYPES,
+    Containers,
+    ItemsWithout,
+    Keys,
+    Rule,
+)
+
+PATH = Path(__file__).resolve().parents[1] / "charts/incident-commander/templates/admission/patch-fields-only.yaml"
+_METADATA = """metadata:
+  name: patch-fields-only.incidentcommander.io
+  labels:
+    {{- include "incident-commander.labels" . | nindent 4 }}"""
+_TEMPLATE = """{{- if (.Values.fixProposals).enabled }}
+# Generated from actions/_patch/table.py by `make generate`. It limits PatchObject to the allowed fields.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+%(metadata)s
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+%(resources)s
+  matchConditions:
+    - name: is-the-executor-or-its-dry-run
+      expression: >-
+        request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:executor',
+        'system:serviceaccount:{{ .Release.Namespace }}:agent-verification']
+    # A rollback or revert may restore any field. Only PatchObject asks for strict validation, a request option
+    # that no patch can alter.
+    - name: is-a-proposed-patch
+      expression: >-
+        dyn(request.options).?fieldValidation.orValue('') == 'Strict'
+  # These variables, and p1, p2 and so on, each hold a field's old and new value.
+  variables:
+    - name: objects
+      expression: "[dyn(oldObject), dyn(object)]"
+    - name: templates
+      expression: >-
+        variables.objects.map(o, o.?spec.?jobTemplate.orValue(o).?spec.?template.orValue(dyn({})))
+    - name: plainVolumes
+      expression: >-
+        variables.templates.map(t, dyn(t).?spec.?volumes.orValue([]).filter(v,
+        v.all(k, k in %(volume_keys)s)).map(v, v.name))
+  validations:
+%(validations)s
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+%(metadata)s
+spec:
+  policyName: patch-fields-only.incidentcommander.io
+  validationActions: [Deny]
+{{- end }}
+"""
+
+
+def _translate(rule: Rule, pair: str, depth: int = 1) -> str:
+    """Return the CEL expression that is true if the two values in ``pair`` differ only as the rule allows."""
+    old, new, key, child = f"{pair}[0]", f"{pair}[1]", f"k{depth}", f"p{depth}"
+    if isinstance(rule, Mapping | Keys):
+        allowed = f"k.matches('^({rule.pattern})$')" if isinstance(rule, Keys) else f"k in {sorted(rule)}"
+        terms = [f"{pair}.all(o, o.all(k, {allowed} || (k in {old} && k in {new} && {old}[k] == {new}[k])))"]
+        members = rule if isinstance(rule, Mapping) else {}
+        for nested in {id(r): r for r in members.values() if r is not None and r is not POD_TEMPLATE}.values():
+            names = [name for name in members if members[name] is nested]
+            empty = "{}" if isinstance(nested, Mapping | Keys) else "[]"
+            terms.append(
+                f"{names}.all({key}, [{pair}.map(o, {key} in o ? dyn(o[{key}]) : dyn({empty}))].all({child},"
+                f" {child}[0] == {child}[1] || {_translate(nested, child, depth + 1)}))"
+            )
+        return " && ".join(terms)
+    if isinstance(rule, Containers):
+        return (
+            f"{old}.map(c, c.name) == {new}.map(c, c.name) && {old}.all({key}, [{pair}.map(o, dyn(o.filter(c,"
+            f" c.name == {key}.name)[0]))].all({child}, {_translate(rule.rule, child, depth + 1)}))"
+        )
+    if isinstance(rule, ItemsWithout):
+        return " == ".join(f"{side}.filter(i, i.?{'.?'.join(rule.path)}.hasValue())" for side in (old, new))
+    return " == ".join(
+        f"{pair}[{side}].filter(i, !(i.name in variables.plainVolumes[{side}]) || 'mountPropagation' in i)"
+        for side in (0, 1)
+    )
+
+
+def _allow_server_fields(rule: Any) -> Rule:
+    patterns = ["deprecated[.]daemonset[.]template[.]generation"]
+    patterns += [rule["metadata"]["annotations"].pattern] if "metadata" in rule else []
+    return {**rule, "metadata": {"annotations": Keys("|".join(patterns)), "generation": None, "managedFields": None}}
+
+
+def _format_validation(subject: str, expression: str) -> str:
+    lines = textwrap.wrap(expression, 120, break_long_words=False, break_on_hyphens=False)
+    message = f"a proposed patch may change only the allowed fields of the {subject}"
+    return "\n        ".join(["    - expression: >-", *lines]) + f"\n      reason: Forbidden\n      message: {message}"
+
+
+def render() -> str:
+    """Return the chart's template."""
+    expressions = {
+        kind.kind: f"request.kind.kind != '{kind.kind}' || "
+        + _translate(_allow_server_fields(rule), "variables.objects")
+        for kind, rule in ALLOWED_FIELDS.items()
+    } | {"pod template": _translate(POD_TEMPLATE, "variables.templates")}
+    return _TEMPLATE % {
+        "metadata": _METADATA,
+        "resources": "\n".join(
+            f'      - {{apiGroups: ["{k.group}"], apiVersions: [{k.version}], operations: [UPDATE],'
+            f" resources: [{k.plural}]}}"
+            for k in ALLOWED_FIELDS
+        ),
+        "volume_keys": ["name", *VOLUME_TYPES],
+        "validations": "\n".join(_format_validation(*entry) for entry in expressions.items()),
+    }
+
+
+if __name__ == "__main__":
+    PATH.write_text(render())

@@ -1,0 +1,179 @@
+"""PatchObject: what it accepts, what it stores, and how the planner classifies it."""
+
+import contextlib
+import json
+from types import SimpleNamespace
+
+import jsonpatch
+import pytest
+import yaml
+
+from generators import patch_policy
+from incident_agents.prediction.vote import new_memory_limit
+from incident_commander.actions._patch.effects import is_low_risk
+from incident_commander.actions._patch.result import check_dry_run
+from incident_commander.actions._patch.table import PATCHABLE_KINDS
+from incident_commander.actions.action import Bounds, Situation
+from incident_commander.actions.json_patch import preview_patch
+from incident_commander.api.plan import ActionName, Op, Operation
+from incident_commander.errors import Invalid, Refusal
+from incident_commander.planning.data import explain_unknown_migration
+from incident_commander.planning.delivery import unwrap_proposal
+from incident_commander.planning.recompute import confirm_step
+from incident_commander.planning.replacement.order import predict_disruption
+from tests.unit.actions.patches import ALLOWED, FORBIDDEN, HPA, PASSWORD, WEB, build_body, pod, web
+from tests.unit.actions.workloads import NOW, plan, workload
+
+RELATED = {PATCHABLE_KINDS[HPA].resource: []}
+
+
+def build_live(kind="Deployment"):
+    return PATCHABLE_KINDS[kind].body(metadata=workload()["metadata"], **build_body(kind))
+
+
+def patch(text, live=None, patch_type="strategic"):
+    return plan(ActionName.PATCH_OBJECT, live or build_live(), RELATED, patch=text, type=patch_type)
+
+
+def refuse(*arguments):
+    with pytest.raises(Refusal) as refused:
+        patch(*arguments)
+    assert PASSWORD not in str(refused.value)
+    return refused.value.reason
+
+
+def confirm(step, live):
+    return confirm_step(SimpleNamespace(issued_at=NOW, steps=[step]), step, Situation(live, RELATED), Bounds())
+
+
+def test_the_admission_policy_is_generated_from_the_table():
+    assert patch_policy.PATH.read_text() == patch_policy.render(), "run make generate"
+
+
+@pytest.mark.parametrize(("kind", "patch_type", "text"), ALLOWED)
+def test_a_step_is_confirmed_without_its_text_and_stores_no_secret(kind, patch_type, text):
+    step = patch(text, build_live(kind), patch_type)
+    assert confirm(step, build_live(kind)) == step
+    assert PASSWORD not in step.model_dump_json()
+
+
+@pytest.mark.parametrize(("kind", "text"), [*FORBIDDEN, ("Deployment", web("imgae: x")), ("Service", "status: {a: 1}")])
+def test_other_fields_are_refused(kind, text):
+    assert refuse(text, build_live(kind)) == "FieldNotAllowed"
+
+
+@pytest.mark.parametrize(
+    ("text", "reason"),
+    [
+        ("spec: {replicas: 21}", "AboveBound"),
+        ("spec: {replicas: 0}", "BelowHealthyFloor"),
+        (web("resources: {limits: {memory: 5Gi}}"), "AboveBound"),
+        (web("resources: null"), "AboveBound"),
+        (web("resources: {limits: {memory: 131072Ki}}"), "NothingToChange"),
+        (web("env: [{name: API_TOKEN, value: abcdef12}]"), "LooksLikeSecret"),
+        (web("env: [{name: DB_PASSWORD, $patch: delete}]"), "LooksLikeSecret"),
+        (web("env: [{name: A, value: '[REDACTED:value]'}]"), "InvalidPatch"),
+        (web("env: [{name: A, value: {$withheld: []}}]"), "InvalidPatch"),
+        (pod("containers: [{image: x}]"), "InvalidPatch"),
+        ("metadata: {name: other}", "InvalidPatch"),
+        ("a: &a [1]\nb: *a", "InvalidPatch"),
+        ("a: 1\na: 2", "InvalidPatch"),
+        ("a: .nan", "InvalidPatch"),
+        (f"password: '{PASSWORD}", "InvalidPatch"),
+        pytest.param("[" * 5000, "InvalidPatch", id="deep"),
+        pytest.param("a: " + "x" * 40000, "InvalidPatch", id="large"),
+    ],
+)
+def test_bad_input_is_refused(text, reason):
+    assert refuse(text) == reason
+
+
+@pytest.mark.parametrize(
+    "operation",
+    [
+        *(f"op: {op}, path: {WEB}/env/1/value, value: {v}" for op in ("test", "replace") for v in (PASSWORD, "wrong")),
+        f"op: copy, from: {WEB}/env/1/value, path: {WEB}/env/0/value",
+        f"op: replace, path: {WEB}/env/1/name, value: MODE",
+    ],
+)
+def test_a_credential_cannot_be_copied_renamed_or_guessed(operation):
+    assert refuse(f"[{{{operation}}}]", None, "json") == "LooksLikeSecret"
+
+
+@pytest.mark.parametrize("value", [None, 1, "x", [1], [{"name": {}}], {"name": []}])
+def test_a_value_of_the_wrong_type_causes_no_crash(value):
+    live = workload()
+    spec = ["/spec/replicas", "/spec/strategy", "/spec/template/spec/containers", "/spec/template/spec/volumes"]
+    for path in ["/kind", "/metadata", "/metadata/annotations", "/spec", *spec, f"{WEB}/env", f"{WEB}/resources"]:
+        operations = [{"op": "add", "path": path, "value": value}]
+        for patch_type in ("json", "merge", "strategic", "manifest"):
+            document = operations if patch_type == "json" else jsonpatch.apply_patch(live, operations)
+            with contextlib.suppress(Refusal):
+                patch(json.dumps(document), live, patch_type)
+
+
+def test_an_exported_manifest_survives_status_updates_but_not_edits():
+    manifest = yaml.dump(workload()).replace("web:2", "web:3")
+    step = patch(manifest, workload(resourceVersion="101"), "manifest")
+    assert [operation.path for operation in step.operations] == [f"{WEB}/image"]
+    assert refuse(manifest, workload(resourceVersion="101", generation=4), "manifest") == "StaleManifest"
+
+
+def test_a_manifest_from_a_repository_prunes_its_own_keys_and_reverts_no_edit():
+    def write(**data):
+        return json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "web"}, "data": data})
+
+    live = build_live("ConfigMap")
+    live["metadata"]["annotations"] = {
+        "kubectl.kubernetes.io/last-applied-configuration": write(mode="old", level="info")
+    }
+    step = patch(write(mode="fast", size="2"), live, "manifest")
+    assert preview_patch(step, live)["data"] == {"mode": "fast", "size": "2", "password": PASSWORD}
+    assert "names no version" in step.summary
+    assert refuse(write(mode="old", level="debug"), live, "manifest") == "StaleManifest"
+
+
+def test_a_forged_or_outdated_step_is_not_confirmed():
+    step, live = patch(web("image: 'web:2'")), build_live()
+    extra = Operation(op=Op.ADD, path="/spec/template/spec/hostPID", value="true")
+    with pytest.raises(Refusal, match="hostPID"):
+        confirm(step.model_copy(update={"operations": [*step.operations, extra]}), live)
+    live["spec"]["template"]["spec"]["containers"].reverse()
+    with pytest.raises(Refusal, match="a new plan is needed"):
+        confirm(step, live)
+
+
+@pytest.mark.parametrize(("key", "value"), [("hostPID", True), ("nodeSelector", {"disk": "ssd"})])
+def test_a_webhook_may_not_add_to_the_patch(key, value):
+    step, live = patch(web("image: 'web:2'")), build_live()
+    result = preview_patch(step, live)
+    check_dry_run(step, live, result)
+    result["spec"]["template"]["spec"][key] = value
+    with pytest.raises(Invalid, match=key):
+        check_dry_run(step, live, result)
+
+
+def test_the_gitops_form_yields_the_same_write():
+    live, text = build_live(), web("env: [{name: C, value: three}]")
+    live["metadata"]["annotations"] = {"argocd.argoproj.io/tracking-id": "shop:apps/Deployment:shop/web"}
+    step = plan(ActionName.GITOPS_PROPOSAL, live, action="PatchObject", patch=text)
+    assert unwrap_proposal(confirm(step, live), {str(step.target): Situation(live)}, None, NOW) == patch(text, live)
+
+
+def test_a_patch_is_classified_by_its_effect():
+    resize = patch(pod("containers: [{name: log, resources: {limits: {memory: 1Ki}}}]"))
+    release = patch(web("image: 'web:0', resources: {limits: {memory: 1Gi}}"))
+    scale, start = (patch("spec: {replicas: 5}", workload(spec={"replicas": count})) for count in (2, 0))
+    assert list(map(is_low_risk, (resize, scale, release, start))) == [True, True, False, False]
+    assert new_memory_limit(resize) == ("log", 1024)
+    doubt = SimpleNamespace(facts={"migrationUnknown": "no logs"})
+    assert explain_unknown_migration(SimpleNamespace(steps=[release]), doubt)
+    assert not explain_unknown_migration(SimpleNamespace(steps=[resize]), doubt)
+
+
+@pytest.mark.parametrize(("updated", "remaining"), [(3, None), (1, 0)])
+def test_a_new_strategy_disrupts_an_unfinished_rollout(updated, remaining):
+    live = workload(spec={"replicas": 3})
+    live["status"] |= {"replicas": 3, "readyReplicas": 3, "updatedReplicas": updated}
+    disruption = predict_disruption(None, patch("spec: {strategy: {type: Recreate}}", live), Situation(live), NOW)
+    assert (disruption and disruption.remaining) == remaining
