@@ -78,7 +78,7 @@ async def undo_last_attempt(
         except Conflict:
             return []
     undo_records: list[StepRecord] = []
-    for index in _order_undo(incident, attempt):
+    for index in _order_undo(attempt):
         step = attempt.steps[index]
         if rollback := _find_remaining_rollback(undo_records):
             outcome, reason, reverter = StepOutcome.UNDO_FAILED, rollback.reason, None
@@ -125,13 +125,13 @@ async def _is_withdrawn(cluster: Cluster, incident: Incident, attempt: Attempt, 
     )
 
 
-def _order_undo(incident: Incident, attempt: Attempt) -> list[int]:
+def _order_undo(attempt: Attempt) -> list[int]:
     """Return the written steps' indexes, last first.
 
     A proposed fix's ConfigMap data comes before all others, because undoing a restart starts pods that read it.
     """
-    indexes, plan, steps = _list_written_steps(attempt)[::-1], incident.status.plan, attempt.steps
-    if plan is None or plan.fix_proposal is None or any(s.action is ActionName.ROLLBACK_ROLLOUT for s in steps):
+    indexes, steps = _list_written_steps(attempt)[::-1], attempt.steps
+    if attempt.fix_proposal is None or any(s.action is ActionName.ROLLBACK_ROLLOUT for s in steps):
         return indexes
     return sorted(indexes, key=lambda index: (steps[index].target.kind, steps[index].verb) != ("ConfigMap", Verb.PATCH))
 

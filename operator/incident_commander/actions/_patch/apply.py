@@ -128,8 +128,10 @@ def _get_annotations(obj: Object) -> Object:
 
 
 def _refuse_stale(live: Object) -> Refusal:
-    message = f"{reference(live)} has changed since this version was read; get it again, or patch only your fields"
-    return Refusal("StaleManifest", message)
+    return Refusal(
+        "StaleManifest",
+        f"{reference(live)} has changed since this version was read; get it again, or patch only your fields",
+    )
 
 
 def _apply_manifest(live: Object, manifest: Object) -> Object:

@@ -33,8 +33,8 @@ def check_dry_run(step: Step, live: Object, result: Object) -> None:
 
 
 def redact_rejection(message: str) -> str:
-    """Remove the objects that the API server quotes when it cannot decode or validate a patched object."""
-    start, end = message.find("{"), message.rfind("}")
+    """Remove the objects that the API server quotes when it rejects a patch. The message may be truncated."""
+    start, end = message.find("{"), -1 if message.endswith("…") else message.rfind("}")
     return redact(message if start < 0 else f"{message[:start]}…{message[end + 1 :] if end > start else ''}")
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -71,6 +72,8 @@ def parse_status_object(body: bytes) -> dict[str, Any]:
 
 def _extract_message(api_status: Mapping[str, Any], body: bytes) -> str:
     text = str(api_status.get("message") or body.decode("utf-8", "replace").strip() or "no message")
+    # If a patched object cannot be decoded, the message quotes all of it, with any credentials, before the cause.
+    text = re.sub(r'patch: Invalid value: "(?:[^"\\]|\\.)*+": ', "patch: ", text)
     return text if len(text) <= _MAX_MESSAGE_LENGTH else text[:_MAX_MESSAGE_LENGTH] + "…"
 
 

@@ -75,6 +75,7 @@ def translate(incident: Incident, proposal: FixProposal, versions: Mapping[str, 
     targets = [resolve_target(proposal, step)[1] for step in proposal.spec.steps]
     if repeated := next((target for target in targets if targets.count(target) > 1), None):
         raise Refusal("DuplicateTarget", f"several steps change {repeated}; combine them into one patch")
+    _require_config_first(targets)
     steps = [
         _translate_step(step, str(number), versions.get(str(target), ()))
         for number, (step, target) in enumerate(zip(proposal.spec.steps, targets, strict=True), 1)
@@ -95,6 +96,14 @@ def translate(incident: Incident, proposal: FixProposal, versions: Mapping[str, 
         runbook=Runbook(metadata=ObjectMeta(name=RUNBOOK_NAME), spec=spec),
         targets=targets,
     )
+
+
+def _require_config_first(targets: Sequence[TargetRef]) -> None:
+    """Refuse steps with which a ConfigMap's new data, or its undo, would not reach the replaced pods."""
+    order = [target.kind for target in targets]
+    if (count := order.count("ConfigMap")) and ("ConfigMap" in order[count:] or "Pod" in order):
+        message = "change ConfigMaps in the first steps, then use RestartRollout on their readers, not a step on a pod"
+        raise Refusal("StepOrder", message)
 
 
 def _translate_step(step: ProposedStep, name: str, versions: Sequence[Version]) -> RunbookStep:

@@ -1,0 +1,76 @@
+"""The reference of the fields that a proposed patch may change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from incident_commander.actions._patch.apply import MAX_JSON_OPERATIONS
+from incident_commander.actions._patch.document import MAX_DEPTH
+from incident_commander.actions._patch.table import (
+    ALLOWED_FIELDS,
+    POD_TEMPLATE,
+    Containers,
+    Keys,
+    Rule,
+    describe_protected,
+)
+from incident_commander.actions._restore.diff import MAX_CHANGED_FIELDS
+from incident_commander.api._fix_proposal import MAX_PATCH_LENGTH
+
+_HEAD = f"""\
+# Patchable fields
+
+<!-- Made by `make generate` from operator/incident_commander/actions/_patch/table.py; change that. -->
+
+A patch in a [FixProposal](fixproposals.md) may change only the fields on this page, and nothing in a system namespace.
+The operator checks them when it plans the patch and on the result of each dry run. The admission policy
+`patch-fields-only` checks the write itself. It recognises a patch by the request option `fieldValidation=Strict`, so it
+limits proposers, but not a compromised executor, whose rollbacks may restore any field.
+
+## Formats
+
+| `patchType` | Result |
+|---|---|
+| `strategic`, `merge`, `json` | As with `kubectl patch --type`. An HTTPRoute needs `merge` or `json`. |
+| `manifest`, from `kubectl get -o yaml` | As with `kubectl replace`. It is refused if the object has changed since. |
+| `manifest`, from a repository | As with `kubectl apply`. It is refused if it would revert an edit made since the \
+last client-side apply. An outdated checkout cannot be detected, so read the diff. Without the last-applied \
+annotation, no edit is detected and no field is removed. |
+
+## Limits
+
+- A patch has at most {MAX_PATCH_LENGTH:,} characters, {MAX_DEPTH} levels and {MAX_JSON_OPERATIONS} JSON operations,
+  and no YAML aliases or tags.
+  It changes at most {MAX_CHANGED_FIELDS} fields; each named list item that it edits counts as one more.
+- It may not contain, test, copy, change or remove a credential. That includes a ConfigMap file with a password in it.
+- Replicas, CPU and memory stay within the policy's `spec.limits`, so a CPU or memory limit cannot be removed.
+- One patch cannot both lower `replicas` and change the pod template.
+- A patch is refused if a mutating webhook alters its result.
+- To deliver ConfigMap data, follow the patch with a RestartRollout step for each reader. The undo restores the data and
+  then reverts the restarts.
+"""
+
+
+def page() -> str:
+    """Render the page."""
+    sections = {kind.kind: rule for kind, rule in ALLOWED_FIELDS.items()} | {"Pod template": POD_TEMPLATE}
+    return _HEAD + "".join(f"\n## {title}\n\n{''.join(_iter_lines(rule))}" for title, rule in sections.items())
+
+
+def _iter_lines(rule: Rule, indent: str = "") -> Iterator[str]:
+    """Yield a nested list, with one item for the fields that share a rule."""
+    members = rule if isinstance(rule, Mapping) else {}
+    for nested in {id(member): member for member in members.values()}.values():
+        item = f"{indent}- " + ", ".join(f"`{name}`" for name in sorted(members) if members[name] is nested)
+        if nested is POD_TEMPLATE:
+            yield f"{item}: see [Pod template](#pod-template)\n"
+        elif nested is None or isinstance(nested, Mapping):
+            yield f"{item}{', only:' if nested else ''}\n"
+            yield from _iter_lines(nested, indent + "    ")
+        elif isinstance(nested, Containers):
+            yield f"{item}, only these fields of existing items:\n"
+            yield from _iter_lines(nested.rule, indent + "    ")
+        elif isinstance(nested, Keys):
+            yield f"{item}, only the keys that match `{nested.pattern}`\n"
+        else:
+            yield f"{item}, except the items that {describe_protected(nested)}\n"
