@@ -41,7 +41,7 @@ def set_variable(value, name="MODE"):
 class Store(Shop):
     """Clients call api, which has behaved the same since its first release."""
 
-    def __init__(self, mode):
+    def __init__(self, mode, entry="api"):
         world = self.world = World(4)
         self.system = RehearsedSystem(world, policies=[build_policy(Mode.APPROVE)], fix_proposals=True)
         world.add_namespace("shop", managed=True)
@@ -49,15 +49,15 @@ class Store(Shop):
         Traffic(world, RequestMonitoring().with_known_names())
         world.set_config("shop", "api", {"MODE": mode})
         Service(world, "shop", "api", lambda c: MODES[c.env["MODE"]], ("1",), 2, config="api").deploy()
-        Service(world, "shop", "clients", lambda _: Behaviour(requests_per_second={"api": 10}), ("1",), 1).deploy()
+        Service(world, "shop", "clients", lambda _: Behaviour(requests_per_second={entry: 10}), ("1",), 1).deploy()
 
     @property
     def status(self):
         return FixProposal.model_validate(self.world.api.get(FIX_PROPOSAL, "shop", "fix")).status
 
-    async def propose(self, *steps):
+    async def propose(self, *steps, **spec):
         await self.wait(420)
-        spec = {"author": "bot", "reason": "a guess", "steps": list(steps)}
+        spec |= {"author": "bot", "reason": "a guess", "steps": list(steps)}
         self.world.apply(FIX_PROPOSAL, "shop", {"metadata": {"name": "fix"}, "spec": spec})
         await self.system.engine.run(seconds=600, until=lambda: self.status.phase in ("AwaitingApproval", "Finished"))
         for incident in self.system.incidents():
@@ -100,6 +100,17 @@ async def test_harm_is_undone_before_the_window_ends(step):
     store = Store("ok")
     status = await store.propose(step)
     assert (status.verdict, status.effect, store.seconds < 200) == ("Undone", "Worse", True), status.message
+
+
+async def test_a_fix_to_a_dependency_remediates_its_callers_incident():
+    store = Store("errors", "web")
+    Service(
+        store.world, "shop", "web", lambda _: Behaviour(upstreams=("api",)), ("1",), 2, env={"API": "api:80"}
+    ).deploy()
+    await store.wait(300)
+    name = next(i.metadata.name for i in store.system.incidents() if i.status.target == "Deployment/web")
+    status = await store.propose(set_variable("ok"), incident=name)
+    assert status.verdict == "Remediated", status.message
 
 
 async def test_a_corrected_service_is_a_remediation():

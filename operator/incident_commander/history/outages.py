@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
 
+from incident_commander.api.incident import Outcome
 from incident_commander.history.record import Record
 
 _UNKNOWN_END = timedelta(hours=1)
@@ -19,7 +20,8 @@ class Outage(Record):
 
 
 def merge_outages(records: Sequence[Record]) -> list[Record]:
-    """Replace each group of linked records with one ``Outage``."""
+    """Replace each group of linked records with one ``Outage``. A harmless change to a healthy service is none."""
+    records = [record for record in records if record.outcome != Outcome.NO_HARM or record.undone]
     groups = [[index] for index in range(len(records))]
     for first, second in _iter_links(records):
         smaller, larger = sorted((groups[first], groups[second]), key=len)
