@@ -55,9 +55,9 @@ class Store(Shop):
     def status(self):
         return FixProposal.model_validate(self.world.api.get(FIX_PROPOSAL, "shop", "fix")).status
 
-    async def propose(self, *steps, **spec):
+    async def propose(self, *steps):
         await self.wait(420)
-        spec |= {"author": "bot", "reason": "a guess", "steps": list(steps)}
+        spec = {"author": "bot", "reason": "a guess", "steps": list(steps)}
         self.world.apply(FIX_PROPOSAL, "shop", {"metadata": {"name": "fix"}, "spec": spec})
         await self.system.engine.run(seconds=600, until=lambda: self.status.phase in ("AwaitingApproval", "Finished"))
         for incident in self.system.incidents():
@@ -102,15 +102,14 @@ async def test_harm_is_undone_before_the_window_ends(step):
     assert (status.verdict, status.effect, store.seconds < 200) == ("Undone", "Worse", True), status.message
 
 
-async def test_a_fix_to_a_dependency_remediates_its_callers_incident():
+async def test_a_fix_to_a_dependency_is_measured_in_its_caller_too():
     store = Store("errors", "web")
     Service(
         store.world, "shop", "web", lambda _: Behaviour(upstreams=("api",)), ("1",), 2, env={"API": "api:80"}
     ).deploy()
-    await store.wait(300)
-    name = next(i.metadata.name for i in store.system.incidents() if i.status.target == "Deployment/web")
-    status = await store.propose(set_variable("ok"), incident=name)
+    status = await store.propose(set_variable("ok"))
     assert status.verdict == "Remediated", status.message
+    assert [measure.callers[0].requests[0].error_ratio for measure in (status.before, status.after)] == [1, 0]
 
 
 async def test_a_corrected_service_is_a_remediation():
