@@ -28,6 +28,8 @@ nav:
   - Guides:
       - Respond to an incident:
           - deciding.md
+          - proposing-fixes.md
+          - mcp.md
           - console.md
           - operations.md
           - troubleshooting.md
@@ -101,13 +103,13 @@ nav:
           - reference/request-metrics.md
           - reference/built-in-runbooks.md
           - reference/actions.md
+          - reference/patchable-fields.md
           - reference/guards.md
           - reference/approval-rules.md
           - simulator.md
       - Interfaces:
           - reference/commands.md
           - api.md
-          - mcp.md
           - reference/metrics.md
           - reference/diagnosisreport.md
           - formats.md

@@ -1,5 +1,6 @@
 """The chart value fixProposals.enabled: its RBAC and admission on a real API server."""
 
+import asyncio
 import contextlib
 import itertools
 from functools import partial
@@ -15,19 +16,27 @@ from incident_commander.actions._patch.table import PATCHABLE_KINDS
 from incident_commander.actions.json_patch import already_applied
 from incident_commander.actions.send import send
 from incident_commander.actions.write import build_apply_request, build_undo_request
+from incident_commander.adapters.clock import SystemClock
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, MAX_PROPOSED_STEPS
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.decisions._fix_proposals.client import submit_fix, withdraw_fix
+from incident_commander.decisions._fix_proposals.request import FixRequest
+from incident_commander.decisions._fix_proposals.tools import FixTools
+from incident_commander.decisions.errors import PermissionMissing
 from incident_commander.errors import Conflict, Invalid
 from incident_commander.evidence.kube.content import get_content
 from incident_commander.settings import PREFIX
 from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane
 from tests.functional.actions.test_patches_are_accepted import _record
+from tests.functional.docs.blocks import ROOT, blocks
+from tests.functional.docs.shell import Shell
 from tests.functional.installed import MERGE_PATCH, Installed, install, manifests, wait
 from tests.unit.actions import patches
 from tests.unit.actions.test_patch_object import patch
+from tests.unit.decisions.fixes import REQUEST
 
 VARIABLE = f"{PREFIX}FIX_PROPOSALS"
 PATH = FIX_PROPOSAL.path("shop")
@@ -247,3 +256,24 @@ async def test_a_typo_is_rejected_without_quoting_the_object(cluster, executor, 
             cluster, executor, path, partial(build_apply_request, patch(patches.web(members), live)), dry_run=True
         )
     assert "DB_PASSWORD" not in str(rejected.value)
+
+
+@pytest.mark.apiserver
+async def test_the_manual_sets_up_an_assistant_that_can_only_propose(cluster, tmp_path):
+    kubeconfig, binaries = tmp_path / "assistant.kubeconfig", (cluster.plane.assets.kubectl.parent,)
+    for block in blocks(ROOT / "docs/mcp.md"):
+        Shell(cluster.plane.kubeconfig, tmp_path, binaries).run(block)
+    assert [[*entry["user"]] for entry in yaml.safe_load(kubeconfig.read_text())["users"]] == [["token"]]
+    Shell(kubeconfig, tmp_path, binaries).run([*blocks(ROOT / "docs/proposing-fixes.md")][-1])
+
+    api, author = await KubernetesCluster.connect(str(kubeconfig)), "system:serviceaccount:shop:assistant"
+    spec, clock = FixRequest(**REQUEST).to_spec(author), SystemClock()
+    try:
+        assert not await FixTools(api, author, clock).describe_excess_permissions("shop")
+        submissions = await asyncio.gather(*(submit_fix(api, "shop", spec, clock=clock) for _ in range(3)))
+        (name,) = {proposal.metadata.name for proposal, _ in submissions}
+        assert (await withdraw_fix(api, "shop", name, author=author)).spec.withdrawn
+        with pytest.raises(PermissionMissing):
+            await submit_fix(api, "default", spec, clock=clock)
+    finally:
+        await api.close()

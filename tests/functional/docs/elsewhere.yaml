@@ -23,6 +23,18 @@ docs/custom-fixes.md:
     reason: e2e/custom_fixes runs the commands that need a cluster, with the shipped examples
   "kubectl create role fix-logs -n shop --verb=get --resource=pods/log":
     runs: e2e/custom_fixes/team.py
+docs/mcp.md:
+  "kubectl label namespace shop incidentcommander.io/managed=true":
+    runs: tests/chart/test_fix_proposals.py
+  "kubectl create serviceaccount assistant -n shop":
+    runs: tests/chart/test_fix_proposals.py
+docs/proposing-fixes.md:
+  'kubectl incident propose deploy/web -n shop --reason "Fast mode crashes" \':
+    runs: tests/simulation/test_propose_command.py
+  "kubectl incident propose cm/settings -n shop -p '{\"data\":{\"WORKERS\":\"8\"}}' --restart deploy/web \\":
+    runs: tests/unit/cli/test_propose.py
+  "kubectl apply -n shop -f - <<EOF":
+    runs: tests/chart/test_fix_proposals.py
 docs/gitops.md:
   "kubectl -n incident-commander create secret generic shop-forge --from-file=token":
     reason: the token comes from a git hosting service
