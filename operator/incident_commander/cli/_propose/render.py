@@ -18,7 +18,7 @@ _DIFF_STYLES = {"-": "red", "+": "green", "@": "dim"}
 def print_preview(out: Console, preview: FixPreview, namespace: str) -> None:
     """Print each step's whole diff, followed by the operator's treatment of the fix."""
     for number, step in enumerate(preview.steps, 1):
-        out.print(styled(f"Step {number}, {step.target}: {step.summary}", "bold"))
+        out.print(styled(f"Step {number}: {step.summary}", "bold"))
         for line in step.diff.removesuffix("\n").split("\n") if step.diff else []:
             out.print(styled(f"  {line}", _DIFF_STYLES.get(line[:1], ""), sys.maxsize), soft_wrap=True)
         out.print(styled(f"  Undo: {step.undo}"), end="\n\n")

@@ -83,16 +83,18 @@ async def _submit(ctx: CommandContext, fix: FixArguments, options: Options) -> t
 
 
 async def _follow(ctx: CommandContext, name: str, seconds: float) -> FixProposalResult:
-    shown = None
+    shown = ""
 
     def print_progress(proposal: FixProposal) -> None:
         nonlocal shown
         state = build_result(proposal)
-        if shown == (state.phase, state.reason) or state.phase is FixPhase.FINISHED:
+        awaits_approval = state.phase is FixPhase.AWAITING_APPROVAL and not proposal.spec.withdrawn
+        line = f"{state.phase}: {state.message}" if state.message and not awaits_approval else state.phase.value
+        if line == shown or state.phase is FixPhase.FINISHED:
             return
-        shown = state.phase, state.reason
-        ctx.out.print(styled(f"{format_time_of_day(ctx.now())}  {state.phase}: {state.message}".removesuffix(": ")))
-        if state.phase is FixPhase.AWAITING_APPROVAL and not proposal.spec.withdrawn:
+        shown = line
+        ctx.out.print(styled(f"{format_time_of_day(ctx.now())}  {line}"))
+        if awaits_approval:
             ctx.print_command("To approve", f"{ctx.program} approve {state.incident} {ctx.flag()}")
 
     ctx.set_operation(f"follow FixProposal {ctx.namespace}/{name}", ctx.namespace)

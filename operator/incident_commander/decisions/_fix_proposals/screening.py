@@ -27,14 +27,22 @@ async def screen_fix(cluster: Cluster, namespace: str, spec: FixProposalSpec) ->
         if not isinstance(patch, dict | list):
             raise InvalidRequest(f"{where}: the patch is not an object or a list", "check its quoting", "")
         _parse(where, fields.text(patch, "metadata", "annotations", LAST_APPLIED))
-        # Parsing drops comments, but they would be stored.
-        comments = [line.partition("#")[2] for line in text.splitlines() if "#" in line]
+        comments = _list_comments(text)
         parts = await _expand_operations(cluster, namespace, step, patch) if isinstance(patch, list) else []
         for part in (*parts, {"data": step.parameters, "parameters": step.parameters, "comments": comments}):
             _parse(where, json.dumps(part, ensure_ascii=False))
     for number, check in enumerate(spec.checks, 1):
         _parse(f"check {number}", check.model_dump_json())
     return spec.model_copy(update={"reason": redact(spec.reason)})
+
+
+def _list_comments(text: str) -> list[str]:
+    """Return whatever may be a YAML comment. Parsing drops comments, but they would be stored."""
+    try:
+        json.loads(text)
+    except ValueError:
+        return [line.partition("#")[2] for line in text.splitlines() if "#" in line]
+    return []
 
 
 def _parse(where: str, text: str) -> Any:

@@ -117,7 +117,7 @@ class FixTools:
         )
 
     async def undo_fix(self, namespace: Namespace, name: FixName) -> Json:
-        """Cancel your own fix, or request its undo if it was applied. An undo that would do harm is refused."""
+        """Cancel your own fix, or request its undo if it was applied. A Remediated fix is not undone."""
         await client.withdraw_fix(self.cluster, namespace, name, author=self.author)
         return await self.wait_for_fix(namespace, name)
 
