@@ -36,6 +36,7 @@ from incident_commander.coordinator.phases.vote import get_votes, is_undecidable
 from incident_commander.coordinator.prediction_results import find_early_warning
 from incident_commander.coordinator.view import CoordinatorSettings, TargetState, View
 from incident_commander.errors import ClusterError, Forbidden, InvalidStatement, NotFound, Refusal
+from incident_commander.evidence._service.gather import read_state
 from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
@@ -323,6 +324,10 @@ async def _observe(
         plan = status.plan.verification
         attempts = status.execution.attempts
         attempt = attempts[-1] if attempts else None
+        if status.plan.is_proposed_fix and attempt and attempt.before and str(attempt.before.workload) != str(target):
+            # The changed workload must be healthy too, although it is not the Incident's target.
+            changed = await read_state(context.cluster, attempt.before.workload, context.clock.now(), since)
+            target = changed.workload if changed and changed.failure else target
         return await observe(context.cluster, context.metrics, context.clock, incident, plan, target, since, attempt)
     if status.phase is Phase.ROLLING_BACK:
         return await observe_undo(context.cluster, incident, context.clock.now())
