@@ -16,14 +16,18 @@ from incident_commander.api.policy import Mode
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.campaign.invariants.paging import Pager
 from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal.dataplane.traffic import Traffic
+from incident_rehearsal.demo.applications import Application
 from incident_rehearsal.faults import Crash, Fault
 from incident_rehearsal.identities import service_account
+from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.unit.notifier.story import policy as notification
 
 CRASH = Exit(1, ("giving up",))
+RATE = 'sum by (namespace, pod) (rate(http_requests_total{{code=~"{}"}}[1m]))'
 LADDER = {"notify": [{"destination": "pager"}], "escalation": [{"after": "10m", "destinations": ["lead"]}]}
 
 
@@ -35,8 +39,10 @@ def set_mode(value: str) -> dict[str, Any]:
 class Shop:
     """One workload. It crashes with MODE=broken or tag 1.1, and during the fault unless MODE=safe."""
 
+    rules = DEFAULT_RULES
+
     def __init__(self, mode: Mode = Mode.APPROVE) -> None:
-        self.world, self.pager, self.lead, self.has_fault = World(1), Pager(), Pager(), False
+        self.world, self.pager, self.lead, self.has_fault = World(1, rules=self.rules), Pager(), Pager(), False
         self.system = RehearsedSystem(
             self.world,
             policies=[build_policy(mode, release_grace_seconds=0)],
@@ -136,6 +142,39 @@ async def test_a_wrong_fix_is_undone_and_the_next_is_verified_under_one_page():
     shop.withdraw()
     await shop.wait(10)
     assert (shop.status().verdict, shop.status().reason, shop.mode) == (FixVerdict.REMEDIATED, "UndoRefused", "safe")
+
+
+class ThrottledShop(Shop):
+    """The fault fails requests while the pods stay ready, and MODE=slow fails more of them."""
+
+    rules = (Rule("HighErrorRate", f"{RATE.format('503')} / {RATE.format('.+')} > 0.1", 120.0, "critical"),)
+
+    def _run(self, context: Context) -> Behaviour:
+        return Behaviour(error_ratio={"fast": 0.3, "slow": 0.7, "safe": 0.0}[context.env["MODE"]] * self.has_fault)
+
+    async def undo_harmful_fix(self) -> Shop:
+        Traffic(self.world)
+        Application(self.world, "shop", "edge", Behaviour(requests_per_second={"web": 20}), replicas=1, port=None)
+        self.world.clock.after(601, lambda: self.world.kubelet.reconsider(self.web.repository))
+        await self.escalate()
+        assert (await self.apply(set_mode("slow"), name="wrong")).verdict is FixVerdict.UNDONE
+        return self
+
+
+async def test_an_undo_is_not_taken_for_a_failing_release():
+    shop = await ThrottledShop().undo_harmful_fix()
+    await shop.propose(set_mode("safe"))
+    await shop.wait(420)
+    assert shop.status().phase is FixPhase.AWAITING_APPROVAL, shop.status().message
+
+
+async def test_no_runbook_rolls_back_to_an_undone_fix(monkeypatch):
+    monkeypatch.setattr("incident_commander.coordinator._failure.rule.blames_own_undo", lambda view, top: False)
+    shop = await ThrottledShop().undo_harmful_fix()
+    await shop.propose(set_mode("safe"))
+    await shop.finish()
+    await shop.until(shop.system.settled)
+    assert "LoopDetected" in [plan.reason for plan in shop.incident.status.rejected_plans]
 
 
 async def test_a_harmless_change_opens_an_incident_and_can_be_withdrawn():

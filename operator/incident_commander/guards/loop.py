@@ -9,6 +9,7 @@ from incident_commander.api.incident import StepOutcome
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus.canonical import compute_digest
+from incident_commander.evidence.kube import fields
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
 from incident_commander.guards.past_attempts import (
     has_unknown_job_result,
@@ -26,7 +27,9 @@ from incident_commander.guards.permission import (
     same_object,
 )
 from incident_commander.planning._fix_proposals.steps import POD_REPLACEMENTS
+from incident_commander.planning.replacement.order import find_restored_revision
 
+_CLOCK_TOLERANCE = timedelta(seconds=5)
 MAX_RUNS = 2
 WINDOW = timedelta(days=7)
 """Long enough to catch nightly recurrences, yet short enough to allow a fix that last ran months ago."""
@@ -41,7 +44,7 @@ def check_loop(inputs: GuardInput) -> GuardVerdict:
     fingerprints. A new release resets the count, because it may have a different fault.
 
     Proposed fixes match by their writes, and a change that had no alert and did no harm is not a run. One FixProposal
-    never runs twice.
+    never runs twice, and no Runbook rolls back to the revision of one that was undone.
 
     After a Job with an unknown result, only that annotation allows another custom fix.
     """
@@ -58,6 +61,9 @@ def check_loop(inputs: GuardInput) -> GuardVerdict:
     proposed = inputs.plan.fix_proposal
     if proposed and any(p.attempt.fix_proposal and p.attempt.fix_proposal.uid == proposed.uid for p in recent):
         return deny("AlreadyHandled", f"FixProposal {proposed.name} has been applied already; submit a new one")
+    if not proposed and (undone := _find_undone_proposal(inputs, recent)):
+        message = f"the rollback would restore FixProposal {undone}, which was undone; investigate the cause manually"
+        return deny("LoopDetected", message)
     runs = [p for p in recent if _is_same_fix(inputs, p) and not is_allowed_again(inputs, p)]
     if len(runs) < MAX_RUNS:
         return allow("NoLoop", f"run {len(runs) + 1} of {MAX_RUNS}")
@@ -79,6 +85,20 @@ def compute_write_digest(plan: Plan) -> str:
         values = {f"{target}{o.path}={o.value}" for o in operations if "restartedAt" not in f"{o.path}{o.value}"}
         writes |= values or {str(target)}
     return compute_digest(sorted(writes)).removeprefix("sha256:")[:16]
+
+
+def _find_undone_proposal(inputs: GuardInput, recent: list[PastAttempt]) -> str:
+    """Name the undone FixProposal that created the revision to which the step rolls back, or return an empty string."""
+    for attempt in (past.attempt for past in recent if past.attempt.effective_outcome is StepOutcome.UNDONE):
+        if attempt.fix_proposal and inputs.situation and touches(attempt, target_uids(inputs)):
+            revision = find_restored_revision(inputs.step, inputs.situation)
+            created = fields.created(revision.source) if revision else None
+            if (
+                created
+                and attempt.started_at - _CLOCK_TOLERANCE <= created < last_activity_time(attempt) - _CLOCK_TOLERANCE
+            ):
+                return attempt.fix_proposal.name
+    return ""
 
 
 def _find_unknown_result(inputs: GuardInput) -> PastAttempt | None:

@@ -107,6 +107,8 @@ def derive_events(incident: Incident, after: IncidentStatus, now: datetime) -> I
     if result is not None and (before.verification is None or before.verification.result is None):
         yield Measured(result)
     was_counted = before.phase is Phase.AWAITING_MERGE and any(a.pause for a in before.execution.attempts[-1:])
+    if before.fix_proposal and before.fix_run and (interrupted := before.fix_run.interrupted):
+        was_counted = was_counted or interrupted.outcome is after.outcome
     if after.outcome is not None and before.outcome is not after.outcome and not (was_counted or is_lift):
         created = incident.metadata.creation_timestamp or after.started_at or now
         firing = min((alert.starts_at for alert in incident.spec.alerts), default=created)
@@ -134,4 +136,8 @@ def _classify_approval(after: IncidentStatus) -> str:
     """Return how an approval request ended: Approved, Rejected, Expired or otherwise Overtaken."""
     if after.phase is Phase.EXECUTING:
         return "Approved"
+    if decided := {Reason.REJECTED.value: "Rejected", Reason.APPROVAL_EXPIRED.value: "Expired"}.get(
+        after.timeline[-1].reason if after.timeline else ""
+    ):
+        return decided  # A proposed fix leaves the Incident's outcome unchanged.
     return after.outcome.value if after.outcome in (Outcome.REJECTED, Outcome.EXPIRED) else "Overtaken"

@@ -24,7 +24,7 @@ from incident_commander.coordinator._failure.identity import (
     merge_identities,
 )
 from incident_commander.coordinator._failure.restart import has_deferred_failure, page_during_job, restart_diagnosis
-from incident_commander.coordinator.phases.again import has_recurred, is_harm_fading
+from incident_commander.coordinator.phases.again import blames_own_undo, has_recurred, is_harm_fading
 from incident_commander.coordinator.phases.execution import find_running_job
 from incident_commander.coordinator.phases.shared_fix import UNSPECIFIC_CAUSES
 from incident_commander.coordinator.transition import Draft, Transition
@@ -218,6 +218,7 @@ def _describe_diagnosed_change(
     """
     status = view.incident.status
     is_same_cause = top is not None and any(_is_same_cause(top, earlier) for earlier in status.hypotheses[:1])
+    is_same_cause = is_same_cause or (top is not None and blames_own_undo(view, top))
     is_verifying = status.phase is Phase.VERIFYING
     if top is not None and not is_same_cause and top.cause is not Cause.UNKNOWN and top.confidence >= MIN_CONFIDENCE:
         # Verification waits for a dependency to return.

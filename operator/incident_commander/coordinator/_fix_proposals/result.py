@@ -10,6 +10,7 @@ from incident_commander.api._fix_proposal import FixPhase, FixProposal, FixPropo
 from incident_commander.api.incident import Attempt, CheckResult, FixRun, IncidentStatus, Outcome, Phase, StepOutcome
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
+from incident_commander.api.stored_text import strip_check_names
 from incident_commander.guards.past_attempts import may_have_written
 
 UNDO_REFUSED = "UndoRefused"
@@ -47,6 +48,8 @@ def judge_run(status: IncidentStatus, run: FixRun) -> FixRun:
     if attempt is None:
         verdict = _UNWRITTEN_VERDICTS.get(reason, FixVerdict.REFUSED)
         reason, message = _find_objection(status, reason) or (reason, message)
+        if status.phase is Phase.DIAGNOSING or reason in (Reason.UNDONE, Reason.LIFTED):
+            message = f"the Incident has changed ({message[:800]}); propose the fix again if it still applies"
     elif attempt.effective_outcome is StepOutcome.UNDONE:
         verdict = FixVerdict.UNDONE
         if run.is_withdrawn and reason != Reason.UNDO_FAILED:
@@ -59,6 +62,7 @@ def judge_run(status: IncidentStatus, run: FixRun) -> FixRun:
         verdict = FixVerdict.NO_HARM if status.outcome is Outcome.NO_HARM else FixVerdict.REMEDIATED
     else:
         verdict = FixVerdict.UNVERIFIED
+    message = strip_check_names(message, status.verification.checks if status.verification else ())
     return run.model_copy(update={"verdict": verdict, "reason": str(reason), "message": message[:1024]})
 
 

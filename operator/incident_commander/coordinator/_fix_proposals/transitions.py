@@ -23,7 +23,16 @@ from incident_commander.coordinator.view import View
 from incident_commander.errors import Refusal
 from incident_commander.planning._fix_proposals.steps import build_reference
 
-_PROBLEM_ENDS = (Reason.SELF_HEALED, Reason.TARGET_DELETED, Reason.TARGET_REPLACED, Reason.VERIFICATION_INCONCLUSIVE)
+_KEPT_ENDS = (
+    Reason.UNDONE,
+    Reason.LIFTED,
+    Reason.UNDO_FAILED,
+    Reason.SELF_HEALED,
+    Reason.TARGET_DELETED,
+    Reason.TARGET_REPLACED,
+    Reason.VERIFICATION_INCONCLUSIVE,
+)
+"""Reasons that end the Incident itself, although the proposed fix was not applied."""
 
 
 def start_fix(view: View, proposal: FixProposal) -> Transition:
@@ -121,7 +130,7 @@ def follow_fix(view: View, transition: Transition) -> Transition:
     run, attempt = judge_run(after, run), find_written_attempt(after, run)
     transition = replace(transition, status=after.model_copy(update={"fix_proposal": None, "fix_run": run}))
     if attempt is None:
-        resumes = after.phase is not Phase.DIAGNOSING and after.timeline[-1].reason not in _PROBLEM_ENDS
+        resumes = after.phase is not Phase.DIAGNOSING and after.timeline[-1].reason not in _KEPT_ENDS
     elif attempt.outcome is StepOutcome.UNDONE:
         resumes = after.timeline[-1].reason == Reason.VERIFICATION_FAILED and not describe_lost_pods(view, attempt)
     else:
@@ -142,7 +151,13 @@ def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
     draft, consensus = Draft(incident, view.now), status.consensus
     is_written = find_written_attempt(status, run) is not None
     message = f"proposed fix {run.name}{'' if is_written else ' was not applied'}: {run.message}"[:1024]
-    reason = Reason.FIX_WITHDRAWN if run.is_withdrawn else reason if is_written else Reason.FIX_NOT_APPLIED
+    reason = (
+        Reason.FIX_WITHDRAWN
+        if run.is_withdrawn
+        else reason
+        if is_written or run.verdict is FixVerdict.REJECTED
+        else Reason.FIX_NOT_APPLIED
+    )
     if run.verdict is FixVerdict.NO_HARM:
         return draft.end(Phase.RESOLVED, Outcome.NO_HARM, reason, message, resolved=True).build()
     is_round_closed = current_attempt(incident) or any(past.round == consensus.round for past in consensus.history)
@@ -151,7 +166,7 @@ def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
     if earlier is not None and earlier.phase is Phase.AWAITING_APPROVAL:
         return request_plans(view, draft.record(reason, message, warning=True), reason, message)
     if LABEL_FIX_PROPOSAL in incident.metadata.labels and not list_firing(incident) and not _is_escalation(earlier):
-        unwritten = Outcome.REJECTED if run.reason == Reason.REJECTED else Outcome.INCONCLUSIVE
+        unwritten = Outcome.REJECTED if reason is Reason.REJECTED else Outcome.INCONCLUSIVE
         outcome = Outcome.ROLLED_BACK if is_written else unwritten
         return draft.end(Phase.CLOSED, outcome, reason, message, resolved=False).build()
     if is_written:

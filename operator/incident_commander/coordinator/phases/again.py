@@ -18,6 +18,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.intake.correlate import AFTERMATH, RECURRENCE_WINDOW
 from incident_commander.intake.known import NOT_IN_EFFECT, REOPENABLE_OUTCOMES
+from incident_commander.intake.revision import revision_digest
 from incident_commander.intake.severity import get_highest_severity, get_severity
 from incident_commander.planning.prevention import OBSTACLE
 
@@ -57,6 +58,17 @@ def is_harm_fading(incident: Incident, now: datetime) -> bool:
         return False
     undone = (attempt for attempt in status.current_attempts[-1:] if attempt.outcome is StepOutcome.UNDONE)
     return any(now - (attempt.finished_at or attempt.started_at) < RECURRENCE_WINDOW for attempt in undone)
+
+
+def blames_own_undo(view: View, top: Hypothesis) -> bool:
+    """Return True if the release that the hypothesis suspects is the undo of a proposed fix."""
+    incident, failure, target = view.incident, view.incident.status.failure, view.target_object
+    if failure is None or target is None or top.cause not in (Cause.CRASH_AFTER_ROLLOUT, Cause.HARMFUL_CHANGE):
+        return False
+    undone = (a for a in incident.status.current_attempts if a.fix_proposal and a.outcome is StepOutcome.UNDONE)
+    written = {str(step.target) for attempt in undone for step in attempt.steps}
+    is_target = str(top.object) == str(incident.spec.target_ref)
+    return is_target and str(top.object) in written and revision_digest(target) == failure.fix_revision
 
 
 def list_new_alerts(incident: Incident) -> list[Alert]:
@@ -107,7 +119,7 @@ def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Tran
     previous = status.hypotheses[0] if status.hypotheses else None
     if end is None or previous is None:
         return None
-    same_cause = (previous.cause, str(previous.object)) == (best.cause, str(best.object))
+    same_cause = (previous.cause, str(previous.object)) == (best.cause, str(best.object)) or blames_own_undo(view, best)
     still_fires = view.incident.spec.is_forecast_only or any(
         alert.status is AlertStatus.FIRING for alert in view.incident.spec.alerts
     )
