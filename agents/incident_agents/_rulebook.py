@@ -96,6 +96,7 @@ class Rulebook:
             policy=self._policy_for(step.target, situation.target),
             namespace=self.namespaces.get(step.target.namespace or ""),
             related=situation.related,
+            situation=situation,
             impact=compute_impact(plan, step, situation),
             policies=self.policies,
             history=self.history,

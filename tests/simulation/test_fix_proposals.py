@@ -269,6 +269,24 @@ async def test_a_changed_target_needs_a_new_approval_and_a_claim_ends_the_fix():
     assert (shop.incident.status.phase, shop.pager.open) == (Phase.CLOSED, {})
 
 
+@pytest.mark.parametrize(
+    ("kind", "spec"),
+    [
+        (kinds.POD_DISRUPTION_BUDGET, {"minAvailable": 1, "selector": {"matchLabels": {"app": "web"}}}),
+        (kinds.HORIZONTAL_POD_AUTOSCALER, {"maxReplicas": 2, "scaleTargetRef": kinds.DEPLOYMENT.body(name="web")}),
+    ],
+)
+async def test_a_fix_joins_the_incident_of_an_object_that_belongs_to_its_workload(kind, spec):
+    shop = await Shop().wait(10)
+    shop.system.engine.stop("coordinator")
+    shop.world.apply(kind, "shop", {"metadata": {"name": "other"}, "spec": spec})
+    target = kind.body(namespace="shop", name="other")
+    shop.world.apply(kinds.INCIDENT, "shop", {"metadata": {"name": "ongoing"}, "spec": {"targetRef": target}})
+    shop.submit(set_mode("slow"))
+    await shop.wait(2)
+    assert shop.status().incident == "ongoing"
+
+
 async def test_refusals_open_no_incident_and_are_limited_and_deleted():
     shop = await Shop(Mode.OBSERVE).wait(10)
     shop.submit(set_mode("slow"), name="0", incident="missing")

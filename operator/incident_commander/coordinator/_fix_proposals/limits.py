@@ -64,7 +64,7 @@ def explain_wait(proposal: FixProposal, peers: Sequence[FixProposal], incident: 
     for last in status.execution.attempts[-1:]:
         is_undo_due = last.is_left_applied and incident.undo_asked(last)
         if is_undo_due or last.needs_follow_up or last.outcome in (StepOutcome.INTENDED, StepOutcome.UNDOING):
-            return f"the previous fix of {name} is not finished: {status.message}"
+            return f"the previous fix of {name} is still being applied, merged or undone"
     if status.phase.terminal or (status.phase is Phase.AWAITING_APPROVAL and _may_displace_plan(incident, now)):
         return ""
     return f"{name} is in phase {status.phase}: {status.message}".removesuffix(": ")

@@ -307,7 +307,7 @@ def _verify_undo(view: View, draft: Draft, attempt: Attempt) -> Transition:
     if is_harmful or is_refuted:  # The diagnosis has missed something, so its other plans and advice do not apply.
         message += f" ({verification.message[:500]})"
     if lost or is_harmful or is_refuted:
-        was_healthy = attempt.fix_proposal is not None and not incident.spec.alerts
+        was_healthy = attempt.fix_proposal is not None and not attempt.fingerprints
         remainder = "" if was_healthy else ". The original problem remains"
         state = f", but {lost}{caveat}. Check the pods" if lost else caveat + remainder
         return escalate(draft, Reason.VERIFICATION_FAILED, message + state)

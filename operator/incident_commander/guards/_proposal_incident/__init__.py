@@ -18,6 +18,7 @@ from incident_commander.api.statement import Severity
 from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, find_dependants
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.guards.claim import describe_claim
 from incident_commander.guards.gather import read_policy
 from incident_commander.intake.known import summarise_incident
@@ -63,6 +64,10 @@ def require_available(incident: Incident) -> None:
         raise Refusal("NoFailingTarget", f"{name} has no failing target; propose the change without an Incident")
     if spec.claim is not None:
         raise Refusal(Reason.CLAIMED, f"{describe_claim(spec.claim)}; propose the fix once {name} is released")
+    if status.phase is Phase.PENDING and status.cascade is not None:
+        raise Refusal(
+            Reason.EFFECT, f"{name} is an effect of Incident {status.cascade.incident}; propose the fix there"
+        )
     if status.consensus.round >= MAX_PROPOSAL_ROUND:
         raise Refusal("RoundsExhausted", f"{name} has used {status.consensus.round} voting rounds; fix it manually")
 
@@ -98,9 +103,11 @@ async def _read_workloads(cluster: Cluster, namespace: str | None, target: StepT
         return [obj] if "spec" in obj else []
     objects = {listed.resource: await cluster.list(listed, namespace) for listed in (*WORKLOAD_KINDS, kinds.SERVICE)}
     dependants = [dependant.workload for dependant in find_dependants(obj, objects)]
-    return dependants or [
-        o for top in _TOP_KINDS for o in objects.get(top.resource, ()) if fields.name(o) == target.name
-    ]
+    workloads = [workload for top in _TOP_KINDS for workload in objects.get(top.resource, ())]
+    if kind is kinds.POD_DISRUPTION_BUDGET:
+        selector, labels = fields.value(obj, "spec", "selector"), ("spec", "template", "metadata", "labels")
+        dependants = [w for w in workloads if matches_selector(fields.strings(w, *labels), selector)]
+    return dependants or [workload for workload in workloads if fields.name(workload) == target.name]
 
 
 async def _find_ongoing(cluster: Cluster, namespace: str | None, affected: list[str]) -> Incident | None:
@@ -113,13 +120,23 @@ async def _find_ongoing(cluster: Cluster, namespace: str | None, affected: list[
                 continue
             with suppress(ValidationError):
                 incident = Incident.model_validate(obj)
-                refs = [incident.spec.target_ref, *(top.object for top in incident.status.hypotheses[:1])]
-                ranks = [
-                    n for n, ref in enumerate(refs) if ref and ref.namespace == namespace and ref.short_ref in affected
-                ]
-                if ranks and refs[0] and not (_has_ended(incident) or incident.spec.is_forecast_only):
-                    ranked[incident.status.cascade is not None, ranks[0], known.name] = incident
+                if (rank := await _rank_incident(cluster, incident, affected)) is not None:
+                    ranked[incident.status.cascade is not None, rank, known.name] = incident
     return ranked[min(ranked)] if ranked else None
+
+
+async def _rank_incident(cluster: Cluster, incident: Incident, affected: list[str]) -> int | None:
+    """Return 0 if its target is affected, 1 for its diagnosed object, 2 for a workload behind its target, else None."""
+    target, namespace = incident.spec.target_ref, incident.metadata.namespace
+    if target is None or _has_ended(incident) or incident.spec.is_forecast_only:
+        return None
+    for rank, ref in enumerate((target, *(top.object for top in incident.status.hypotheses[:1]))):
+        if ref is not None and ref.namespace == namespace and ref.short_ref in affected:
+            return rank
+    if any(target.kind == kind.kind for kind in _TOP_KINDS):
+        return None
+    workloads = await _read_workloads(cluster, namespace, StepTarget(kind=target.kind, name=target.name))
+    return 2 if any(f"{obj['kind']}/{fields.name(obj)}" in affected for obj in workloads) else None
 
 
 def _build_incident(proposal: FixProposal, workloads: list[Object], now: datetime) -> Incident:
