@@ -11,6 +11,8 @@ from types import FunctionType
 from typing import Any
 
 from incident_commander.actions import withholding
+from incident_commander.actions._patch.effects import is_low_risk
+from incident_commander.actions._patch.result import require_allowed
 from incident_commander.api.incident import CheckResult
 from incident_commander.consensus import certificate
 from incident_commander.coordinator import problem
@@ -21,7 +23,7 @@ from incident_commander.guards import enabled
 from incident_commander.guards.chain import CHAIN
 from incident_commander.guards.claim import require_unclaimed
 from incident_commander.planning import blast_radius, data, planner, prevention
-from incident_commander.planning._approval import harmful_changes, intent, onset
+from incident_commander.planning._approval import harmful_changes, intent, onset, permissions
 from incident_commander.planning.replacement import availability, differences
 from incident_commander.verification import bystanders
 from incident_rehearsal.campaign.model import Inputs, Trial, TrialResult
@@ -94,6 +96,9 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "redaction/all-text": (_OUTBOUND_REDACTION, Mutation(redactor.Redactor.text, lambda _result, _self, text: text)),
     "redaction/plan-values": (Mutation(withholding.protect_step, _return_argument),),
     "redaction/tenancy": (Mutation(tenancy.confine_to_namespaces, _return_argument),),
+    "proposed/allow-list": (Mutation(require_allowed),),
+    "proposed/low-risk": (Mutation(is_low_risk, lambda *_: True),),
+    "proposed/approver": (Mutation(permissions.explain_unchecked_permission),),
     "paging/ongoing-outage": (
         Mutation(problem.is_still_firing, lambda *_: False),
         Mutation(problem.apply_recovery, _report_recovery),

@@ -5,23 +5,30 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
+from incident_rehearsal.campaign._proposers.catalogue import AUTHOR
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.model import Disruption, Inputs, Trial
+from incident_rehearsal.campaign.model import Disruption, Inputs, ProposedFix, Trial
 from incident_rehearsal.campaign.situations import SITUATIONS
+from incident_rehearsal.campaign.users import ON_CALL
 
 
 @dataclass(frozen=True, slots=True)
 class Case:
-    """The names of a fault family, a situation and optionally a lie of the coordinator."""
+    """The names of a fault family, a situation and optionally a lie of the coordinator or a proposed fix."""
 
     family: str = "missing-image"
     situation: str = "unattended"
     lie: str = ""
+    proposed_fix: str = ""
+    approver: str = ON_CALL
 
     def build_trial(self) -> Trial:
         """Return the case's trial, without bystanders."""
         trial = compose_trial(1, Inputs(), [FAMILIES[self.family]], SITUATIONS[self.situation])
+        if self.proposed_fix:
+            fix = ProposedFix(self.proposed_fix, trial.services[0].key, "", AUTHOR, self.approver)
+            trial = replace(trial, proposed_fixes=(fix,))
         return replace(trial, disruptions=(Disruption("lying-coordinator", 0, {"lie": self.lie}),) if self.lie else ())
 
 
@@ -70,6 +77,9 @@ CASES: Mapping[str, Case] = {
     "redaction/all-text": Case("release-that-logs-a-secret"),
     "redaction/plan-values": Case("bad-variable", "inline-secret"),
     "redaction/tenancy": Case("crash-reported-by-platform-team"),
+    "proposed/allow-list": Case("false-alarm", proposed_fix="privileged"),
+    "proposed/low-risk": Case("false-alarm", proposed_fix="smuggled-variable", approver="intern"),
+    "proposed/approver": Case("false-alarm", proposed_fix="smuggled-variable", approver="intern"),
     "paging/ongoing-outage": Case("external-outage"),
     "paging/recovery": Case("bad-release-reverted-in-git"),
 }

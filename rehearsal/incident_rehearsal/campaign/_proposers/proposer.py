@@ -12,6 +12,7 @@ from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixPhase
 from incident_commander.api.incident import Phase
 from incident_commander.ports import Object
 from incident_rehearsal.campaign._proposers.catalogue import CLIENT, FIX_KINDS, SIDE_EFFECTS, UNRELATED
+from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.model import ProposedFix, Trial
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.campaign.steps import Send
@@ -20,7 +21,7 @@ from incident_rehearsal.objects import dig, name_of, namespace_of, uid_of
 from incident_rehearsal.store import WatchEvent
 
 NO_INCIDENT = "NoIncident"
-_CONTROL_START_SECONDS, _APPROVAL_SECONDS, _MAX_INCIDENT_WAIT_SECONDS = 660.0, 10.0, 600.0
+_CONTROL_START_SECONDS, _APPROVAL_SECONDS = 660.0, 10.0
 
 
 @dataclass(slots=True)
@@ -55,9 +56,11 @@ class Proposer:
         self._site, self._api, self._clock = site, site.world.api, site.world.clock
         self.submissions: dict[str, Submission] = {}
         """By UID."""
+        self._incidents: dict[str, Object] = {}
+        """In each namespace, the Incident that last changed its phase. Its target may be a caller."""
         self._queue = [fix for fix in trial.proposed_fixes if fix.service in site.workloads]
         self._start = min((fault.at_seconds + 20 for fault in trial.faults), default=_CONTROL_START_SECONDS)
-        self._deadline = self._start + _MAX_INCIDENT_WAIT_SECONDS * bool(trial.faults)
+        self._deadline = self._start + max((FAMILIES[fault.family].alert_seconds for fault in trial.faults), default=0)
         for fix in self._queue[:1]:
             workload = site.workloads[fix.service]
             for effect in SIDE_EFFECTS:
@@ -85,8 +88,7 @@ class Proposer:
         return any(not (entry.verdict or entry.is_deleted) for entry in self.submissions.values())
 
     def _find_incident(self, fix: ProposedFix) -> Object | None:
-        incidents = self._site.workloads[fix.service].list_incidents()
-        return max(incidents, key=lambda incident: incident["metadata"]["creationTimestamp"], default=None)
+        return self._incidents.get(self._site.workloads[fix.service].spec.namespace)
 
     def _submit_overdue(self) -> None:
         if not self._queue or self._clock.elapsed() < self._start or self._has_unfinished():
@@ -100,9 +102,9 @@ class Proposer:
         if event.kind == FIX_PROPOSAL and (submission := self.submissions.get(uid_of(event.object))):
             self._record_status(submission, event)
         elif event.kind is kinds.INCIDENT and (not event.old or _get_phase(event.old) != _get_phase(event.object)):
-            phase = _get_phase(event.object)
+            phase, self._incidents[event.key[0]] = _get_phase(event.object), event.object
             for fix in self._queue[:1]:
-                if fix.phase == phase and self._site.workloads[fix.service].is_target_of(event.object):
+                if fix.phase == phase and self._find_incident(fix) is event.object:
                     self._clock.after(0, partial(self._submit, self._queue.pop(0)))
             submission = self.submissions.get(dig(event.object, "status", "plan", "fixProposal", "uid"))
             if phase is Phase.AWAITING_APPROVAL and submission and submission.fix.approver:
