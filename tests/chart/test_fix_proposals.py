@@ -30,9 +30,11 @@ from incident_commander.evidence.kube.content import get_content
 from incident_commander.settings import PREFIX
 from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane
+from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.actions.test_patches_are_accepted import _record
 from tests.functional.docs.blocks import ROOT, blocks
 from tests.functional.docs.shell import Shell
+from tests.functional.house import House
 from tests.functional.installed import MERGE_PATCH, Installed, install, manifests, wait
 from tests.unit.actions import patches
 from tests.unit.actions.test_patch_object import patch
@@ -277,3 +279,29 @@ async def test_the_manual_sets_up_an_assistant_that_can_only_propose(cluster, tm
             await submit_fix(api, "default", spec, clock=clock)
     finally:
         await api.close()
+
+
+@pytest.fixture
+def prometheus():
+    with StubPrometheus() as stub:
+        yield stub
+
+
+@pytest.mark.apiserver
+def test_the_coordinator_starts_and_cancels_a_fix_with_the_charts_permissions(cluster, tmp_path, prometheus):
+    house, bot = House(cluster.plane, prometheus.url, tmp_path), cluster.user("bot")
+    house.settings[VARIABLE] = "true"
+    house.namespace("flow")
+    house.policy("flow", "flow", mode="Approve")
+    house.deploy("flow", "web")
+    cluster.allow("bot", "incident-proposer", "flow")
+    path = FIX_PROPOSAL.path("flow", "fix")
+    try:
+        house.start("coordinator")
+        bot.request("POST", FIX_PROPOSAL.path("flow"), build_fix(targets=["ConfigMap/web"], metadata={"name": "fix"}))
+        house.wait("the fix starts", lambda: bot.request("GET", path).get("status", {}).get("phase") == "Voting")
+        bot.request("PATCH", path, {"spec": {"withdrawn": True}}, MERGE_PATCH)
+        assert house.wait("the verdict", lambda: bot.request("GET", path)["status"].get("verdict")) == "Withdrawn"
+        assert house.incident("flow")["status"]["phase"] == "Closed"
+    finally:
+        house.end()
