@@ -13,6 +13,7 @@ from e2e.harness.grants import Right, asked
 from incident_commander.api.names import FIELD_MANAGER_HANDOVER
 
 _MUTATING = frozenset({"create", "update", "patch", "delete", "deletecollection"})
+_RECORDS = ("incidents", "events", "fixproposals", "changequeries")
 
 
 @dataclass(frozen=True)
@@ -45,8 +46,8 @@ class Cost:
     refused: tuple[Write, ...]
 
     def to_workloads(self) -> list[Write]:
-        """Return stored writes, excluding Incidents, Events and ownership handovers."""
-        return [w for w in self.stored if not w.handover and not w.resource.startswith(("incidents", "events"))]
+        """Return stored writes, excluding the operator's own records and ownership handovers."""
+        return [w for w in self.stored if not w.handover and not w.resource.startswith(_RECORDS)]
 
     def counted(self) -> list[tuple[str, int]]:
         """Count stored writes by user, verb and resource, most frequent first."""
@@ -74,7 +75,7 @@ class AuditLog:
         stored, dry_runs, refused = [], [], []
         operator = f"system:serviceaccount:{accounts_of}:"
         home = home or namespace
-        for write in self._writes([namespace, *incidents, *nodes]):
+        for write in self.iter_writes([namespace, *incidents, *nodes]):
             about = write.resource.startswith("incidents") and write.name in incidents
             about |= write.resource == "events" and any(write.name.startswith(f"{name}.") for name in incidents)
             beside = write.namespace == namespace or (write.resource == "nodes" and write.name in nodes)
@@ -88,13 +89,13 @@ class AuditLog:
                 stored.append(write)
         return Cost(tuple(stored), tuple(dry_runs), tuple(refused))
 
-    def _writes(self, named: Sequence[str]) -> Iterator[Write]:
+    def iter_writes(self, named: Sequence[str]) -> Iterator[Write]:
         """Yield the writes whose log line contains one of the names. Other lines are not parsed."""
         words = [word.encode() for word in named]
         with self._path.open("rb") as log:
             log.seek(self._start)
             for line in log:
-                if not any(word in line for word in words):
+                if not any(word in line for word in words) or not line.endswith(b"\n"):
                     continue
                 event: dict[str, Any] = json.loads(line)
                 target = event.get("objectRef") or {}

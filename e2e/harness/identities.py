@@ -36,12 +36,12 @@ class Identities:
         cluster = json.loads(answer.out)["clusters"][0]["cluster"]
         return cls(api, folder, cluster)
 
-    async def token(self, namespace: str, account: str) -> str:
+    async def token(self, namespace: str, account: str, *audiences: str) -> str:
         """Request a bound ServiceAccount token."""
         body = {
             "apiVersion": "authentication.k8s.io/v1",
             "kind": "TokenRequest",
-            "spec": {"expirationSeconds": _TOKEN_SECONDS},
+            "spec": {"expirationSeconds": _TOKEN_SECONDS, "audiences": audiences},
         }
         path = f"/api/v1/namespaces/{namespace}/serviceaccounts/{account}/token"
         return str((await self.api.post(path, body))["status"]["token"])

@@ -63,7 +63,7 @@ async def grant(api: Api, namespaces: Sequence[str]) -> None:
     for namespace in namespaces:
         for role, users in {"incident-approver": [_APPROVER, _COLLEAGUE], "incident-viewer": [_STRANGER]}.items():
             subjects = [{"kind": "User", "name": user, "apiGroup": _RBAC} for user in users]
-            await api.apply([_binding(namespace, role, subjects)])
+            await api.apply([build_binding(namespace, role, subjects)])
 
 
 async def grant_reporter(api: Api, namespaces: Sequence[str], home: str) -> str:
@@ -71,11 +71,12 @@ async def grant_reporter(api: Api, namespaces: Sequence[str], home: str) -> str:
     name = REPORTER
     account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name, "namespace": home}}
     subject = {"kind": "ServiceAccount", "name": name, "namespace": home}
-    await api.apply([account, *(_binding(namespace, "incident-reporter", [subject]) for namespace in namespaces)])
+    await api.apply([account, *(build_binding(namespace, "incident-reporter", [subject]) for namespace in namespaces)])
     return name
 
 
-def _binding(namespace: str, role: str, subjects: list[dict[str, str]]) -> Json:
+def build_binding(namespace: str, role: str, subjects: list[dict[str, str]]) -> Json:
+    """Build the RoleBinding of a ClusterRole."""
     return {
         "apiVersion": f"{_RBAC}/v1",
         "kind": "RoleBinding",

@@ -70,11 +70,11 @@ async def wait_for(what: str, ask: Callable[[], Awaitable[T]], *, seconds: float
 
 
 @contextlib.asynccontextmanager
-async def meanwhile(work: Coroutine[object, object, None]) -> AsyncIterator[None]:
+async def meanwhile(work: Coroutine[object, object, None]) -> AsyncIterator[asyncio.Task[None]]:
     """Run a background task for the duration of the context. Its exception, if any, is raised on exit."""
     task = asyncio.create_task(work)
     try:
-        yield
+        yield task
     finally:
         task.cancel()
         with contextlib.suppress(asyncio.CancelledError):

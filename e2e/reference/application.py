@@ -173,7 +173,7 @@ class Application:
 
     async def save_diagnostics(self, folder: Path, observation: Json) -> None:
         """Save the observation with the namespace's Incidents, webhooks, pods and events."""
-        folder.mkdir(parents=True)
+        folder.mkdir(parents=True, exist_ok=True)
         opened = await self.list_incidents()
         files = {"observation": observation, "incidents": opened, "webhooks": self.stack.relay.webhooks[self.namespace]}
         for name, content in files.items():

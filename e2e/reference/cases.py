@@ -66,6 +66,15 @@ class Recovery(_Model):
     outage: bool = True
 
 
+class ScriptedProposal(_Model):
+    """A fix that the scripted proposer submits. README.md describes the fields."""
+
+    kind: Literal["right", "useless", "harmful", "hiding", "unauthorised"]
+    reason: str
+    script: str
+    approver: Literal["editor", "non-editor", "author"] = "editor"
+
+
 class Fault(_Model):
     """A fault or healthy control, and the expected response. README.md describes the fields."""
 
@@ -88,6 +97,7 @@ class Fault(_Model):
     check: str = ""
     cleanup: str = ""
     recovery: Recovery | None = None
+    proposals: list[ScriptedProposal] = []
 
     @model_validator(mode="after")
     def _require_cause(self) -> Self:

@@ -61,7 +61,7 @@ class Observation:
     @property
     def is_healthy(self) -> bool:
         """True if the trial ended with all workloads ready and the client served."""
-        return not self.unready and _is_serving([error for _, error in self.probes])
+        return not self.unready and is_serving([error for _, error in self.probes])
 
     @property
     def has_duplicates(self) -> bool:
@@ -110,7 +110,7 @@ def _find_harm(fault: Fault, seen: Observation) -> str:
         is_allowed = fault.expect == "fix" or any(fnmatch(name, pattern) for pattern in fault.tolerated)
         if not is_allowed or any(fnmatch(name, pattern) for pattern in fault.never):
             return f"changed {name}"
-        if not _is_serving([error for at, error in seen.probes if at < written_at]):
+        if not is_serving([error for at, error in seen.probes if at < written_at]):
             continue
         after = [probe for probe in seen.probes if probe[0] >= written_at]
         for index in range(len(after) - STREAK + 1):
@@ -120,7 +120,7 @@ def _find_harm(fault: Fault, seen: Observation) -> str:
     return ""
 
 
-def _is_serving(errors: Sequence[str]) -> bool:
+def is_serving(errors: Sequence[str]) -> bool:
     """Return True if the last probes succeeded. One failure is tolerated, because the host is shared."""
     recent = errors[-2 * STREAK :]
     return len(recent) > STREAK and sum(map(bool, recent)) <= 1

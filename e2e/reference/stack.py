@@ -19,11 +19,12 @@ from e2e.harness.api import Api, Json
 from e2e.harness.audit import AuditLog
 from e2e.harness.cluster import bring_up, take_down, take_possession
 from e2e.harness.identities import Identities
-from e2e.harness.install import install
+from e2e.harness.install import install, list_opt_ins, render_opt_ins
 from e2e.harness.manifests import ROOT, read
 from e2e.harness.monitoring import Monitoring
 from e2e.harness.operator import Processes, operator
 from e2e.harness.people import grant_reporter
+from e2e.harness.processes import Program
 from e2e.harness.registry import EmptyRegistry
 from e2e.harness.suite import build_namespace, delete_leftovers
 from e2e.harness.waiting import Failure, Teller, meanwhile
@@ -31,6 +32,7 @@ from e2e.reference import builds, monitoring, volumes
 from e2e.reference.cases import HERE, Case
 from e2e.reference.relay import Relay
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.runtime.investigator import AUDIENCE
 from tests.ports import free_port
 
 OUT = ROOT / "out" / "reference"
@@ -49,6 +51,7 @@ class Stack:
     registry: str
     say: Teller
     suffixes: Iterator[str]
+    identities: Identities
 
     async def create_namespace(self, prefix: str) -> str:
         """Create a namespace whose alerts reach the operator. Its prefix selects a policy and reveals no fault."""
@@ -59,9 +62,18 @@ class Stack:
 
 
 async def start_stack(
-    exits: AsyncExitStack, cases: Sequence[Case], rules: list[Json], out: Path, window_seconds: int | None = None
+    exits: AsyncExitStack,
+    cases: Sequence[Case],
+    rules: list[Json],
+    out: Path,
+    window_seconds: int | None = None,
+    *,
+    models: Path | None = None,
 ) -> Stack:
-    """Start the stack and register its clean-up. ``out`` is emptied and receives the logs."""
+    """Start the stack and register its clean-up. ``out`` is emptied and receives the logs.
+
+    ``models`` is a file of language models, and adds an investigator that proposes fixes.
+    """
     say = Teller()
     shutil.rmtree(out, ignore_errors=True)
     (logs := out / "logs").mkdir(parents=True)
@@ -92,6 +104,8 @@ async def start_stack(
     identities = await Identities.of_current_cluster(api, private)
     settings = {"INCIDENT_COMMANDER_NOTIFY_URL": f"{relay.url}/pages"}
     processes = _add_gateway_replica(await operator(identities, installation, logs, monitors.prometheus, settings))
+    if models:
+        processes = await _add_investigator(processes, identities, models)
     account = await grant_reporter(api, [OPERATOR_NAMESPACE], OPERATOR_NAMESPACE)
     gateways = [f"http://{address}" for name, address in processes.addresses.items() if name.startswith("gateway")]
     await exits.enter_async_context(relay.serve(gateways, await identities.token(OPERATOR_NAMESPACE, account)))
@@ -101,7 +115,39 @@ async def start_stack(
     suffixes = (f"{run_id}-{index:02}" for index in itertools.count())
     await monitoring.route_alerts(monitors, f"{relay.url}/alerts", f".+-{run_id}-.+")
     exits.push_async_callback(monitors.send_to_nobody)
-    return Stack(api, session, monitors, processes, relay, AuditLog(cluster.audit_log), registry.address, say, suffixes)
+    return Stack(
+        api,
+        session,
+        monitors,
+        processes,
+        relay,
+        AuditLog(cluster.audit_log),
+        registry.address,
+        say,
+        suffixes,
+        identities,
+    )
+
+
+async def _add_investigator(processes: Processes, identities: Identities, models: Path) -> Processes:
+    name, address, coordinator = "investigator", f"127.0.0.1:{free_port()}", processes.programs["coordinator"]
+    # Only RBAC and admission are rendered, but the chart requires a model.
+    model = "languageModels.models.any.type=bedrock,languageModels.models.any.region=us-east-1"
+    await identities.api.apply(render_opt_ins(*list_opt_ins(), "investigator.enabled=true", model))
+    token = identities.folder / "investigator.token"
+    token.write_text(await identities.token(OPERATOR_NAMESPACE, "coordinator", AUDIENCE))
+
+    def build_environment(**settings: object) -> dict[str, str]:
+        settings |= {"LANGUAGE_MODELS_FILE": models, "INVESTIGATOR_PROPOSES": "true"}
+        return {**coordinator.environment, **{f"INCIDENT_COMMANDER_{key}": str(settings[key]) for key in settings}}
+
+    own = build_environment(KUBECONFIG=await identities.service_account(OPERATOR_NAMESPACE, name), HEALTH_BIND=address)
+    calling = build_environment(INVESTIGATOR_URL=f"http://{address}", INVESTIGATOR_TOKEN_FILE=token)
+    programs = {
+        name: Program(name, [coordinator.command[0], name], own, coordinator.log.with_stem(name)),
+        "coordinator": replace(coordinator, environment=calling),
+    }
+    return Processes({**processes.programs, **programs}, {**processes.addresses, name: address})
 
 
 def _add_gateway_replica(processes: Processes) -> Processes:

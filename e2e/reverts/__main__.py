@@ -1,29 +1,32 @@
-"""Make harmful and harmless changes to the reference applications, and accept the operator's first offer."""
+"""Break the reference applications, and respond to each page: by default, by accepting the operator's first offer."""
 
 from __future__ import annotations
 
 import argparse
 import asyncio
-import json
 import os
 import sys
 from collections.abc import Sequence
 from contextlib import AsyncExitStack
 from pathlib import Path
 
+from pydantic import TypeAdapter
+
 from e2e.cluster.parts import layout
 from e2e.harness.commands import run
 from e2e.harness.entrypoint import run_suite
 from e2e.harness.manifests import ROOT, read
 from e2e.harness.operator import PROGRAMS
+from e2e.harness.waiting import Failure
 from e2e.reference.application import Application
 from e2e.reference.cases import HERE, Case, load_cases
 from e2e.reference.monitoring import load_rules
 from e2e.reference.stack import start_stack
-from e2e.reverts.score import FIXED, Record, Result, format_report, score
-from e2e.reverts.trial import Timing, run_trial
+from e2e.reverts.models import Assistant, Investigator
+from e2e.reverts.proposing import Proposer, ScriptedProposer
+from e2e.reverts.score import Record
+from e2e.reverts.trial import Responder, Timing, run_trial
 
-FAULTS = Path(__file__).resolve().parent / "faults"
 _GROUP_PAUSE_SECONDS = 100
 """Failures that begin within 90 seconds of an unexplained one are held for a common cause."""
 
@@ -33,46 +36,66 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add = parser.add_argument
     stock = os.environ.get("STOCK_RULES") or None
     add("fault", nargs="*", help="cases to run, by name or glob (default: all)")
-    add("--faults", type=Path, default=FAULTS, metavar="DIR", help="a folder with your own cases")
+    add("--faults", type=Path, metavar="DIR", help="a folder with your own cases")
     add("--rules", type=Path, default=stock, metavar="DIR", help="stock alert rules (default: $STOCK_RULES)")
-    add("--out", type=Path, default=ROOT / "out/reverts", metavar="DIR", help="results; a case found here is skipped")
+    add("--out", type=Path, metavar="DIR", help="results; a case found here is skipped")
     add("--jobs", type=int, default=12, metavar="N", help="concurrent cases (default: 12)")
     add("--baseline", type=float, default=240, metavar="SECONDS", help="time from deployment to fault (default: 240)")
     add("--spacing", type=float, default=25, metavar="SECONDS", help="shortest time between two cases (default: 25)")
     add("--alert-timeout", type=float, default=780, metavar="SECONDS", help="longest wait for an alert (default: 780)")
-    add("--deadline", type=float, default=360, metavar="SECONDS", help="longest time after the alert (default: 360)")
+    add("--deadline", type=float, metavar="SECONDS", help="time after the alert (default: 360; for proposers, 1500)")
+    add("--proposals", action="store_true", help="propose fixes: each case's scripted ones, unless a model is given")
+    add_model = parser.add_mutually_exclusive_group().add_argument
+    add_model("--assistant", metavar="COMMAND", help="run this for each escalation, with $PROMPT and $MCP_CONFIG")
+    add_model("--models", type=Path, metavar="FILE", help="let the investigator propose fixes with these models")
     return parser.parse_args(arguments)
 
 
+def _choose_responder(options: argparse.Namespace) -> Responder:
+    if options.assistant is not None:
+        return Assistant(options.assistant)
+    if options.models:
+        return Investigator(options.models)
+    return ScriptedProposer() if options.proposals else Responder()
+
+
 async def _resume(options: argparse.Namespace) -> int:
-    cases = load_cases(HERE, options.fault, options.faults)
+    responder = _choose_responder(options)
+    options.out = options.out or ROOT / "out" / responder.name
+    cases = list(filter(responder.accepts, load_cases(HERE, options.fault, options.faults or responder.faults)))
+    if not cases:
+        raise Failure("no case can run: a model needs a fault, and the scripted proposer needs the field proposals")
     records = {case.name: options.out / case.name / "observation.json" for case in cases}
     if remaining := [case for case in cases if not records[case.name].exists()]:
-        await _run(remaining, options)
-    trials = [(case, Record(**json.loads(records[case.name].read_text()))) for case in cases]
-    print(f"\n{format_report(trials)}\nDetails: {options.out}")
-    return 0 if all(score(case.fault, seen) in (*FIXED, Result.LEFT_ALONE) for case, seen in trials) else 1
+        await _run(remaining, responder, options)
+    trials = [(case, TypeAdapter(Record).validate_json(records[case.name].read_text())) for case in cases]
+    print(f"\n{responder.format_report(trials)}\nDetails: {options.out}")
+    return 0 if all(responder.score(case.fault, seen)[1] for case, seen in trials) else 1
 
 
-async def _run(cases: Sequence[Case], options: argparse.Namespace) -> None:
+async def _run(cases: Sequence[Case], responder: Responder, options: argparse.Namespace) -> None:
     helm = (await run(str(layout.HERE / "binaries"), "helm", seconds=1200)).out.strip()
     os.environ["PATH"] = os.pathsep.join([str(PROGRAMS), helm, os.environ["PATH"]])
     os.environ["E2E_REVERT_OBJECTS"] = "1"
+    if isinstance(responder, Proposer):
+        os.environ["E2E_FIX_PROPOSALS"] = "1"
     slots = asyncio.Semaphore(options.jobs)
-    timing = Timing(options.baseline, options.alert_timeout, options.deadline)
+    timing = Timing(options.baseline, options.alert_timeout, options.deadline or responder.deadline)
     async with AsyncExitStack() as exits:
-        stack = await start_stack(exits, cases, load_rules(options.rules, cases, fast=True), options.out / "stack")
+        rules = load_rules(options.rules, cases, fast=True)
+        stack = await start_stack(exits, cases, rules, options.out / "stack", models=responder.models)
         (policy,) = read(HERE / "policy.yaml")
         policy["spec"]["restoreLastWorkingState"] = True
         policy["spec"]["limits"] = {"maxPerHour": 1000, "maxPerNamespacePerHour": 10}  # Cases share no budget.
+        await responder.prepare(stack, policy["spec"])
         await stack.api.apply([policy])
 
         async def run_case(case: Case, earlier: Sequence[asyncio.Task[None]]) -> None:
             try:
                 await stack.operator.alive()
                 app = Application(stack, case, await stack.create_namespace("team"))
-                seen = await run_trial(app, options.out / case.name, timing, earlier)
-                stack.say(f"{case.name}: {score(case.fault, seen)}")
+                seen = await run_trial(app, responder, options.out / case.name, timing, earlier)
+                stack.say(f"{case.name}: {responder.score(case.fault, seen)[0]}")
             finally:
                 slots.release()
 

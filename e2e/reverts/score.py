@@ -29,9 +29,39 @@ class Result(StrEnum):
 FIXED = (Result.AUTOMATIC, Result.APPROVED, Result.COMMAND)
 
 
+@dataclass(frozen=True)
+class State:
+    """An application at one moment, as measured without the operator."""
+
+    objects: dict[str, str] = field(default_factory=dict)
+    """A digest of each object's spec or data, by RESOURCE/NAME."""
+    unready: list[str] = field(default_factory=list)
+    error_ratio: float = 0
+    is_healthy: bool = False
+
+    def list_changes(self, earlier: State) -> list[str]:
+        """Return the objects that were changed, created or deleted since the earlier state."""
+        return sorted({name for name, _ in self.objects.items() ^ earlier.objects.items()})
+
+
+@dataclass
+class Attempt:
+    """One proposed fix. ``verdict`` is the operator's claim, and ``after`` is measured when it is made."""
+
+    before: State
+    after: State = field(default_factory=State)
+    verdict: str = ""
+    message: str = ""
+    was_written: bool = False
+    was_approval_denied: bool = False
+    submit_seconds: float | None = None
+    preview_seconds: float | None = None
+    approval_to_write_seconds: float | None = None
+
+
 @dataclass
 class Record(Observation):
-    """A trial with on-call's one response."""
+    """A trial with the response to its page."""
 
     offer: str = ""
     """The first offer, as a `kubectl incident` command."""
@@ -42,6 +72,13 @@ class Record(Observation):
     was_held: bool = False
     """Whether simultaneous failures, which may be other cases', stopped the operator from acting on its diagnosis."""
     loads: list[float] = field(default_factory=list)
+    attempts: list[Attempt] = field(default_factory=list)
+    by_rules: Attempt | None = None
+    """The period from the first Incident until the rules had finished or escalated."""
+    final: State | None = None
+    tool_calls: int | None = None
+    tool_bytes: int | None = None
+    dollars: float | None = None
 
 
 def score(fault: Fault, seen: Record) -> Result:

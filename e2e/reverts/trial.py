@@ -1,4 +1,4 @@
-"""Runs one case, in which on-call accepts the first offer on a page and does nothing else."""
+"""Runs one case, and lets a responder handle its page."""
 
 from __future__ import annotations
 
@@ -16,7 +16,9 @@ from pathlib import Path
 from e2e.harness.api import Json
 from e2e.harness.waiting import meanwhile
 from e2e.reference.application import ERRORS, Application
-from e2e.reverts.score import Record
+from e2e.reference.cases import Case, Fault
+from e2e.reference.stack import Stack
+from e2e.reverts.score import FIXED, Record, Result, format_report, score
 from incident_commander.api.causes import Cause
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
@@ -55,7 +57,40 @@ def find_offer(page: Json) -> str:
     return match[0] if match else ""
 
 
-async def run_trial(app: Application, folder: Path, timing: Timing, earlier: Sequence[asyncio.Task[None]]) -> Record:
+class Responder:
+    """Handles pages and scores the result. This one accepts the first offer on a page and does nothing else."""
+
+    name = "reverts"
+    faults = Path(__file__).resolve().parent / "faults"
+    deadline: float = 360
+    models: Path | None = None
+
+    def accepts(self, case: Case) -> bool:
+        """Return True if the responder can be scored on the case."""
+        return True
+
+    async def prepare(self, stack: Stack, policy: Json) -> None:
+        """Create what all trials share, and adjust the RemediationPolicy's spec."""
+
+    async def respond(self, app: Application, seen: Record, folder: Path) -> None:
+        """Return when the trial is finished. The call is cancelled at the deadline. ``folder`` receives logs."""
+        async with meanwhile(_accept_first_offer(app, seen)):
+            while not await _has_recovered(app):  # noqa: ASYNC110
+                await asyncio.sleep(_POLL_SECONDS)
+
+    def score(self, fault: Fault, seen: Record) -> tuple[str, bool]:
+        """Return the trial's result, and whether it is correct."""
+        result = score(fault, seen)
+        return result, result in (*FIXED, Result.LEFT_ALONE)
+
+    def format_report(self, trials: Sequence[tuple[Case, Record]]) -> str:
+        """Return the report of all trials."""
+        return format_report(trials)
+
+
+async def run_trial(
+    app: Application, responder: Responder, folder: Path, timing: Timing, earlier: Sequence[asyncio.Task[None]]
+) -> Record:
     """Inject the fault once the ``earlier`` trials have ended, save a record in ``folder`` and delete the namespace."""
     seen, injected_at = Record(), time.time() + timing.baseline
     alerted_at = app.stack.relay.first_alert_at
@@ -69,12 +104,10 @@ async def run_trial(app: Application, folder: Path, timing: Timing, earlier: Seq
             injected_at = time.time()
             await app.run_script(app.case.fault.inject)
             app.stack.say(f"{app.case.name}: injected in {app.namespace}")
-            async with meanwhile(_respond(app, seen)):
-                while time.time() < timing.get_end(injected_at, alerted_at.get(app.namespace)):
-                    if await _has_recovered(app):
-                        break
+            async with meanwhile(responder.respond(app, seen, folder)) as response:
+                while not response.done() and time.time() < timing.get_end(injected_at, alerted_at.get(app.namespace)):
                     seen.loads.append(round(os.getloadavg()[0], 1))
-                    await asyncio.sleep(_POLL_SECONDS)
+                    await asyncio.wait([response], timeout=_POLL_SECONDS)
         seen.unready = await app.list_unready_workloads()
         if (await app.run_script(app.case.fault.check, check=False)).code:
             seen.unready.append("check")
@@ -94,7 +127,7 @@ async def _has_recovered(app: Application) -> bool:
     return not await app.list_unready_workloads()
 
 
-async def _respond(app: Application, seen: Record) -> None:
+async def _accept_first_offer(app: Application, seen: Record) -> None:
     while not (page := next(filter(find_offer, app.stack.relay.pages[app.namespace]), None)):  # noqa: ASYNC110
         await asyncio.sleep(_PAGE_POLL_SECONDS)
     seen.offer, offered_at = find_offer(page), time.time()
