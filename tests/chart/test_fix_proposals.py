@@ -19,9 +19,9 @@ from incident_commander.actions.write import build_apply_request, build_undo_req
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, MAX_PROPOSED_STEPS
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, MAX_PROPOSED_STEPS, FixProposalSpec
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.decisions._fix_proposals.client import submit_fix, withdraw_fix
+from incident_commander.decisions._fix_proposals.client import preview_fix, submit_fix, withdraw_fix
 from incident_commander.decisions._fix_proposals.request import FixRequest
 from incident_commander.decisions._fix_proposals.tools import FixTools
 from incident_commander.decisions.errors import PermissionMissing
@@ -30,6 +30,7 @@ from incident_commander.evidence.kube.content import get_content
 from incident_commander.settings import PREFIX
 from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane
+from tests.controlplane.hollow_kubelet import HollowKubelet
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.actions.test_patches_are_accepted import _record
 from tests.functional.docs.blocks import ROOT, blocks
@@ -305,3 +306,40 @@ def test_the_coordinator_starts_and_cancels_a_fix_with_the_charts_permissions(cl
         assert house.incident("flow")["status"]["phase"] == "Closed"
     finally:
         house.end()
+
+
+@pytest.fixture
+def house(cluster, tmp_path):
+    with StubPrometheus() as prometheus, HollowKubelet(cluster.plane):
+        house = House(cluster.plane, prometheus.url, tmp_path)
+        house.settings[VARIABLE] = "true"
+        house.namespace("previews")
+        house.policy("previews", "previews")
+        house.deploy("previews", "web", replicas=2)
+        try:
+            house.start("agent-verification")
+            yield house
+        finally:
+            house.end()
+
+
+@pytest.mark.apiserver
+async def test_the_verification_agent_previews_a_fix_with_a_dry_run(cluster, house):
+    author, path = "system:serviceaccount:previews:bot", kinds.DEPLOYMENT.path("previews", "web")
+    cluster.plane.request("POST", kinds.SERVICE_ACCOUNT.path("previews"), {"metadata": {"name": "bot"}})
+    cluster.allow(author, "incident-proposer", "previews")
+    wait("web is not ready", lambda: cluster.plane.request("GET", path)["status"].get("readyReplicas") == 2)
+    client = await KubernetesCluster.connect(str(cluster.plane.kubeconfig_for("previews/bot")))
+
+    async def preview(variable):
+        spec, container = build_fix(author)["spec"], {"name": "app", "env": [{"name": variable, "value": "on"}]}
+        spec["steps"][0]["patch"] = yaml.dump({"spec": {"template": {"spec": {"containers": [container]}}}})
+        return await preview_fix(client, "previews", FixProposalSpec.model_validate(spec), clock=SystemClock())
+
+    try:
+        valid, invalid = await preview("CACHE"), await preview("NOT=VALID")
+    finally:
+        await client.close()
+    assert (valid.refusals, "CACHE" in valid.steps[0].diff) == ([], True)
+    assert [refusal.reason for refusal in invalid.refusals] == ["DryRunRefused"]
+    assert cluster.plane.request("GET", path)["metadata"]["generation"] == 1
