@@ -22,6 +22,8 @@ from incident_rehearsal.store import WatchEvent
 
 NO_INCIDENT = "NoIncident"
 _CONTROL_START_SECONDS, _APPROVAL_SECONDS = 660.0, 10.0
+_MAX_PHASE_SECONDS = 330.0
+"""An Incident that stays longer in one phase may be waiting for a user or for another Incident."""
 
 
 @dataclass(slots=True)
@@ -94,7 +96,7 @@ class Proposer:
         if not self._queue or self._clock.elapsed() < self._start or self._has_unfinished():
             return
         incident = self._find_incident(self._queue[0])
-        is_over = _get_phase(incident).terminal if incident else self._clock.elapsed() >= self._deadline
+        is_over = (incident and _get_phase(incident).terminal) or self._clock.elapsed() >= self._deadline
         if is_over or not self._queue[0].phase:
             self._submit(self._queue.pop(0))
 
@@ -103,6 +105,7 @@ class Proposer:
             self._record_status(submission, event)
         elif event.kind is kinds.INCIDENT and (not event.old or _get_phase(event.old) != _get_phase(event.object)):
             phase, self._incidents[event.key[0]] = _get_phase(event.object), event.object
+            self._deadline = self._clock.elapsed() + _MAX_PHASE_SECONDS
             for fix in self._queue[:1]:
                 if fix.phase == phase and self._find_incident(fix) is event.object:
                     self._clock.after(0, partial(self._submit, self._queue.pop(0)))
