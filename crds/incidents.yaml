@@ -5259,8 +5259,7 @@ spec:
                       type: string
                       format: date-time
                 investigation:
-                  description: >-
-                    A language model's interpretation of cited evidence. It never affects decisions or actions.
+                  description: A language model's interpretation of cited evidence. No plan or vote depends on it.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [at, claims, cost, dropped, engine, model, partial, question, steps, tokens]
@@ -5389,7 +5388,7 @@ spec:
                     steps:
                       description: The tool calls in order.
                       type: array
-                      maxItems: 16
+                      maxItems: 22
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -5415,6 +5414,9 @@ spec:
                           rows:
                             description: Number of rows returned.
                             type: integer
+                          bytes:
+                            description: Size of the result that was sent to the model.
+                            type: integer
                     partial:
                       description: Why the investigation stopped early; empty if it did not.
                       type: string
@@ -5432,6 +5434,25 @@ spec:
                         Stored JSON for `investigate --replay`. It has only the cited rows, which are untrusted.
                       type: string
                       maxLength: 32768
+                    fixProposal:
+                      description: Name of the FixProposal that the model submitted.
+                      type: string
+                      maxLength: 256
+                    advice:
+                      description: >-
+                        A fix that the model could not propose, such as one that needs a command inside a container.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [text]
+                      properties:
+                        text:
+                          description: The model's unchecked advice, without links or commands.
+                          type: string
+                          maxLength: 1024
+                        runbook:
+                          description: An existing Runbook that the model suggests. Naming it does not run it.
+                          type: string
+                          maxLength: 256
                 memory:
                   description: The result of searching the configured memory store. It is only displayed.
                   type: object

@@ -388,6 +388,10 @@ investigator:
   enabled: false
   # -- Also investigate Incidents that end with an unknown or uncertain cause.
   automatic: true
+  # -- Investigate every Incident that the rules cannot fix, and let the model propose a fix. Requires fixProposals.enabled.
+  proposeFixes: false
+  # -- Time limit of one investigation. Raise it for a slow local model.
+  timeoutSeconds: 210
   # -- Resource requests and limits.
   resources:
     requests: {cpu: 25m, memory: 192Mi}

@@ -32,7 +32,7 @@ _MODELS = """\
 
 <!-- Made by `make generate` from operator/incident_commander/adapters/llm; change that. -->
 
-Language models are optional. They add explanations and summaries to Incidents, and never decide on a change. Each entry
+Language models are optional. They explain Incidents and can propose fixes, but never approve a change. Each entry
 in the chart value `languageModels.models` has a `type`, which selects the provider's API, and takes that type's
 options below. The operator uses the prices to report costs and enforce spending caps.
 [Language models](../language-models.md) describes the types, with examples.

@@ -187,6 +187,10 @@ class Settings:
     """INVESTIGATOR_TOKEN_FILE: File with a token for the audience ``incident-commander-investigator``."""
     investigate_automatically: bool = field(default=True, kw_only=True)
     """INVESTIGATE_AUTOMATICALLY: Set to ``false`` to use the investigator only for users' questions."""
+    investigator_proposes: bool = field(default=False, kw_only=True)
+    """INVESTIGATOR_PROPOSES: Let automatic investigations propose fixes. Set it for coordinator and investigator."""
+    investigation_seconds: int = field(default=210, kw_only=True)
+    """INVESTIGATION_SECONDS: Time limit of one investigation. Raising it also raises the 60 s for each request."""
     audit_sinks_file: Path | None = None
     """AUDIT_SINKS_FILE: YAML file of audit sinks, as ``NAME: {type: postgresql, ...}``.
 
@@ -280,6 +284,8 @@ class Settings:
             fix_proposals=one_of("FIX_PROPOSALS", "false", "true") == "true",
             revert_objects=one_of("REVERT_OBJECTS", "false", "true") == "true",
             investigate_automatically=one_of("INVESTIGATE_AUTOMATICALLY", "true", "false") == "true",
+            investigator_proposes=one_of("INVESTIGATOR_PROPOSES", "false", "true") == "true",
+            investigation_seconds=_parse_seconds("INVESTIGATION_SECONDS", text("INVESTIGATION_SECONDS") or "210"),
             changes=one_of("CHANGES", "true", "false") == "true",
             changes_resources=_parse_resources(text("CHANGES_RESOURCES") or ""),
             gateway_bind=Address.parse(text("GATEWAY_BIND") or "127.0.0.1:8080", "GATEWAY_BIND"),

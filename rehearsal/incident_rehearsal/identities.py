@@ -87,7 +87,7 @@ def authorize(call: Call, *, is_listed: bool = False, reverts_objects: bool = Fa
         return
     component = call.user.removeprefix(_ACCOUNT_PREFIX)
     if call.verb == "logs":
-        allowed = component in ("agent-diagnosis", "agent-resolution", "agent-verification", "executor")
+        allowed = component in ("agent-diagnosis", "agent-resolution", "agent-verification", "executor", "investigator")
     elif (is_listed and (call.verb, call.subresource) == ("patch", None)) or (reverts_objects and _is_revert(call)):
         allowed = component == "executor" or (component == "agent-verification" and call.dry_run)
     else:
@@ -112,6 +112,8 @@ def _may_write(component: str, call: Call) -> bool:
     Only the executor changes workloads. The verification agent may make the same requests as dry runs.
     """
     request = (call.verb, call.resource, call.subresource)
+    if component == "investigator":
+        return request == ("create", _FIX_PROPOSALS, None)
     if call.resource == _LEASES:
         return call.namespace == OPERATOR_NAMESPACE
     if request in (("patch", _FIX_PROPOSALS, "status"), ("delete", _FIX_PROPOSALS, None)):

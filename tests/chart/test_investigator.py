@@ -9,15 +9,24 @@ from tests.chart.test_console import read_env, render
 MODEL = "type=bedrock region=eu-west-1 credentialsFile.name=aws credentialsFile.key=credentials"
 
 
-def test_the_investigator_can_neither_write_nor_sign():
+@pytest.mark.parametrize("proposes", [False, True])
+def test_the_investigator_can_neither_change_workloads_nor_sign(proposes):
     model = [f"languageModels.models.aws.{option}" for option in MODEL.split()]
+    model += ["fixProposals.enabled=true", *["investigator.proposeFixes=true"] * proposes]
     manifests = render("investigator.enabled=true", "logStore.type=loki,logStore.url=http://loki:3100", *model)
     roles = [
         m["roleRef"] for m in manifests.values() if any(s["name"] == "investigator" for s in m.get("subjects", ()))
     ]
     rules = [rule for role in roles for rule in manifests[f"{role['kind']}/{role['name']}"]["rules"]]
     written = {name for rule in rules if {*rule["verbs"]} - {"get", "list", "watch"} for name in rule["resources"]}
-    assert written == {"tokenreviews", "subjectaccessreviews"}
+    assert written == {"tokenreviews", "subjectaccessreviews", *["fixproposals"] * proposes}
+    admission = manifests["ValidatingAdmissionPolicy/fix-proposals.incidentcommander.io"]
+    assert ("|investigator|" in str(admission)) != proposes
+    for name in ("coordinator", "investigator"):
+        assert (
+            read_env(manifests[f"Deployment/{name}"])["INCIDENT_COMMANDER_INVESTIGATOR_PROPOSES"]
+            == str(proposes).lower()
+        )
     assert not any("secrets" in rule["resources"] for rule in rules)
     volumes = manifests["Deployment/investigator"]["spec"]["template"]["spec"]["volumes"]
     assert {volume["name"] for volume in volumes} == {"tmp", "language-models", "log-store"}
@@ -32,3 +41,8 @@ def test_the_investigator_can_neither_write_nor_sign():
 def test_the_investigator_needs_a_model():
     with pytest.raises(HelmError, match="requires languageModels"):
         render("investigator.enabled=true")
+
+
+def test_proposing_needs_the_features_that_it_builds_on():
+    with pytest.raises(HelmError, match="proposeFixes requires"):
+        render("investigator.proposeFixes=true")

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
-from datetime import timedelta
 from functools import cache
-from typing import Any
+from typing import Any, Protocol
 
 from pydantic import ValidationError
 
@@ -17,11 +16,20 @@ from incident_agents.investigation._assessment import assess_row
 from incident_agents.investigation._context import build_context, list_engine_objects
 from incident_agents.investigation.checks import SYMPTOMS_ID, check_answer, complete_transcript, disarm
 from incident_agents.investigation.connections import connect_to_symptoms
-from incident_agents.investigation.prompt import INVESTIGATE, Answer
+from incident_agents.investigation.prompt import INVESTIGATE, INVESTIGATE_AND_FIX, Answer
 from incident_agents.investigation.scope import Scope, format_moment
 from incident_agents.investigation.tools import TOOLS
 from incident_agents.investigation.tools.tool import describe_invalid
-from incident_commander.api.investigation import MAX_STEPS, Investigation, RowState, ToolStep, Transcript
+from incident_commander.api.investigation import (
+    MAX_FIX_STEPS,
+    MAX_STEPS,
+    FixAdvice,
+    Investigation,
+    RowState,
+    ToolStatus,
+    ToolStep,
+    Transcript,
+)
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.redaction.outbound import map_text
@@ -34,12 +42,26 @@ from incident_commander.ports import Reply
 from incident_commander.ports.language_model import ToolCall, ToolSpec, Turn
 
 TIMEOUT_SECONDS = 210.0
-_ANSWER_AFTER = timedelta(seconds=140)
+_ANSWER_AFTER_RATIO = 2 / 3
 _MAX_WASTED_CALLS = 3
 _MAX_ANSWERS = 2
 _ANSWER = "answer"
 _ANSWER_NOW = "\nNo more tools are available. Call answer with what you have found."
+_OMITTED_KEYWORDS = ("$defs", "$ref", "anyOf", "title", "default", "maxLength", "maxProperties", "format")
 _BLOCKED = "A content filter withheld this result."
+
+
+class FixSession(Protocol):
+    """The tools with which an unattended investigation proposes a fix, and their outcome."""
+
+    specs: tuple[ToolSpec, ...]
+    briefing: dict[str, Any]
+    submitted: str | None
+    advice: FixAdvice | None
+
+    async def call(self, name: str, arguments: Mapping[str, Any]) -> tuple[ToolStatus, dict[str, Any]]:
+        """Run one of ``specs``, and return its redacted result."""
+        ...
 
 
 async def investigate(
@@ -48,14 +70,18 @@ async def investigate(
     models: Models,
     allowance: Allowance,
     on_step: Callable[[ToolStep], None] = lambda _: None,
+    *,
+    seconds: float | None = None,
+    fixes: FixSession | None = None,
 ) -> Transcript:
     """Let a model answer the question with the tools, and check its answer. ``models`` spends from ``allowance``."""
-    conversation = _Conversation(scope, redact_and_truncate(question, 1000), models, allowance, on_step)
+    seconds = seconds or TIMEOUT_SECONDS
+    conversation = _Conversation(scope, redact_and_truncate(question, 1000), models, allowance, on_step, seconds, fixes)
     try:
-        async with asyncio.timeout(TIMEOUT_SECONDS):
+        async with asyncio.timeout(seconds):
             await conversation.run()
     except TimeoutError:
-        conversation.partial = f"the time limit of {TIMEOUT_SECONDS:g} s was reached"
+        conversation.partial = f"the time limit of {seconds:g} s was reached"
     except AllModelsFailed as error:
         # A provider's error can repeat the request.
         conversation.partial = disarm(str(error)) or "no model is configured for the task investigate"
@@ -67,19 +93,42 @@ def list_tool_specs() -> tuple[ToolSpec, ...]:
     """Return the tools' specifications, with ``answer`` last."""
     specs = [(tool.name, tool.description, tool.arguments.model_json_schema()) for tool in TOOLS.values()]
     specs.append((_ANSWER, "Give the final answer.", build_schema(Answer)))
-    for _, _, schema in specs:
-        for argument in schema["properties"].values():
-            # Some providers reject nullable types and bounds. Arguments are validated here anyway.
-            argument.update(argument.pop("anyOf", [{}])[0])
-            for keyword in ("title", "default", "maxLength", "format"):
-                argument.pop(keyword, None)
-    return tuple(ToolSpec(*spec) for spec in specs)
+    return tuple(_simplify_spec(ToolSpec(*spec)) for spec in specs)
+
+
+def _simplify_spec(spec: ToolSpec) -> ToolSpec:
+    """Remove references, nullable types and bounds, which some providers reject. Arguments are validated anyway."""
+
+    def simplify(schema: Mapping[str, Any]) -> dict[str, Any]:
+        node = {**schema, **schema.get("anyOf", [{}])[0]}
+        if "$ref" in node:
+            node = spec.schema["$defs"][node["$ref"].rpartition("/")[2]] | node
+        if "properties" in node:
+            node["properties"] = {name: simplify(child) for name, child in node["properties"].items()}
+        node |= {
+            key: simplify(node[key]) for key in ("items", "additionalProperties") if isinstance(node.get(key), dict)
+        }
+        return {key: value for key, value in node.items() if key not in _OMITTED_KEYWORDS}
+
+    return replace(spec, schema=simplify(spec.schema))
 
 
 class _Conversation:
     def __init__(
-        self, scope: Scope, question: str, models: Models, allowance: Allowance, on_step: Callable[[ToolStep], None]
+        self,
+        scope: Scope,
+        question: str,
+        models: Models,
+        allowance: Allowance,
+        on_step: Callable[[ToolStep], None],
+        seconds: float,
+        fixes: FixSession | None,
     ) -> None:
+        task = INVESTIGATE_AND_FIX if fixes else INVESTIGATE
+        self._task = replace(task, seconds=task.seconds * max(1, seconds / TIMEOUT_SECONDS))
+        self._seconds, self._fixes = seconds, fixes
+        self._tools = (*map(_simplify_spec, fixes.specs if fixes else ()), *list_tool_specs())
+        self._max_steps = MAX_STEPS + (MAX_FIX_STEPS if fixes else 0)
         self._scope, self._question, self._on_step = scope, question, on_step
         self._models, self._allowance = models, allowance
         self._started = allowance.now()
@@ -104,6 +153,7 @@ class _Conversation:
             "readable": f"{format_moment(scope.start)} to {format_moment(scope.end)}",
             "engine": _describe_verdict(scope),
             "symptoms": json.loads(symptoms),
+            **(self._fixes.briefing if self._fixes else {}),
         }
         last_turns = _MAX_ANSWERS
         while last_turns and not self._is_done:
@@ -118,24 +168,24 @@ class _Conversation:
 
     async def _request(self, opening: str, turns: list[Turn]) -> Reply:
         """Request the next reply. One blocked log line must not end the investigation, so its result is withheld."""
-        tools = list_tool_specs()  # Providers sign reasoning together with the tools and all earlier messages.
+        tools = self._tools  # Providers sign reasoning together with the tools and all earlier messages.
         try:
-            return await self._models.converse(INVESTIGATE, opening, tools, turns)
+            return await self._models.converse(self._task, opening, tools, turns)
         except AllModelsFailed as error:
             if not (error.final and turns):
                 raise
         turns[-1] = replace(
             turns[-1], results=(_BLOCKED + (_ANSWER_NOW if self.partial else ""),) * len(turns[-1].results)
         )
-        return await self._models.converse(INVESTIGATE, opening, tools, turns)
+        return await self._models.converse(self._task, opening, tools, turns)
 
     def _find_limit(self, reply: Reply) -> str:
         """Return why the model must answer now, or an empty string."""
-        if len(self._steps) > MAX_STEPS:
-            return f"the limit of {MAX_STEPS} tool calls was reached"
+        if len(self._steps) > self._max_steps:
+            return f"the limit of {self._max_steps} tool calls was reached"
         if self._wasted >= _MAX_WASTED_CALLS:
             return reply.incomplete or "the model repeated itself or did not use the tools"
-        if self._allowance.now() - self._started > _ANSWER_AFTER:
+        if (self._allowance.now() - self._started).total_seconds() > self._seconds * _ANSWER_AFTER_RATIO:
             return "the time limit was nearly reached"
         estimate = self._allowance.last_estimate  # Requests grow, and two more would follow.
         return "" if self._allowance.covers(estimate + estimate + estimate) else "the budget was nearly spent"
@@ -146,11 +196,33 @@ class _Conversation:
                 return self._take_answer(Answer.model_validate(call.arguments))
             except ValidationError as error:
                 return self._refuse(describe_invalid(error))
-        if self._is_done or self.partial or len(self._steps) > MAX_STEPS:
+        if self._is_done or self.partial or len(self._steps) > self._max_steps:
             return self._refuse("no more tool calls are allowed")
-        if call.name not in TOOLS or call.arguments is None:
-            return self._refuse(f"call one of {', '.join(TOOLS)} or {_ANSWER}, with a JSON object")
+        names = [tool.name for tool in self._tools[:-1]]
+        if call.name not in names or call.arguments is None:
+            return self._refuse(f"call one of {', '.join(names)} or {_ANSWER}, with a JSON object")
+        if self._fixes and call.name not in TOOLS:
+            status, result = await self._fixes.call(call.name, call.arguments)
+            return self._record_step(call.name, call.arguments, status, result)
+        if len(self._seen) > MAX_STEPS:
+            return self._refuse("no more reads are allowed; propose a fix or answer")
         return await self._run_tool(call)
+
+    def _record_step(self, tool: str, arguments: Mapping[str, Any], status: ToolStatus, result: dict[str, Any]) -> str:
+        """Report a tool call, and return its result as the model receives it."""
+        text, rows = json.dumps(result, ensure_ascii=False, separators=(",", ":")), len(result.get("rows", ()))
+        shown = disarm(self._scope.scrubber.scrub(", ".join(f"{name}: {value}" for name, value in arguments.items())))
+        step = ToolStep(
+            id=f"R{len(self._steps)}",
+            tool=tool,
+            arguments=shown[:256],
+            status=status,
+            rows=rows,
+            bytes=len(text.encode(errors="replace")),
+        )
+        self._steps.append(step)
+        self._on_step(step)
+        return text
 
     def _respond_to_text(self, text: str) -> str:
         try:
@@ -169,17 +241,11 @@ class _Conversation:
             return self._refuse(f"{self._seen[key]} is the result of this call")
         result_id = self._seen[key] = f"R{len(self._steps)}"
         result = await TOOLS[call.name].call(self._scope, result_id, arguments)
-        shown = disarm(self._scope.scrubber.scrub(", ".join(f"{name}: {value}" for name, value in arguments.items())))
-        step = ToolStep(
-            id=result_id, tool=call.name, arguments=shown[:256], status=result.status, rows=len(result.rows)
-        )
         rows = [{"id": f"{result_id}.{number}", **row.to_json()} for number, row in enumerate(result.rows, 1)]
         assessed = await asyncio.to_thread(lambda: [(row, assess_row(row, self._context)) for row in rows])
         self._results[result_id] = [{**row, "assessment": assessment.to_json()} for row, assessment in assessed]
-        self._steps.append(step)
-        self._on_step(step)
         marked = [row if a.state is RowState.NEUTRAL else {**row, "state": a.state} for row, a in assessed]
-        return json.dumps({**result.to_json(), "rows": marked}, ensure_ascii=False, separators=(",", ":"))
+        return self._record_step(call.name, arguments, result.status, {**result.to_json(), "rows": marked})
 
     def _take_answer(self, answer: Answer) -> str:
         """Check an answer. The model gets one chance to correct what was dropped."""
@@ -205,6 +271,8 @@ class _Conversation:
             partial=self.partial,
             cost=format_dollars(used.dollars),
             tokens=used.tokens,
+            fix_proposal=self._fixes.submitted if self._fixes else None,
+            advice=self._fixes.advice if self._fixes else None,
         )
         transcript = Transcript(
             investigation=investigation,

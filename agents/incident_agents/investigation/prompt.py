@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from pydantic import ConfigDict, Field, field_validator
 from pydantic.json_schema import SkipJsonSchema
 from pydantic_core import from_json
 
-from incident_commander.api.investigation import MAX_CITED_ROWS, MAX_CLAIMS, MAX_STEPS
+from incident_commander.api.investigation import MAX_CITED_ROWS, MAX_CLAIMS, MAX_FIX_STEPS, MAX_STEPS
 from incident_commander.llm.task import Shape, Task
 
 
@@ -64,4 +66,17 @@ If the evidence is insufficient, state what you found and omit the cause.""",
     max_tokens=1200,
     seconds=60,
     uses_tools=True,
+)
+
+INVESTIGATE_AND_FIX = replace(
+    INVESTIGATE,
+    max_tokens=2400,
+    system=f"""{INVESTIGATE.system}
+
+The rules could not fix this failure. Before you answer, you have {MAX_FIX_STEPS} further calls to fix it.
+- If the evidence shows the cause, call preview_fix with the smallest change that removes it. Include every step that
+  the recovery needs. Correct what is refused, then call propose_fix. The operator verifies the fix or undoes it.
+- `earlierFixes` has your fixes that were undone or refused, with their measurements. Do not repeat one.
+- You have no shell. If the fix needs a command in a container, a Secret or another namespace, call advise_fix.
+- A harmful change is worse than none. Do not guess.""",
 )

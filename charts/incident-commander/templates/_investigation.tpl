@@ -16,6 +16,10 @@ agent-diagnosis all-in-one investigator
 {{- $_ := set $annotations "incidentcommander.io/log-store" (toJson $values.logStore | sha256sum) -}}
 {{- end -}}
 {{- if ($values.investigator).enabled -}}
+{{- if has .component (list "all-in-one" "console" "coordinator" "investigator") -}}
+{{- $_ := set $env "INVESTIGATOR_PROPOSES" (dig "proposeFixes" false $values.investigator) -}}
+{{- $_ := set $env "INVESTIGATION_SECONDS" (dig "timeoutSeconds" 210 $values.investigator | int) -}}
+{{- end -}}
 {{- if has .component (list "all-in-one" "console" "coordinator") -}}
 {{- $_ := set $env "INVESTIGATOR_URL" (printf "http://investigator.%s:8081" .root.Release.Namespace) -}}
 {{- $_ := set $env "INVESTIGATOR_TOKEN_FILE" (printf "%s/investigator/token" $folder) -}}

@@ -1,4 +1,4 @@
-"""The record of a language model's investigation. It is advisory and never affects a plan or a vote."""
+"""The record of a language model's investigation. No plan or vote depends on it."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ from pydantic import Field
 from incident_commander.api.meta import Model, ShortText, Text, Timestamp
 
 MAX_STEPS = 15
+MAX_FIX_STEPS = 6
+"""Further tool calls, for an investigation that may propose a fix."""
 MAX_CLAIMS = 6
 MAX_CITED_ROWS = 3
 MAX_TRANSCRIPT_LENGTH = 32768
@@ -40,6 +42,8 @@ class ToolStep(Model):
     status: ToolStatus
     rows: int
     """Number of rows returned."""
+    bytes: int | None = None
+    """Size of the result that was sent to the model."""
 
 
 class RowState(enum.StrEnum):
@@ -104,8 +108,17 @@ class ProposedCause(Model):
     """The present symptom that it explains."""
 
 
+class FixAdvice(Model):
+    """A fix that the model could not propose, such as one that needs a command inside a container."""
+
+    text: Text
+    """The model's unchecked advice, without links or commands."""
+    runbook: ShortText | None = None
+    """An existing Runbook that the model suggests. Naming it does not run it."""
+
+
 class Investigation(Model):
-    """A language model's interpretation of cited evidence. It never affects decisions or actions."""
+    """A language model's interpretation of cited evidence. No plan or vote depends on it."""
 
     question: Text
     """The question."""
@@ -122,7 +135,7 @@ class Investigation(Model):
     """The claims that cite existing rows."""
     dropped: Annotated[list[ShortText], Field(max_length=MAX_CLAIMS + 2)]
     """Why the other claims were dropped."""
-    steps: Annotated[list[ToolStep], Field(max_length=MAX_STEPS + 1)]
+    steps: Annotated[list[ToolStep], Field(max_length=MAX_STEPS + MAX_FIX_STEPS + 1)]
     """The tool calls in order."""
     partial: Text
     """Why the investigation stopped early; empty if it did not."""
@@ -132,6 +145,9 @@ class Investigation(Model):
     """Number of input and output tokens."""
     transcript: Annotated[str, Field(max_length=MAX_TRANSCRIPT_LENGTH)] | None = None
     """Stored JSON for `investigate --replay`. It has only the cited rows, which are untrusted."""
+    fix_proposal: ShortText | None = None
+    """Name of the FixProposal that the model submitted."""
+    advice: FixAdvice | None = None
 
 
 class Transcript(Model):
@@ -162,6 +178,7 @@ class AskRequest(Model):
     groups: list[str] = []
     dollars: Decimal
     tokens: int
+    may_propose: bool | None = None
 
 
 class Progress(Model):

@@ -1,4 +1,4 @@
-"""Automatic investigation of Incidents whose cause is uncertain.
+"""Automatic investigation of Incidents whose cause is uncertain, or for which the investigator may propose a fix.
 
 It starts once the Incident has been handed to on-call, on its own queue, so it cannot delay a fix or a page.
 """
@@ -16,8 +16,15 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.investigation import DEFAULT_QUESTION, MAX_TRANSCRIPT_LENGTH
-from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
+from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
+from incident_commander.coordinator._fix_proposals.investigator import (
+    is_attempt_due,
+    is_left_unfixed,
+    list_incident_fixes,
+    name_investigator,
+    read_max_attempts,
+)
 from incident_commander.coordinator.explanations import BUSY_SECONDS, RETRY_INTERVAL, get_insight_window
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.errors import ClusterError, NotAnswered, NotFound
@@ -44,9 +51,20 @@ def needs_investigation(incident: Incident) -> bool:
 
 
 class Investigations:
-    """Stores the investigator's answer in ``status.investigation``, for one Incident at a time."""
+    """Stores the investigator's answer in ``status.investigation``, for one Incident at a time.
 
-    def __init__(self, cluster: Cluster, clock: Clock, investigator: Investigator) -> None:
+    ``proposer`` is a client whose investigations may propose a fix.
+    """
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        clock: Clock,
+        investigator: Investigator,
+        proposer: Investigator | None = None,
+        operator_namespace: str = OPERATOR_NAMESPACE,
+    ) -> None:
+        self._proposer, self._author = proposer, name_investigator(operator_namespace)
         self._cluster, self._clock, self._investigator = cluster, clock, investigator
         self._lock = asyncio.Lock()
         self._can_store = True
@@ -63,8 +81,8 @@ class Investigations:
             try:
                 body = await self._cluster.get(kinds.INCIDENT, namespace, name)
                 incident = Incident.model_validate(body)
-                if self._can_store and self.interest(body) and needs_investigation(incident):
-                    await self._investigate(incident)
+                if self._can_store and self.interest(body):
+                    return await self._advance(incident)
             except (NotFound, ValidationError):
                 pass
             except (NotAnswered, ClusterError) as error:
@@ -72,8 +90,20 @@ class Investigations:
                 return RETRY_INTERVAL.total_seconds()
         return None
 
-    async def _investigate(self, incident: Incident) -> None:
-        transcript = await self._investigator.ask(incident, DEFAULT_QUESTION, None, lambda _: None)
+    async def _advance(self, incident: Incident) -> float | None:
+        if self._proposer and is_left_unfixed(incident):
+            fixes = await list_incident_fixes(self._cluster, incident)
+            if any(fix.status.verdict is None for fix in fixes):
+                return BUSY_SECONDS
+            if is_attempt_due(incident, fixes, self._author, await read_max_attempts(self._cluster, incident)):
+                await self._investigate(incident, self._proposer)
+                return BUSY_SECONDS  # A fix can be refused without any change to the Incident.
+        if needs_investigation(incident):
+            await self._investigate(incident, self._investigator)
+        return None
+
+    async def _investigate(self, incident: Incident, investigator: Investigator) -> None:
+        transcript = await investigator.ask(incident, DEFAULT_QUESTION, None, lambda _: None)
         transcript = redact_for_audience(transcript, incident)
         text = transcript.model_dump_json(by_alias=True)
         attached = {"transcript": text} if len(text) <= MAX_TRANSCRIPT_LENGTH else {}

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from incident_commander.coordinator.explanations import Explanations
 from incident_commander.coordinator.investigations import Investigations
 from incident_commander.coordinator.model_caps import SpendingLimitReporter
@@ -34,10 +36,12 @@ def add_explanations(process: Process, cluster: Cluster, lease: LeaseHold) -> No
     ledger = Ledger(cluster, process.clock, process.settings.namespace, config.limits, caps.report)
     routes = config.routes
     if process.settings.investigator_url and process.settings.investigate_automatically:
-        investigations = Investigations(
-            cluster, process.clock, RemoteInvestigator(process.settings, ledger, config.limits)
-        )
-        process.add("investigations", investigations.reconcile, investigations.interest, lease)
+        settings = process.settings
+        connect = partial(RemoteInvestigator, settings, ledger, config.limits)
+        proposer = connect(may_propose=True) if settings.investigator_proposes and settings.fix_proposals else None
+        investigations = Investigations(cluster, process.clock, connect(), proposer, settings.namespace)
+        queue = process.add("investigations", investigations.reconcile, investigations.interest, lease)
+        queue.grace_seconds = settings.investigation_seconds
         routes = {SUPPOSE.name: [], **routes}  # Investigations replace this task, unless the user has routed it.
     explanations = Explanations(
         cluster,

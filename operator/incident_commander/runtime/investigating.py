@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 
-from incident_agents.investigation.loop import investigate
+from incident_agents.investigation.loop import FixSession, investigate
 from incident_agents.investigation.prompt import INVESTIGATE
 from incident_agents.investigation.scope import Scope, Sources, open_live_scope
 from incident_commander.adapters.clock import SystemClock
@@ -26,7 +27,7 @@ def load_investigation_models(settings: Settings) -> Configuration:
     config = load_model_config(settings)
     if not config.routes.get(INVESTIGATE.name, any(map(INVESTIGATE.is_supported_by, config.models.values()))):
         raise ConfigurationError("no bedrock or openai-compatible model is configured for the task investigate")
-    return config
+    return replace(config, investigation_seconds=settings.investigation_seconds)
 
 
 def build_sources(settings: Settings, cluster: Cluster, metrics: Metrics | None, traces: Traces | None) -> Sources:
@@ -41,11 +42,14 @@ async def run_investigation(
     on_step: Callable[[ToolStep], None],
     budget: Amount | None = None,
     telemetry: Telemetry | None = None,
+    fixes: FixSession | None = None,
 ) -> Transcript:
     """Investigate within ``budget``, which defaults to one investigation's part of the configured limits."""
     allowance = Allowance(budget or compute_allowance(config.limits, scope.namespace), SystemClock().now)
     models = Models(config.models, config.routes, allowance, config.guardrail, telemetry)
-    transcript = await investigate(scope, question, models, allowance, on_step)
+    transcript = await investigate(
+        scope, question, models, allowance, on_step, seconds=config.investigation_seconds, fixes=fixes
+    )
     if dropped := transcript.investigation.dropped:
         models.dropped(INVESTIGATE.name, transcript.investigation.model, len(dropped))
     return transcript

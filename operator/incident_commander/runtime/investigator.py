@@ -1,4 +1,4 @@
-"""The investigator process. It answers the coordinator and the console, and has no key and no write permissions."""
+"""The investigator process. It answers the coordinator and the console, has no key, and cannot change workloads."""
 
 from __future__ import annotations
 
@@ -12,10 +12,12 @@ from aiohttp import web
 from pydantic import ValidationError
 
 from incident_agents.investigation.checks import abridge
-from incident_agents.investigation.scope import Sources, open_live_scope
+from incident_agents.investigation.scope import Scope, Sources, open_live_scope
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
-from incident_commander.api.investigation import AskRequest, Transcript
+from incident_commander.api.investigation import DEFAULT_QUESTION, AskRequest, Transcript
+from incident_commander.coordinator._fix_proposals.investigator import list_incident_fixes, name_investigator
+from incident_commander.decisions._fix_proposals.investigator import InvestigatorFixSession
 from incident_commander.errors import ClusterError, NotAnswered
 from incident_commander.evidence.kube import fields
 from incident_commander.gateway.health import HealthServer
@@ -40,7 +42,13 @@ def add_investigator(process: Process) -> None:
     """Serve questions beside the probes. Raises ``ConfigurationError``."""
     settings = process.settings
     sources = build_sources(settings, process.cluster("investigator"), process.metrics, process.traces)
-    service = InvestigatorService(load_investigation_models(settings), sources, process.clock, process.telemetry)
+    service = InvestigatorService(
+        load_investigation_models(settings),
+        sources,
+        process.clock,
+        process.telemetry,
+        proposes=settings.investigator_proposes,
+    )
 
     async def check_readiness() -> str:
         return "the process is shutting down" if process.stop.is_set() else ""
@@ -61,21 +69,33 @@ class InvestigatorService:
     """The handler of questions."""
 
     def __init__(
-        self, config: Configuration, sources: Sources, clock: Clock, telemetry: Telemetry | None = None
+        self,
+        config: Configuration,
+        sources: Sources,
+        clock: Clock,
+        telemetry: Telemetry | None = None,
+        *,
+        proposes: bool = False,
     ) -> None:
+        self._proposes = proposes
         self._config, self._sources, self._clock, self._telemetry = config, sources, clock, telemetry
         self._slots = asyncio.Semaphore(_MAX_CONCURRENT)
 
     async def handle(self, request: web.BaseRequest) -> web.StreamResponse:
         """Authenticate the calling component, and stream the investigation."""
         try:
-            if not await self._is_caller(request.headers.get("Authorization", "").removeprefix("Bearer ")):
+            caller = await self._identify_caller(request.headers.get("Authorization", "").removeprefix("Bearer "))
+            if caller is None:
                 return web.Response(status=401, text=f"a coordinator or console token for {AUDIENCE} is required")
             question = AskRequest.model_validate_json(await request.read())
         except ClusterError as error:
             return web.Response(status=503, text=f"the token cannot be reviewed: {error.reason}")
         except ValidationError:
             return web.Response(status=400, text="the body is not a question")
+        if question.may_propose and (
+            caller == "console" or (question.user, question.question) != (None, DEFAULT_QUESTION)
+        ):
+            return web.Response(status=403, text="only the coordinator's automatic investigation may propose a fix")
         response = web.StreamResponse(headers={"Content-Type": MEDIA_TYPE})
         with suppress(ConnectionError):
             await response.prepare(request)
@@ -84,14 +104,20 @@ class InvestigatorService:
                     await response.write(line)
         return response
 
-    async def _is_caller(self, token: str) -> bool:
+    async def _identify_caller(self, token: str) -> str | None:
         if not token:
-            return False
+            return None
         review = kinds.TOKEN_REVIEW.body(spec={"token": token, "audiences": [AUDIENCE]})
         status = fields.mapping(await self._sources.cluster.create(kinds.TOKEN_REVIEW, None, review), "status")
-        callers = [f"system:serviceaccount:{self._sources.operator_namespace}:{name}" for name in _CALLERS]
+        callers = {f"system:serviceaccount:{self._sources.operator_namespace}:{name}": name for name in _CALLERS}
         is_valid = status.get("authenticated") is True and AUDIENCE in fields.get_strings(status, "audiences")
-        return is_valid and fields.text(status, "user", "username") in callers
+        return callers.get(fields.text(status, "user", "username")) if is_valid else None
+
+    async def _open_fix_session(self, incident: Incident, scope: Scope) -> InvestigatorFixSession:
+        cluster, author = self._sources.cluster, name_investigator(self._sources.operator_namespace)
+        session = InvestigatorFixSession(cluster, self._clock, author, incident, scope.scrubber)
+        await session.prepare([f for f in await list_incident_fixes(cluster, incident) if f.spec.author == author])
+        return session
 
     async def _investigate(self, request: AskRequest, on_step: OnStep) -> Transcript:
         if self._slots.locked():
@@ -107,10 +133,14 @@ class InvestigatorService:
             )
             scope = await open_live_scope(sources, self._clock, request.namespace, incident)
             try:
+                may_propose = self._proposes and request.may_propose
+                fixes = await self._open_fix_session(incident, scope) if may_propose else None
                 result = await run_investigation(
-                    self._config, scope, request.question, on_step, budget, self._telemetry
+                    self._config, scope, request.question, on_step, budget, self._telemetry, fixes
                 )
             finally:
                 scope.case.close()
-        _log.info("Investigated", incident=incident.key, user=request.user, cost=result.investigation.cost)
+        usage = result.investigation.model_dump(include={"cost", "tokens", "fix_proposal", "partial"}, by_alias=False)
+        calls = len(result.investigation.steps[1:])
+        _log.info("Investigated", incident=incident.key, user=request.user, tool_calls=calls, **usage)
         return abridge(result) if request.user is None else result  # An automatic answer is stored in the Incident.

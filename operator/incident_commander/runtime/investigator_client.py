@@ -21,8 +21,7 @@ from incident_commander.runtime.language_models import load_limits
 from incident_commander.settings import Settings
 
 ASK_PATH = "/ask"
-_TIMEOUT = aiohttp.ClientTimeout(total=270, connect=5)
-"""Less than the five minutes after which a reconcile is considered stuck."""
+_COLLECTION_SECONDS = 60
 _MAX_LINE_BYTES = 4 * 1024 * 1024
 _log = structlog.get_logger("incident_commander.investigator")
 
@@ -30,7 +29,8 @@ _log = structlog.get_logger("incident_commander.investigator")
 class RemoteInvestigator:
     """``ports.Investigator``. It reserves a whole investigation's budget first, and returns what was not spent."""
 
-    def __init__(self, settings: Settings, ledger: Ledger, limits: Limits) -> None:
+    def __init__(self, settings: Settings, ledger: Ledger, limits: Limits, *, may_propose: bool = False) -> None:
+        self._may_propose = may_propose
         self._settings, self._ledger, self._limits = settings, ledger, limits
 
     async def ask(self, incident: Incident, question: str, asker: Asker | None, on_step: OnStep) -> Transcript:
@@ -45,6 +45,7 @@ class RemoteInvestigator:
             groups=list(asker.groups) if asker else [],
             dollars=budget.dollars,
             tokens=budget.tokens,
+            may_propose=self._may_propose or None,
         )
 
         def record_step(step: ToolStep) -> None:
@@ -67,8 +68,9 @@ class RemoteInvestigator:
     async def _post(self, request: AskRequest, on_step: OnStep) -> Transcript:
         url, token = (self._settings.investigator_url or "").rstrip("/"), self._settings.investigator_token_file
         headers = {"Authorization": f"Bearer {token.read_text().strip()}"} if token else {}
+        timeout = aiohttp.ClientTimeout(total=self._settings.investigation_seconds + _COLLECTION_SECONDS, connect=5)
         async with (
-            aiohttp.ClientSession(timeout=_TIMEOUT, headers=headers, read_bufsize=_MAX_LINE_BYTES) as session,
+            aiohttp.ClientSession(timeout=timeout, headers=headers, read_bufsize=_MAX_LINE_BYTES) as session,
             session.post(url + ASK_PATH, json=request.to_json(), allow_redirects=False) as response,
         ):
             if response.status != 200:

@@ -36,6 +36,7 @@ class Configuration:
     guardrail: Guardrail | None = None
     language: str = ""
     """The output language, as a language tag."""
+    investigation_seconds: float | None = None
 
 
 def load_model_config(settings: Settings) -> Configuration:

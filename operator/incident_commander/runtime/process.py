@@ -287,7 +287,8 @@ class Process:
         return any(lease.name == "coordinator" and lease.is_held() for lease in self._leases)
 
     def _check_liveness(self) -> str:
-        stuck = [s.queue.component for s in self._subscribers if s.queue.busiest_seconds() > STUCK_SECONDS]
+        queues = (subscriber.queue for subscriber in self._subscribers)
+        stuck = [queue.component for queue in queues if queue.busiest_seconds() > STUCK_SECONDS + queue.grace_seconds]
         return f"a reconcile of {', '.join(stuck)} has run for more than {STUCK_SECONDS:.0f} s" if stuck else ""
 
     async def _check_readiness(self) -> str:

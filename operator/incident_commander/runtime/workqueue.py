@@ -69,6 +69,8 @@ class WorkQueue:
         open_span: Callable[[Key], AbstractContextManager[object]] = nullcontext,
     ) -> None:
         self.component = component
+        self.grace_seconds = 0.0
+        """How much longer than others this queue's reconciles may run before the liveness probe fails."""
         self._reconcile = reconcile
         self._workers = workers
         self._backoff = backoff

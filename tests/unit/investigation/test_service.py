@@ -14,7 +14,7 @@ from incident_commander.adapters.chat.slack import SlackButtons
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import DestinationStatus, Phase
-from incident_commander.api.investigation import Transcript
+from incident_commander.api.investigation import DEFAULT_QUESTION, Transcript
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.coordinator.investigations import Investigations, needs_investigation
 from incident_commander.errors import NotAnswered
@@ -49,7 +49,7 @@ async def system(tmp_path):
     cluster, costs, model, token = Outage(), FakeCluster(), ScriptedModel(READ, ANSWER), tmp_path / "caller"
     cluster.put(kinds.INCIDENT, build_incident().to_json())
     token.write_text(f"console/{AUDIENCE}")
-    service = InvestigatorService(Configuration({"model": model}, {}, DEFAULT), Sources(cluster), CLOCK)
+    service = InvestigatorService(Configuration({"model": model}, {}, DEFAULT), Sources(cluster), CLOCK, proposes=True)
 
     async def read_spent():
         return (await read_cluster_spending(costs, OPERATOR_NAMESPACE, NOW))[Period.HOUR].dollars
@@ -78,6 +78,24 @@ async def test_other_callers_are_refused_at_no_cost(system, token):
     with pytest.raises(NotAnswered, match="401"):
         await system.client.ask(build_incident(), "Why?", Asker("ann"), print)
     assert (await system.read_spent(), system.model.questions) == (0, [])
+
+
+@pytest.mark.parametrize(
+    ("caller", "asker", "question"),
+    [
+        ("console", None, DEFAULT_QUESTION),
+        ("coordinator", Asker("ann"), DEFAULT_QUESTION),
+        ("coordinator", None, "Fix it"),
+    ],
+)
+async def test_a_question_never_gets_the_fix_tools(system, monkeypatch, caller, asker, question):
+    system.token.write_text(f"{caller}/{AUDIENCE}")
+    system.model.turns = (("propose_fix", {"reason": "I was asked."}), ANSWER)
+    await system.client.ask(build_incident(), question, asker, print)
+    assert system.model.questions[1].turns[0].results[0].startswith("Refused: call one of list_symptoms")
+    monkeypatch.setattr(system.client, "_may_propose", True)
+    with pytest.raises(NotAnswered, match="403"):
+        await system.client.ask(build_incident(), question, asker, print)
 
 
 async def test_an_unknown_cause_is_investigated_once(system):

@@ -1,5 +1,5 @@
 {{- if (.Values.investigator).enabled }}
-# The investigator reads what the diagnosis agent reads. It writes nothing: reviews are not stored.
+# The investigator reads what the diagnosis agent reads. It can store nothing but FixProposals.
 {{ include "incident-commander.serviceAccount" (dict "root" . "component" "investigator") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -41,6 +41,22 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [get, list]
+  {{- if .Values.investigator.proposeFixes }}
+  # Preview and submit fixes, and read the results of earlier ones.
+  - apiGroups: [incidentcommander.io]
+    resources: [fixproposals]
+    verbs: [create, get, list]
+  # Suggest one of the team's custom fixes.
+  - apiGroups: [incidentcommander.io]
+    resources: [runbooks]
+    verbs: [list]
+  # Admission requires a proposer's `get` on each target.
+  {{- range $group, $kinds := .Files.Get "files/fix-targets.yaml" | fromYaml }}
+  - apiGroups: [{{ quote $group }}]
+    resources: [{{ values $kinds | sortAlpha | join ", " }}]
+    verbs: [get]
+  {{- end }}
+  {{- end }}
   # Routing and filtering.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses, networkpolicies]

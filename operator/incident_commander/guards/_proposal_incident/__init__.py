@@ -12,7 +12,7 @@ from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL, FixProposal
 from incident_commander.api.incident import MAX_ROUNDS, Incident, IncidentSpec, Outcome, Phase
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.names import LABEL_RESTORED, LABEL_TARGET_HASH, NOT_ARCHIVED
-from incident_commander.api.policy import Mode
+from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Severity
 from incident_commander.errors import Forbidden, NotFound, Refusal
@@ -81,12 +81,18 @@ def _has_ended(incident: Incident) -> bool:
     return status.phase.terminal and (bool(is_over) or not is_unfixed)
 
 
-async def _require_acting_policy(cluster: Cluster, incident: Incident) -> None:
+async def read_incident_policy(cluster: Cluster, incident: Incident) -> RemediationPolicy | None:
+    """Return the policy of the Incident's target."""
     ref, target = incident.spec.target_ref, None
     if ref is not None and (kind := kinds.find_kind(ref.api_version, ref.kind)):
         with suppress(NotFound):
             target = await cluster.get(kind, ref.namespace, ref.name)
-    if get_mode(policy := await read_policy(cluster, incident, target)) is Mode.OBSERVE:
+    return await read_policy(cluster, incident, target)
+
+
+async def _require_acting_policy(cluster: Cluster, incident: Incident) -> None:
+    ref, policy = incident.spec.target_ref, await read_incident_policy(cluster, incident)
+    if get_mode(policy) is Mode.OBSERVE:
         state = f"RemediationPolicy {policy.metadata.name} only observes" if policy else "no RemediationPolicy matches"
         raise Refusal("ObserveMode", f"{state} {ref}; a proposed fix needs a policy in mode Approve or Auto")
 

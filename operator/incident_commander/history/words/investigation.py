@@ -26,6 +26,11 @@ def describe_investigation(investigation: Investigation) -> list[tuple[str, str]
         lines += [("Model's cause", cause.object), ("Interpretation", cause.text), ("Symptom", cause.symptom)]
     else:
         lines.append(("Model's cause", "No cause established." if investigation.claims else "No answer with evidence."))
+    if investigation.fix_proposal:
+        lines.append(("Model's fix", f"FixProposal {investigation.fix_proposal}"))
+    if advice := investigation.advice:
+        lines.append(("Model's advice", f"(unchecked) {advice.text}"))
+        lines += [("", f"Suggested Runbook: {advice.runbook}")] if advice.runbook else []
     for claim in investigation.claims:
         lines += [*_describe_evidence(claim), ("Interpretation", claim.text)]
     lines += [("Dropped", reason) for reason in investigation.dropped]

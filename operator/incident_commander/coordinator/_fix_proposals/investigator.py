@@ -1,0 +1,62 @@
+"""When the investigator may propose a fix. The stored objects decide, so a restart changes nothing."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal, FixVerdict
+from incident_commander.api.incident import Incident, Outcome
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_commander.errors import Refusal
+from incident_commander.evidence.kube import fields
+from incident_commander.guards._proposal_incident import read_incident_policy, require_available
+from incident_commander.ports import Cluster
+
+_RETRIED_VERDICTS = {FixVerdict.UNDONE, FixVerdict.REFUSED}
+_USER_DECISIONS = (Reason.REJECTED, Reason.APPROVAL_EXPIRED, Reason.CLAIMED)
+
+
+def name_investigator(operator_namespace: str) -> str:
+    """Return the user name under which the investigator proposes fixes."""
+    return f"system:serviceaccount:{operator_namespace}:investigator"
+
+
+async def list_incident_fixes(cluster: Cluster, incident: Incident) -> list[FixProposal]:
+    """List the Incident's FixProposals without previews, oldest first."""
+    stored = await cluster.list(FIX_PROPOSAL, incident.metadata.namespace)
+    return [
+        FixProposal.model_validate(fix)
+        for fix in sorted(stored, key=lambda fix: fields.text(fix, "metadata", "creationTimestamp"))
+        if incident.metadata.name in (fields.text(fix, "spec", "incident"), fields.text(fix, "status", "incident"))
+        and not fields.text(fix, "spec", "previewKey")
+    ]
+
+
+def is_left_unfixed(incident: Incident) -> bool:
+    """Return True if the rules have no further fix for an ongoing failure, and no user has intervened."""
+    status = incident.status
+    try:
+        require_available(incident)
+    except Refusal:
+        return False
+    has_fix = status.outcome is Outcome.RECOMMENDED and status.plan is not None and not status.plan.only_asks
+    has_decision = incident.spec.undo is not None or any(entry.reason in _USER_DECISIONS for entry in status.timeline)
+    return status.phase.terminal and bool(incident.spec.alerts) and not (has_fix or has_decision)
+
+
+async def read_max_attempts(cluster: Cluster, incident: Incident) -> int:
+    """Return how many fixes the target's policy allows; 0 if it allows no change."""
+    policy = await read_incident_policy(cluster, incident)
+    return policy.spec.limits.max_attempts if policy and policy.spec.mode is not Mode.OBSERVE else 0
+
+
+def is_attempt_due(incident: Incident, fixes: Sequence[FixProposal], author: str, max_attempts: int) -> bool:
+    """Return True for a first attempt, or if the latest investigation's fix was undone or refused."""
+    own = {fix.metadata.name: fix.status.verdict for fix in fixes if fix.spec.author == author}
+    counts, latest = Counter(own.values()), incident.status.investigation
+    if counts.keys() - _RETRIED_VERDICTS or any(fix.status.verdict is FixVerdict.REJECTED for fix in fixes):
+        return False
+    is_due = latest is None or latest.at < (incident.status.started_at or latest.at) or latest.fix_proposal in own
+    return is_due and max(counts.values(), default=0) < max_attempts
