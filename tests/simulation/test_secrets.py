@@ -196,7 +196,7 @@ class Outage:
             events.append(step.event.text)
             mark = step.mark
         return {
-            "investigation tools": await self.call_tools(),
+            "investigation tools": await self.call_tools(False) + await self.call_tools(True),
             "messages": "".join(map(repr, self.notices)),
             "reports": render_markdown(report) + render_page(report),
             "changes": json.dumps([edit.to_json() for edit in around.changes]),
@@ -205,12 +205,14 @@ class Outage:
             "prompts": "".join(i.task.question(i.evidence(incident, InquiryContext("de"))).evidence for i in INQUIRIES),
         }
 
-    async def call_tools(self) -> str:
+    async def call_tools(self, is_proposer: bool) -> str:
         """Call every tool. The log store and the traces echo every canary in a way that names no secret."""
         now = self.world.clock.now()
         echoes = [StoredLine(now, "web-deleted", "web", f"cannot parse '{canary}'") for canary in self.canaries]
         series = Series({"__name__": "up", "namespace": "shop", **self.labels}, [(now.timestamp() - 60, 1)])
-        sources = Sources(self.world.cluster(USER), None, FixedStore(echoes))
+        sources = Sources(
+            self.world.cluster(USER), None, FixedStore(echoes), has_asker=True, shows_configuration=is_proposer
+        )
         scope = await open_live_scope(sources, self.world.clock, "shop", self.incident)
         spans = [Span("t", "s", "", "web", f"GET /hook/{c}", "server", now.timestamp(), 1) for c in self.canaries]
         evidence = replace(scope.case.evidence, series={"up": [series]}, spans=spans)
@@ -219,6 +221,7 @@ class Outage:
         )
         calls = [(name, {"promql": "up"} if name == "query_metrics" else {}) for name in TOOLS]
         calls += [("get_objects", {"kind": kind.kind}) for kind in kinds.ALL]
+        calls += [("read_manifests", {"objects": ref}) for ref in ("deploy/web", "cm/web,cm/unrelated", "job/export")]
         calls += [("read_logs", {"pod": pod}) for pod in ("web-deleted", "export")]
         text = "".join(
             [(await TOOLS[name].call(scope, "R1", arguments)).model_dump_json() for name, arguments in calls]

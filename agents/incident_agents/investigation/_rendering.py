@@ -39,6 +39,9 @@ _OMITTED_FIELDS = (
     "significant",
     "changedAt",
     "partOf",
+    "changeId",
+    "ready",
+    "age",
 )
 
 

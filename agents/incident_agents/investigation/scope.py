@@ -16,13 +16,15 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Alert, Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import ClusterError, Forbidden, InvalidPayload
+from incident_commander.evidence._workloads.dependents import CLUSTER_DNS
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import ON_DEMAND_LIMITS
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
-from incident_commander.history.changes.memory import Memory
+from incident_commander.history.changes._queries.client import UserHistory
+from incident_commander.history.changes.store import get_key
 from incident_commander.history.words.story import began_at
-from incident_commander.ports import Clock, Cluster, LogRef, Metrics, Object, Traces
+from incident_commander.ports import Clock, Cluster, LogRef, Metrics, Object, Traces, Version
 from incident_commander.ports.log_store import LogStore
 
 UNIT_SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
@@ -41,6 +43,12 @@ class Sources:
     log_store: LogStore | None = None
     operator_namespace: str = OPERATOR_NAMESPACE
     traces: Traces | None = None
+    has_asker: bool = False
+    """Whether ``cluster`` is limited to a user's permissions, so that RBAC and shared objects may be read."""
+    shows_configuration: bool = False
+    """Whether settings are shown unless they may be credentials, instead of only if they are on the allow-list."""
+    caveat: str = ""
+    """A gap that applies to every result."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,6 +80,8 @@ class Scope:
     scrubber: Scrubber
     incident: Incident | None = None
     log_cache: dict[LogRef, tuple[Sequence[Line], bool]] = field(default_factory=dict)
+    dns_versions: Sequence[Version] = ()
+    """The versions of the cluster's DNS objects as the asker may see them. The evidence never has their content."""
 
     @property
     def case(self) -> Case:
@@ -117,6 +127,7 @@ async def open_live_scope(
     """
     await sources.cluster.list(kinds.POD, namespace, fields="metadata.name=access-check")
     target = incident.spec.target_ref if incident else None
+    history = UserHistory(sources.cluster, clock, sources.operator_namespace, namespace)
     evidence = await gather(
         target if target and target.namespace in (None, namespace) else None,
         cluster=sources.cluster,
@@ -127,9 +138,14 @@ async def open_live_scope(
         namespace=namespace,
         limits=ON_DEMAND_LIMITS,
         alerts=incident.spec.alerts if incident else alerts,
-        history=Memory(sources.cluster, clock.now, sources.operator_namespace),
+        history=history,
     )
-    return await build_scope(sources, evidence, namespace, incident)
+    scope = await build_scope(sources, evidence, namespace, incident)
+    dns = {(v.kind.resource, v.namespace, v.name) for v in evidence.versions if get_key(v) in CLUSTER_DNS}
+    if dns and sources.has_asker:
+        with suppress(ClusterError):
+            return replace(scope, dns_versions=await history.read_matching(scope.start, dns.__contains__))
+    return scope
 
 
 async def build_scope(sources: Sources, evidence: Evidence, namespace: str, incident: Incident | None = None) -> Scope:

@@ -13,7 +13,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from incident_commander.api.kinds import Kind
+from incident_commander.api.kinds import SECRET, Kind
 from incident_commander.api.meta import TargetRef, format_time
 from incident_commander.bundles.layout import (
     ALERTS,
@@ -30,6 +30,7 @@ from incident_commander.bundles.layout import (
 )
 from incident_commander.bundles.recorder import RecordingCluster, RecordingMetrics
 from incident_commander.errors import BundleError
+from incident_commander.evidence._credentials import KEY_SUMMARY, describe_secret_keys
 from incident_commander.evidence.logs.stamps import split_stamp
 from incident_commander.evidence.redaction.objects import redact_object, redact_value
 from incident_commander.evidence.redaction.redactor import Redactor
@@ -100,7 +101,7 @@ def write_bundle(directory: Path, record: Record, redactor: Redactor) -> None:
 
 def _write_contents(root: Path, record: Record, redactor: Redactor) -> None:
     for kind, objects in record.objects.items():
-        items = [redact_object(kind, obj, redactor) for obj in objects]
+        items = [_export_object(kind, obj, redactor) for obj in objects]
         _write(root, objects_path(kind), {"apiVersion": "v1", "kind": "List", "items": items})
     for folder, logs in (LOGS, record.logs), (BASELINE, record.baseline_logs):
         for source, text in logs.items():
@@ -121,6 +122,10 @@ def _write_contents(root: Path, record: Record, redactor: Redactor) -> None:
             _write(root, f"{EXTRA}/{name}.txt", "\n".join(redactor.lines(text.split("\n"))))
     # The manifest is written last and marks the bundle as complete.
     _write(root, MANIFEST, _build_manifest(record, redactor))
+
+
+def _export_object(kind: Kind, obj: Object, redactor: Redactor) -> Object:
+    return redact_object(kind, obj, redactor) | ({KEY_SUMMARY: describe_secret_keys(obj)} if kind == SECRET else {})
 
 
 def _redact_log(text: str, redactor: Redactor) -> str:

@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from incident_agents.diagnosis.engine import Workup
 from incident_agents.diagnosis.report.document import DiagnosisReport, build_document
 from incident_agents.diagnosis.report.report import report_of
 from incident_agents.investigation.scope import Scope, Sources
@@ -31,6 +32,7 @@ from incident_commander.decisions._fix_proposals.client import RealTimeClock
 from incident_commander.decisions._fix_proposals.tools import FixTools
 from incident_commander.decisions.errors import DecisionRefused
 from incident_commander.errors import IncidentCommanderError
+from incident_commander.evidence.kube import fields
 from incident_commander.gateway.rest.reader import Reader
 
 if TYPE_CHECKING:
@@ -77,9 +79,7 @@ async def open_server(
     async def diagnose(namespace: str, target: str | None) -> dict[str, Any]:
         call_context = copy(context)  # Tool calls run concurrently.
         call_context.namespace = namespace
-        return build_document(
-            report_of(*await gather_and_diagnose(call_context, target, addresses, operator_namespace))
-        ).to_json()
+        return _build_report(*await gather_and_diagnose(call_context, target, addresses, operator_namespace))
 
     async def open_scope(namespace: str | None) -> Scope:
         return await open_cluster_scope(copy(context), sources, addresses, namespace or context.namespace)
@@ -91,10 +91,13 @@ async def open_server(
             create_console(stderr=True).print(styled(f"Warning: {warning}"), soft_wrap=True)
     async with open_prometheus(addresses) as metrics, open_traces(addresses) as traces:
         reader = Reader(context.cluster, context.now, operator_namespace, metrics)
-        sources = Sources(context.cluster, metrics, find_log_store(), operator_namespace, traces)
+        sources = Sources(
+            context.cluster, metrics, find_log_store(), operator_namespace, traces, shows_configuration=propose_fixes
+        )
         tools = Tools(reader, diagnose, context.namespace, console_url)
-        server = create_server(tools, _describe_error, DiagnosisReport.model_json_schema(), fixes)
-        add_investigation_tools(server, open_scope, _describe_error, _SNAPSHOT_SECONDS)
+        stale = asyncio.Event()
+        server = create_server(tools, _describe_error, DiagnosisReport.model_json_schema(), fixes, stale.set)
+        add_investigation_tools(server, open_scope, _describe_error, _SNAPSHOT_SECONDS, stale)
         yield server
 
 
@@ -117,11 +120,23 @@ def create_bundle_server(path: Path) -> MCPServer:
         workup = await asyncio.to_thread(diagnose_bundle, bundle, target=ref, namespace=namespace)
         if ref is not None:
             require_known_target(bundle, workup.case.evidence, ref, "diagnose")
-        return present_diagnosis(build_document(report_of("bundle", workup)).to_json(), verbose=verbose)
+        return present_diagnosis(_build_report("bundle", workup), verbose=verbose)
 
     server = build_server([diagnose], _describe_error, DiagnosisReport.model_json_schema())
-    add_investigation_tools(server, partial(open_bundle_scope, bundle), _describe_error, math.inf)
+    add_investigation_tools(
+        server, partial(open_bundle_scope, bundle, shows_configuration=True), _describe_error, math.inf
+    )
     return server
+
+
+def _build_report(subject: str, workup: Workup) -> dict[str, Any]:
+    """Return a diagnosis report whose gaps include the replicas that the engine did not sample."""
+    report, evidence = build_document(report_of(subject, workup)).to_json(), workup.case.evidence
+    ready = {fields.name(pod) for w in workup.case.workloads if w.namespace == evidence.namespace for pod in w.ready}
+    if unread := sorted(ready - {log.pod for log in evidence.logs}):
+        gap = f"no log lines were read from {len(unread)} of {len(ready)} ready pods, such as {unread[0]}"
+        report["gaps"].append(f"{gap}; see summarise_logs")
+    return report
 
 
 def _describe_error(error: IncidentCommanderError) -> str:

@@ -23,7 +23,7 @@ STARTUP_ERROR = ("worker-", "Cannot connect")
 @pytest.fixture(scope="module")
 def answer():
     async def read(bundle):
-        calls = [(tool, {}) for tool in ("summarise_logs", "list_recent_changes", "list_workloads")]
+        calls = [("summarise_logs", {}), ("list_recent_changes", {"since": "24h"}), ("list_workloads", {})]
         model = ScriptedModel(*calls, ("read_logs", {"pod": "redis-0"}), ("answer", {"claims": []}))
         return await run(await open_bundle_scope(load_bundle(bundle), None), model)
 

@@ -1,6 +1,7 @@
 """The read-only tools that the investigation loop and the MCP server share."""
 
 from incident_agents.investigation.tools import analysis, logs, metrics, objects, traces
+from incident_agents.investigation.tools._support import manifests
 from incident_agents.investigation.tools.tool import Tool
 
 TOOLS = {
@@ -10,6 +11,7 @@ TOOLS = {
         Tool(analysis.rank_suspects),
         Tool(objects.list_workloads),
         Tool(objects.get_objects),
+        Tool(manifests.read_manifests),
         Tool(objects.list_events),
         Tool(logs.summarise_logs),
         Tool(logs.read_logs),

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
+from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms import present
 from incident_agents.investigation.scope import Scope, format_moment
+from incident_agents.investigation.tools._support.changes import describe_entry, find_installation_end, list_entries
 from incident_agents.investigation.tools.tool import Moment, Name, Rows, has_name, list_source_gaps, list_unread
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -16,12 +18,15 @@ from incident_commander.api.incident import AlertStatus, Incident, IncidentSpec,
 from incident_commander.api.meta import Model, ObjectMeta
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.changes import Change, build_timeline
-from incident_commander.evidence.citing import cite_alert
+from incident_commander.evidence.citing import cite_alert, cite_event
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.graph import Relation, build_graph
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.trim import event_time
 from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.history.words.seen_before import describe_trial
+
+_SAME_WRITE = timedelta(seconds=2)
 
 
 class SymptomRow(Model):
@@ -49,6 +54,11 @@ class ChangeRow(Model):
     object: str
     change: str
     edit: bool = False
+    type: str | None = None
+    """Created, Changed, Restarted or Deleted, for an entry of the change journal."""
+    change_id: str | None = None
+    also: list[str] | None = None
+    """The differences after the first."""
 
 
 class DependencyRow(Model):
@@ -104,12 +114,14 @@ async def list_symptoms(scope: Scope) -> Rows[SymptomRow]:
 
 async def rank_suspects(scope: Scope) -> Rows[SuspectRow]:
     """List the rule engine's hypotheses and the localiser's ranking of workloads. Either can be wrong."""
+    events = sorted(scope.case.evidence.list_objects(kinds.EVENT), key=event_time)
+    seen = {(c.ref, c.path): f" (last seen {event_time(event)})" for event in events for c in [cite_event(event)]}
     rows = [
         SuspectRow(
             object=str(hypothesis.object or ""),
             source=f"rules: {hypothesis.cause}, confidence {hypothesis.confidence}",
             summary=hypothesis.summary,
-            evidence=[f"{cited.ref} {cited.path}: {cited.value}" for cited in hypothesis.evidence[:3]],
+            evidence=[f"{c.ref} {c.path}{seen.get((c.ref, c.path), '')}: {c.value}" for c in hypothesis.evidence[:3]],
         )
         for hypothesis in scope.workup.diagnosis.hypotheses
         if (scope.includes(str(hypothesis.object)) if hypothesis.object else hypothesis.cause is Cause.UNKNOWN)
@@ -131,22 +143,51 @@ async def rank_suspects(scope: Scope) -> Rows[SuspectRow]:
 async def list_recent_changes(
     scope: Scope, name: Name = "", since: Moment = None, until: Moment = None
 ) -> Rows[ChangeRow]:
-    """List rollouts, scalings, edits with their differences, new Jobs and new StatefulSet pods, newest first."""
+    """List edits with their differences, creations, deletions, rollouts and scalings, newest first.
+
+    Includes the webhooks, RBAC and DNS that the namespace depends on. A fix's `revert` takes a row's `changeId`.
+    """
     start, end = scope.clamp(since, until)
-    changes = [*build_timeline(scope.case.evidence, scope.end - start), *_iter_creations(scope.case.evidence)]
-    rows = [
-        ChangeRow(
-            time=format_moment(change.at), object=change.ref, change=change.text, edit=change.edit or change.rollout
-        )
-        for change in sorted(changes, key=lambda change: change.at, reverse=True)
-        if not change.symptom
-        and scope.includes(change.ref)
-        and has_name(change.ref, name)
-        and start <= min(change.at, scope.end) <= end
-    ]
-    note = "" if scope.case.evidence.versions else "no change journal entries, so edits and deletions may be missing"
+    rows = await asyncio.to_thread(_list_changes, scope, name, start, end)
+    notes = [] if scope.case.evidence.versions else ["no change journal entries, so edits and deletions may be missing"]
+    installed = "" if since or name else format_moment(find_installation_end(scope))
+    shown = [row for row in rows if row.edit or row.time > installed]
+    if omitted := len(rows) - len(shown):
+        notes.append(f"{omitted} entries of the installation, up to {installed}, are omitted; since=24h lists them")
     gaps = list_source_gaps(scope, "change journal") + list_unread(scope, kinds.REPLICA_SET, kinds.EVENT)
-    return Rows(rows, note, gaps, is_sample=True)
+    return Rows(shown, "; ".join(notes), gaps, is_sample=True)
+
+
+def _list_changes(scope: Scope, name: str, start: datetime, end: datetime) -> list[ChangeRow]:
+    """Merge the change journal with the changes that the objects themselves show."""
+
+    def is_wanted(ref: str, at: datetime) -> bool:
+        return has_name(ref, name) and start <= min(at, scope.end) <= end
+
+    timeline = [*build_timeline(scope.case.evidence, scope.end - start), *_iter_creations(scope.case.evidence)]
+    changes = [c for c in timeline if not c.symptom and scope.includes(c.ref) and is_wanted(c.ref, c.at)]
+    rows = []
+    for entry in (entry for entry in list_entries(scope) if is_wanted(entry.ref, entry.version.at)):
+        summary, details = describe_entry(scope, entry)
+        for same in [c for c in changes if c.ref == entry.ref and abs(c.at - entry.version.at) <= _SAME_WRITE]:
+            if not same.rollout or any(d.path.startswith("spec.template.") for d in entry.differences):
+                changes.remove(same)
+                summary += ", which started a rollout" if same.rollout else ""
+        rows.append(
+            ChangeRow(
+                time=format_moment(entry.version.at),
+                object=entry.ref,
+                change=": ".join([summary, *details[:1]]),
+                edit=entry.change_type != "Created",
+                type=entry.change_type,
+                change_id=None if entry.obstacle else entry.id,
+                also=details[1:] or None,
+            )
+        )
+    rows += [
+        ChangeRow(time=format_moment(c.at), object=c.ref, change=c.text, edit=c.edit or c.rollout) for c in changes
+    ]
+    return sorted(rows, key=lambda row: (row.time, row.type != "Restarted"), reverse=True)
 
 
 def _iter_creations(evidence: Evidence) -> Iterator[Change]:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import Annotated
 
@@ -19,7 +20,9 @@ from incident_commander.errors import Forbidden, InvalidPayload, LogsUnavailable
 from incident_commander.evidence.collect.stored_logs import require_log_access
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs import Level, summarise
+from incident_commander.evidence.logs._errors import is_error, parse_http_status, reports_failure
 from incident_commander.evidence.logs.stamps import strip_stamps
+from incident_commander.evidence.logs.summary import Template
 from incident_commander.evidence.logs.times import find_time
 from incident_commander.ports import LogRef
 from incident_commander.ports.cluster import read_timed_log
@@ -29,6 +32,8 @@ _MAX_LOGS = 24
 _MAX_LINES = 5000
 _MAX_LOG_BYTES = 1024 * 1024
 _CONTINUING = timedelta(minutes=2)
+_STARTUP = timedelta(minutes=1)
+_FIRST_PAGE_TEMPLATES = 16
 _ROUNDING = timedelta(milliseconds=1)
 """Elasticsearch stores times at this precision."""
 
@@ -62,21 +67,45 @@ async def summarise_logs(
     """Group log lines by template, with counts and first and last times. Use it before read_logs.
 
     Continuing errors and warnings come first, then older ones and the templates that appeared most recently.
+    The start-up lines of ready pods come last. Every replica is read, and each HTTP status is counted separately.
     """
-    lines, gaps = await _collect(scope, pod, container, since, until)
-    return Rows(
-        await asyncio.to_thread(_list_templates, lines), f"{len(lines)} lines read", gaps, is_sample=bool(lines)
-    )
+    lines, gaps, was_read = await _collect(scope, pod, container, since, until)
+    started = {
+        f"{fields.name(obj)}/{member.name}": fields.moment(fields.condition(obj, "Ready"), "lastTransitionTime")
+        for obj in scope.case.evidence.list_objects(kinds.POD)
+        for member in pods.containers(obj)
+        if pods.is_ready(obj) and fields.namespace(obj) == scope.namespace
+    }
+    rows, startup = await asyncio.to_thread(_list_templates, lines, started)
+    note = f"{len(lines)} lines read" + (f"; the last {startup} rows are start-up lines" if startup else "")
+    first_page = len(rows) if pod else min(len(rows) - startup, _FIRST_PAGE_TEMPLATES)
+    return Rows(rows, note, gaps, is_sample=was_read, first_page_rows=first_page)
 
 
-def _list_templates(lines: Sequence[Line]) -> list[TemplateRow]:
-    """Rank each container's templates and interleave them, so that a noisy container does not hide the others."""
-    ranked = []
+def _iter_templates(lines: Sequence[Line]) -> Iterator[tuple[Template, int, int]]:
+    """Yield one container's templates for each HTTP status, with the indexes of their first and last lines."""
+    groups: dict[str, list[int]] = {}
+    status = ""
+    for index, line in enumerate(lines):
+        if not status.startswith("5") or is_error(line.text) is not None:  # A stack trace stays with its error.
+            status = parse_http_status(line.text)
+        groups.setdefault(status, []).append(index)
+    for indexes in groups.values():
+        for template in summarise(lines[index].text for index in indexes).templates:
+            yield template, indexes[(template.first.line or 1) - 1], indexes[(template.last.line or 1) - 1]
+
+
+def _list_templates(lines: Sequence[Line], started: Mapping[str, datetime | None]) -> tuple[list[TemplateRow], int]:
+    """Rank each container's templates and interleave them, so that a noisy container does not hide the others.
+
+    Also return how many, at the end, are start-up lines. ``started`` has the time at which each source became ready.
+    """
+    ranked, startup = [], []
     newest = max((line.at for line in lines if line.at), default=None)
     for source, own in group_by(lines, lambda line: line.source).items():
-        rows = []
-        for template in summarise(line.text for line in own).templates:
-            first, last = (own[(seen.line or 1) - 1] for seen in (template.first, template.last))
+        rows, ready_at = [], started.get(source)
+        for template, first_index, last_index in _iter_templates(own):
+            first, last = own[first_index], own[last_index]
             text = template.last.text
             text += "" if template.cause in text else f" … {template.cause}"
             row = TemplateRow(
@@ -88,10 +117,15 @@ def _list_templates(lines: Sequence[Line]) -> list[TemplateRow]:
                 part_of=last.part_of,
             )
             is_continuing = bool(newest and last.at and newest - last.at <= _CONTINUING)
-            penalty = 4 if template.level < Level.WARN else 0 if is_continuing else 2
-            rows.append(((penalty, template.level < Level.ERROR, -template.first.position), row))
+            level = Level.ERROR if is_error(last.text) else template.level
+            is_early = ready_at and last.at and last.at <= ready_at + (timedelta() if is_continuing else _STARTUP)
+            if is_early and level < Level.ERROR and not (last.is_time_inherited or reports_failure(text)):
+                startup.append(row)
+                continue
+            penalty = 4 if level < Level.WARN else 0 if is_continuing else 2
+            rows.append(((penalty, level < Level.ERROR, -first_index), row))
         ranked += [(rank + key[0], row) for rank, (key, row) in enumerate(sorted(rows, key=lambda entry: entry[0]))]
-    return [row for _, row in sorted(ranked, key=lambda entry: entry[0])]
+    return [row for _, row in sorted(ranked, key=lambda entry: entry[0])] + startup, len(startup)
 
 
 async def read_logs(
@@ -102,20 +136,26 @@ async def read_logs(
     since: Moment = None,
     until: Moment = None,
     oldest: Annotated[bool, Field(description="Return the first matches instead of the last.")] = False,
+    exclude: Annotated[str, Field(max_length=200, description="Omit lines with any of these texts: a|b.")] = "",
 ) -> Rows[LineRow]:
     """Read log lines in time order, including those from before a restart and, with a log store, of deleted pods."""
-    lines, gaps = await _collect(scope, pod, container, since, until)
+    lines, gaps, was_read = await _collect(scope, pod, container, since, until)
     matches = (line for line in lines if contains.lower() in line.text.lower())
+    unwanted = [text for text in exclude.lower().split("|") if text]
+    matches = (line for line in matches if not any(text in line.text.lower() for text in unwanted))
     rows = [
         LineRow(time=line.format_time(), source=line.source, text=line.text, part_of=line.part_of) for line in matches
     ]
-    return Rows(rows, f"{len(lines)} lines searched", gaps, keep_last=not oldest, is_sample=bool(lines))
+    return Rows(rows, f"{len(lines)} lines searched", gaps, keep_last=not oldest, is_sample=was_read)
 
 
 async def _collect(
     scope: Scope, pod: str, container: str, since: Moment, until: Moment
-) -> tuple[list[Line], list[str]]:
-    """Return redacted lines and gaps. The kubelet supplies the periods that the store lacks, since shippers lag."""
+) -> tuple[list[Line], list[str], bool]:
+    """Return redacted lines, gaps, and whether any log was readable.
+
+    The kubelet supplies the periods that the store lacks, since shippers lag.
+    """
     start, end = scope.clamp(since, until)
     prefix = pod.rpartition("/")[2]
     lines, gaps = await _search_store(scope, LogQuery(scope.namespace, start, end, prefix, container, _MAX_LINES))
@@ -157,7 +197,10 @@ async def _collect(
         lines[:0] = [line for line in window if line not in known and line.at and start <= line.at <= end]
     if (since or until) and any(line.at is None for line in lines):
         gaps.append("lines without a timestamp were not filtered by time")
-    return sorted(lines, key=lambda line: line.at or scope.start), gaps
+    # While a container waits to restart, its current and previous logs are the same.
+    repeated = {replace(line, source=f"{line.source} (previous)") for line in lines}
+    lines = sorted((line for line in lines if line not in repeated), key=lambda line: line.at or scope.start)
+    return lines, gaps, bool(lines) or any(ref in scope.log_cache for ref in refs)
 
 
 async def _search_store(scope: Scope, query: LogQuery) -> tuple[list[Line], list[str]]:
@@ -191,16 +234,21 @@ def _list_logs(scope: Scope) -> list[LogRef]:
 async def _read_tail(scope: Scope, ref: LogRef) -> tuple[Sequence[Line], bool]:
     """Return the end of a container's log, and whether that is all of it."""
     if ref not in scope.log_cache:
-        text = await read_timed_log(scope.sources.cluster, ref, tail_lines=_MAX_LINES, limit_bytes=_MAX_LOG_BYTES)
-        texts, stamps = strip_stamps(text.rstrip("\n").split("\n"))
-        timed = [
-            (datetime.fromtimestamp(stamps[index], UTC) if stamps else find_time(line.encode(errors="replace")), line)
-            for index, line in enumerate(texts)
-        ]
+        timed, is_complete = await read_timed_lines(scope, ref, _MAX_LINES)
         source = f"{ref.pod}/{ref.container}{' (previous)' if ref.previous else ''}"
-        is_complete = len(timed) < _MAX_LINES and len(text.encode(errors="replace")) < 0.95 * _MAX_LOG_BYTES
         scope.log_cache[ref] = await asyncio.to_thread(_redact, scope, source, timed), is_complete
     return scope.log_cache[ref]
+
+
+async def read_timed_lines(scope: Scope, ref: LogRef, limit: int) -> tuple[list[tuple[datetime | None, str]], bool]:
+    """Return a log's last lines, unredacted and with their times, and whether that is all of it."""
+    text = await read_timed_log(scope.sources.cluster, ref, tail_lines=limit, limit_bytes=_MAX_LOG_BYTES)
+    texts, stamps = strip_stamps(text.rstrip("\n").split("\n"))
+    timed = [
+        (datetime.fromtimestamp(stamps[index], UTC) if stamps else find_time(line.encode(errors="replace")), line)
+        for index, line in enumerate(texts)
+    ]
+    return timed, len(timed) < limit and len(text.encode(errors="replace")) < 0.95 * _MAX_LOG_BYTES
 
 
 def _redact(scope: Scope, source: str, timed: Sequence[tuple[datetime | None, str]]) -> list[Line]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from statistics import median, quantiles
 from typing import Annotated, NamedTuple
@@ -32,6 +33,9 @@ _MIN_CHANGE = 0.25
 """A level has changed if it moved by this fraction, and out of the middle 90 % of its earlier samples."""
 _SIGNIFICANT_FACTOR = 2
 _NOISE = frozenset({METRIC_NAME, "namespace", "endpoint", "id", "uid", "image", "metrics_path"})
+_INTERNAL_QUERIES = frozenset({"request_sources", "request_counts", "request_measures", "sample_age", "sources_up"})
+"""Queries that discover or check other series."""
+_FIRST_PAGE_ROWS = 12
 _LITERALS = re.compile(r""""(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|#[^\r\n]*""")
 _ESCAPES_SCOPE = re.compile(r"@|(?<![a-z_:])offset(?![a-z_:])|\blabel_\w+\s*\(", re.IGNORECASE)
 """Modifiers that read other times, and functions that could cut a secret label into unrecognisable pieces."""
@@ -60,7 +64,7 @@ async def list_metrics(scope: Scope, contains: Search = "") -> Rows[SeriesRow]:
     collected = {**{name: result.series for name, result in evidence.metrics.items()}, **evidence.series}
     names, candidates = set(), []
     for saved_name, group in collected.items():
-        for series in group:
+        for series in () if saved_name in _INTERNAL_QUERIES else group:
             if is_in_namespace(series, scope.namespace):
                 name = series.labels.get(METRIC_NAME, saved_name)
                 names.add(name)
@@ -73,7 +77,8 @@ async def list_metrics(scope: Scope, contains: Search = "") -> Rows[SeriesRow]:
     titles = scope.scrubber.scrub([title for title, _ in candidates])
     matches = [entry for entry, title in zip(candidates, titles, strict=True) if contains.lower() in title.lower()]
     note = f"metrics: {', '.join(sorted(names))}" if names and not (contains and matches) else ""
-    return _summarise(scope, matches, note, [] if names else list_source_gaps(scope, "metrics", "query "))
+    result = _summarise(scope, matches, note, [] if names else list_source_gaps(scope, "metrics", "query "))
+    return result if contains else replace(result, first_page_rows=_FIRST_PAGE_ROWS)
 
 
 async def query_metrics(

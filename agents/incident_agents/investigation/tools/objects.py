@@ -9,6 +9,9 @@ from typing import Annotated, Any
 from pydantic import Field
 
 from incident_agents.investigation.scope import CLUSTER_KINDS, Scope, format_moment
+from incident_agents.investigation.tools._support.error_rates import ErrorRate, measure_error_rates
+from incident_agents.investigation.tools._support.masking import mask
+from incident_agents.investigation.tools.analysis import find_symptoms
 from incident_agents.investigation.tools.tool import Moment, Name, Rows, Search, has_name, list_source_gaps, list_unread
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
@@ -19,11 +22,10 @@ from incident_commander.evidence.bookkeeping import is_own
 from incident_commander.evidence.citing import cite_event
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, mask_field
 from incident_commander.evidence.trim import event_time, is_well_formed
+from incident_commander.history.words.text import format_duration
 from incident_commander.ports import Extended, Object
 
 _MAX_PODS = 6
@@ -32,6 +34,10 @@ _MAX_INLINE_LENGTH = 400
 _NOISE = frozenset(
     {"uid", "resourceVersion", "terminationMessagePath", "terminationMessagePolicy", "containerID", "imageID", "images"}
 )
+_RBAC_KINDS = (kinds.ROLE, kinds.ROLE_BINDING, kinds.CLUSTER_ROLE, kinds.CLUSTER_ROLE_BINDING)
+_ASKER_KINDS = (*_RBAC_KINDS, kinds.NAMESPACE, kinds.VALIDATING_WEBHOOK, kinds.MUTATING_WEBHOOK, kinds.API_SERVICE)
+"""Kinds that an Incident's readers may not be allowed to see."""
+_FIRST_PAGE_ROUTINE_EVENTS = 5
 _SHORT_NAMES = {
     "cj": "cronjob",
     "cm": "configmap",
@@ -41,6 +47,7 @@ _SHORT_NAMES = {
     "ing": "ingress",
     "netpol": "networkpolicy",
     "no": "node",
+    "ns": "namespace",
     "pdb": "poddisruptionbudget",
     "po": "pod",
     "pvc": "persistentvolumeclaim",
@@ -59,6 +66,7 @@ class WorkloadRow(Model):
     status: str
     image: str
     pods: list[str]
+    ready: bool | None = None
 
 
 class FieldRow(Model):
@@ -78,32 +86,42 @@ class EventRow(Model):
     count: int
     message: str
     type: str = ""
+    age: str = ""
 
 
 async def list_workloads(scope: Scope, name: Name = "") -> Rows[WorkloadRow]:
-    """List workloads, unhealthy first, with each pod's node, IP, readiness, restarts and last exit."""
+    """List workloads, unhealthy first, with each pod's node, IP, readiness, restarts, last exit and recent errors.
+
+    `ready` is Kubernetes' view. `healthy` is also false if the workload has a symptom or a pod fails requests.
+    """
     rows = []
-    for workload in scope.case.workloads:
-        if scope.includes(workload.ref) and has_name(workload.ref, name):
-            listed = [_describe_pod(pod) for pod in sorted(workload.pods, key=pods.is_ready)]
-            if len(listed) > _MAX_PODS:
-                listed[_MAX_PODS:] = [f"and {len(listed) - _MAX_PODS} more"]
-            health = workload.health
-            rows.append(
-                WorkloadRow(
-                    object=workload.ref,
-                    healthy=health.healthy,
-                    status=health.message,
-                    image=workload.image,
-                    pods=listed,
-                )
+    workloads = [w for w in scope.case.workloads if scope.includes(w.ref) and has_name(w.ref, name)]
+    rates = await measure_error_rates(scope, [pod for workload in workloads for pod in workload.pods])
+    failing = {pod for pod, rate in rates.items() if rate.is_failing}
+    symptoms = {row.object: row.description for row in find_symptoms(scope)}
+    for workload in workloads:
+        members = sorted(workload.pods, key=lambda pod: (pods.is_ready(pod), fields.name(pod) not in failing))
+        listed = [_describe_pod(pod, rates.get(fields.name(pod))) for pod in members]
+        if len(listed) > _MAX_PODS:
+            listed[_MAX_PODS:] = [f"and {len(listed) - _MAX_PODS} more"]
+        health = workload.health
+        problem = symptoms.get(workload.ref) if failing.isdisjoint(map(fields.name, members)) else "requests fail"
+        rows.append(
+            WorkloadRow(
+                object=workload.ref,
+                healthy=False if problem else health.healthy,
+                ready=health.healthy,
+                status=f"{health.message}, but {problem}" if problem and health.healthy else health.message,
+                image=workload.image,
+                pods=listed,
             )
+        )
     wanted = (kinds.POD, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
     unread = [kind.resource for kind in wanted if kind.resource in scope.case.evidence.partial]
     return Rows(sorted(rows, key=lambda row: row.healthy is True), gaps=list_source_gaps(scope, *unread))
 
 
-def _describe_pod(pod: Object) -> str:
+def _describe_pod(pod: Object, rate: ErrorRate | None) -> str:
     state = "Ready" if pods.is_ready(pod) else f"{pods.phase(pod)}, not ready"
     where = f"{fields.text(pod, 'status', 'podIP')} on {fields.text(pod, 'spec', 'nodeName') or 'no node'}".strip()
     parts = [f"{fields.name(pod)}: {state}, {where}, created {format_moment(fields.created(pod))}"]
@@ -116,7 +134,7 @@ def _describe_pod(pod: Object) -> str:
             details.append("exit reason not in the status (see kube_pod_container_status_last_terminated_reason)")
         if any(details):
             parts.append(f"{container.name}: {', '.join(filter(None, details))}")
-    return "; ".join(parts)
+    return "; ".join([*parts, rate.text] if rate else parts)
 
 
 async def get_objects(
@@ -125,25 +143,26 @@ async def get_objects(
     name: Name = "",
     contains: Search = "",
 ) -> Rows[FieldRow]:
-    """Read the fields of Kubernetes objects. Without a kind, list which objects exist.
+    """Search the fields and status of objects. Without a kind, list which exist. For a whole spec, use read_manifests.
 
     `contains` filters by field path or value. Secrets cannot be read, and settings that may be secret are masked.
     """
     if not kind:
         return _list_inventory(scope, name)
-    resolved = await _resolve_kind(scope, kind)
-    listed = await scope.sources.cluster.list(resolved, scope.namespace if resolved.namespaced else None)
+    resolved, cluster = await resolve_kind(scope, kind), scope.sources.cluster
+    if resolved == kinds.NAMESPACE:
+        listed = [await cluster.get(resolved, None, scope.namespace)]
+    else:
+        listed = await cluster.list(resolved, scope.namespace if resolved.namespaced else None)
     objects = [obj for obj in listed if is_well_formed(obj) and not is_own(resolved, obj)]
     matches = [obj for obj in objects if has_name(fields.name(obj), name)]
-    matches = [obj for obj in matches if fields.name(obj) == name.rpartition("/")[2]] or matches
+    matches.sort(key=fields.name)
     rows = []
     for obj in matches[:_MAX_OBJECTS]:
-        masked = mask_field([], redact_object(resolved, obj, Redactor()))
+        masked = mask(scope, [], drop_noise(redact_object(resolved, obj, Redactor())))
         ref = reference({**obj, "kind": resolved.kind})
         for key in sorted(masked.keys() - {"apiVersion", "kind"}, key=lambda key: (key == "metadata", key)):
-            rows += [
-                FieldRow(object=ref, field=path, value=text) for path, text in _flatten(key, _prune(key, masked[key]))
-            ]
+            rows += [FieldRow(object=ref, field=path, value=text) for path, text in _flatten(key, masked[key])]
     # Searching unredacted text would reveal a secret one character at a time.
     rows = [row for row in scope.scrubber.scrub(rows) if contains.lower() in f"{row.field} {row.value}".lower()]
     names = ", ".join(map(fields.name, matches or objects))
@@ -160,7 +179,8 @@ def _list_inventory(scope: Scope, name: str) -> Rows[FieldRow]:
     return Rows(rows, gaps=list_source_gaps(scope, *scope.case.evidence.partial))
 
 
-async def _resolve_kind(scope: Scope, name: str) -> Kind:
+async def resolve_kind(scope: Scope, name: str, *asker_kinds: Kind) -> Kind:
+    """Return the named kind if it is in scope. An asker may also read ``asker_kinds``."""
     wanted, cluster = _SHORT_NAMES.get(name.lower(), name.lower()), scope.sources.cluster
 
     def is_wanted(kind: Kind) -> bool:
@@ -171,24 +191,29 @@ async def _resolve_kind(scope: Scope, name: str) -> Kind:
         kind = next(filter(is_wanted, await cluster.custom_kinds()), None)
     if kind is None:
         raise InvalidPayload("kind", "is unknown; omit it to list the kinds that exist")
-    if kind == kinds.SECRET or kind.group == GROUP or not (kind.namespaced or kind in CLUSTER_KINDS):
+    if kind in (*_ASKER_KINDS, *asker_kinds):
+        if not scope.sources.has_asker:
+            raise Forbidden(f"{kind.resource} are read only for a user who has the permission")
+    elif kind == kinds.SECRET or kind.group == GROUP or not (kind.namespaced or kind in CLUSTER_KINDS):
         raise Forbidden(f"{kind.resource} are outside the scope of an investigation")
     return kind
 
 
-def _prune(key: str, value: Any) -> Any:
-    """Drop bookkeeping fields, and hide strings under secret names, which custom resources have anywhere."""
+def drop_noise(value: Any) -> Any:
+    """Drop bookkeeping fields, but no entry of a map whose keys users choose."""
     if isinstance(value, dict):
-        return {k: _prune(k, child) for k, child in value.items() if k not in _NOISE and child is not None}
-    if isinstance(value, list):
-        return [_prune(key, child) for child in value]
-    return HIDDEN_VALUE if isinstance(value, str) and key != "key" and holds_secret(key, value) else value
+        return {
+            key: child if key in ("data", "labels", "annotations", "selector") else drop_noise(child)
+            for key, child in value.items()
+            if key not in _NOISE and child is not None
+        }
+    return [drop_noise(child) for child in value] if isinstance(value, list) else value
 
 
 def _flatten(path: str, value: Any) -> Iterator[tuple[str, str]]:
     """Yield a value on one line if it is short, otherwise its parts."""
     text = _format_inline(value)
-    if len(text) <= _MAX_INLINE_LENGTH:
+    if len(text) <= _MAX_INLINE_LENGTH and "secret: {" not in text:  # A Secret volume would resemble a credential.
         yield path, text
     elif isinstance(value, dict):
         for key, child in value.items():
@@ -214,19 +239,27 @@ async def list_events(scope: Scope, name: Name = "", since: Moment = None, until
     """List Kubernetes Events, warnings first and then newest first. `name` selects the involved object."""
     start, end = scope.clamp(since, until)
     evidence, rows = scope.case.evidence, []
+    ready_since = {
+        reference(obj): fields.text(ready, "lastTransitionTime")
+        for obj in (*evidence.list_objects(kinds.POD), *evidence.list_objects(kinds.NODE))
+        if fields.text(ready := fields.condition(obj, "Ready"), "status") == "True"
+    }
     events = evidence.list_objects(kinds.EVENT)
     for event in sorted(events, key=lambda event: (event.get("type") == "Warning", event_time(event)), reverse=True):
         cited, at = cite_event(event), fields.parse_moment(event_time(event))
         if scope.includes(cited.ref) and has_name(cited.ref, name) and (not at or start <= min(at, scope.end) <= end):
             count = fields.integer(event, "series", "count") or fields.integer(event, "count") or 1
-            rows.append(
-                EventRow(
-                    time=format_moment(at),
-                    object=cited.ref,
-                    reason=cited.path,
-                    count=count,
-                    message=cited.value,
-                    type=fields.text(event, "type"),
-                )
+            is_over = bool(at) and format_moment(at) <= ready_since.get(cited.ref, "")
+            age = f"{format_duration(scope.end - min(at, scope.end))} ago" if at else "unknown"
+            row = EventRow(
+                time=format_moment(at),
+                object=cited.ref,
+                reason=cited.path,
+                count=count,
+                message=cited.value,
+                type=fields.text(event, "type"),
+                age=f"{age}, before it became ready" if is_over else age,
             )
-    return Rows(rows, gaps=list_unread(scope, kinds.EVENT))
+            rows.append(row)
+    first_page = len(rows) if name else sum(row.type == "Warning" for row in rows) + _FIRST_PAGE_ROUTINE_EVENTS
+    return Rows(rows, gaps=list_unread(scope, kinds.EVENT), first_page_rows=first_page)

@@ -14,7 +14,7 @@ from incident_agents.investigation.scope import Scope
 from incident_commander.api.investigation import ToolStatus
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import Model
-from incident_commander.errors import Forbidden, IncidentCommanderError
+from incident_commander.errors import Forbidden, IncidentCommanderError, InvalidPayload
 from incident_commander.evidence.collect.gaps import Gap
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.redaction.outbound import map_text
@@ -28,6 +28,7 @@ Row = TypeVar("Row", bound=Model)
 Name = Annotated[str, Field(max_length=320, description="A name or its prefix. Empty selects all.")]
 Search = Annotated[str, Field(max_length=200, description="Literal text to look for, ignoring case.")]
 Moment = Annotated[str | None, Field(max_length=40, description="An RFC 3339 time, or an age such as 10m.")]
+_OFFSET = inspect.Parameter("offset", inspect.Parameter.KEYWORD_ONLY, default=0, annotation=Annotated[int, Field(ge=0)])
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +42,10 @@ class Rows(Generic[Row]):
     """Whether truncation drops the first rows instead of the last."""
     is_sample: bool = False
     """Whether part of the data was searched despite the gaps."""
+    first_page_rows: int = _MAX_ROWS
+    """Ends the first page early, where the remaining rows are rarely needed."""
+    is_verbatim: bool = False
+    """Whether the tool has redacted the rows itself, and their text must not be altered."""
 
 
 class ToolResult(Model, Generic[Row]):
@@ -60,7 +65,7 @@ class Tool:
         self._function = function
         self.name = function.__name__
         self.description = " ".join((function.__doc__ or "").split())
-        self.parameters = list(signature.parameters.values())[1:]
+        self.parameters = [*signature.parameters.values(), _OFFSET][1:]
         definitions: dict[str, Any] = {
             p.name: (p.annotation, ... if p.default is p.empty else p.default) for p in self.parameters
         }
@@ -72,8 +77,10 @@ class Tool:
         rows: list[Any] = []
         try:
             parsed = self.arguments.model_validate({k: v for k, v in arguments.items() if v not in (None, "")})
+            options = dict(parsed)
+            offset = options.pop(_OFFSET.name)
             async with asyncio.timeout(_TIMEOUT_SECONDS):
-                status, note, rows = _bound(scope, await self._function(scope, **dict(parsed)))
+                status, note, rows = _bound(scope, await self._function(scope, **options), offset)
         except ValidationError as error:
             status, note = ToolStatus.FAILED, describe_invalid(error)
         except TimeoutError:
@@ -123,27 +130,35 @@ def has_name(ref: str, name: str) -> bool:
     return ref.rpartition("/")[2].startswith(name.rpartition("/")[2])
 
 
-def _bound(scope: Scope, result: Rows[Row]) -> tuple[ToolStatus, str, list[Row]]:
+def _bound(scope: Scope, result: Rows[Row], offset: int) -> tuple[ToolStatus, str, list[Row]]:
     """Redact the rows and keep those that fit. Redaction comes first, because half a secret is not recognised."""
     direction = -1 if result.keep_last else 1
-    rows, size = [], 0
-    for row in map_text(scope.scrubber.scrub(list(result.rows[::direction][:_MAX_ROWS])), _shorten):
+    if offset and offset >= len(result.rows):
+        raise InvalidPayload("offset", f"must be less than the number of rows, {len(result.rows)}")
+    limit = _MAX_ROWS if offset else min(_MAX_ROWS, result.first_page_rows or _MAX_ROWS)
+    page = list(result.rows[::direction][offset : offset + limit])
+    rows, size = list[Row](), 0
+    for row in page if result.is_verbatim else map_text(scope.scrubber.scrub(page), _shorten):
         size += len(row.model_dump_json().encode())
-        if size > MAX_RESULT_BYTES:
+        if rows and size > MAX_RESULT_BYTES:
             break
         rows.append(row)
-    gaps = list(dict.fromkeys(result.gaps))
-    if len(rows) < len(result.rows):
-        gaps.insert(0, f"showing {len(rows)} of {len(result.rows)} rows; narrow the request for the others")
+    gaps = list(dict.fromkeys(filter(None, [scope.sources.caveat, *result.gaps])))
+    if (following := offset + len(rows)) < len(result.rows):
+        gaps.insert(0, f"showing {len(rows)} of {len(result.rows)} rows; narrow the request or pass offset={following}")
     if result.rows or not gaps:
         status = ToolStatus.TRUNCATED if gaps else ToolStatus.OK if rows else ToolStatus.EMPTY
     elif any(Gap.of(gap).is_forbidden for gap in gaps):
         status = ToolStatus.FORBIDDEN
     else:
-        status = ToolStatus.TRUNCATED if result.is_sample else ToolStatus.FAILED
-    return status, "; ".join(filter(None, [result.note, *gaps])), rows[::direction]
+        status = ToolStatus.TRUNCATED if result.is_sample or not result.gaps else ToolStatus.FAILED
+    return (
+        status,
+        "; ".join(filter(None, [_shorten(scope.scrubber.scrub(result.note), _MAX_TEXT_LENGTH // 2), *gaps])),
+        rows[::direction],
+    )
 
 
-def _shorten(text: str) -> str:
+def _shorten(text: str, limit: int = _MAX_TEXT_LENGTH) -> str:
     text = clean_line(text.replace("\n", " "))
-    return text if len(text) <= _MAX_TEXT_LENGTH else f"{text[: _MAX_TEXT_LENGTH - 201]}…{text[-200:]}"
+    return text if len(text) <= limit else f"{text[: limit - 201]}…{text[-200:]}"

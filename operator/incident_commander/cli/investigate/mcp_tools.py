@@ -27,14 +27,21 @@ def add_investigation_tools(
     open_scope: Callable[[str | None], Awaitable[Scope]],
     describe_error: Callable[[IncidentCommanderError], str],
     max_age_seconds: float,
+    stale: asyncio.Event | None = None,
 ) -> None:
-    """Add every tool with a ``namespace`` argument. Calls share the latest snapshot for ``max_age_seconds``."""
+    """Add every tool with a ``namespace`` argument.
+
+    Calls share the latest snapshot for ``max_age_seconds``, or until ``stale`` is set.
+    """
     numbers, lock = itertools.count(1), asyncio.Lock()
     cached: tuple[str | None, float, Scope] | None = None
 
     async def get_scope(namespace: str | None) -> Scope:
         nonlocal cached
         async with lock:
+            if stale and stale.is_set():
+                stale.clear()
+                cached = None
             if cached is None or cached[0] != namespace or time.monotonic() - cached[1] > max_age_seconds:
                 scope = await open_scope(namespace)
                 cached = namespace, time.monotonic(), scope

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 from pathlib import Path
 
 from incident_agents.investigation.scope import Scope, Sources, build_scope, open_live_scope
@@ -43,7 +44,7 @@ def choose_namespace(bundle: Bundle, requested: str | None) -> str:
     raise CommandError("choose a namespace", problem, f"select one of: {', '.join(sorted(known))}", ExitCode.USAGE)
 
 
-async def open_bundle_scope(bundle: Bundle, requested: str | None) -> Scope:
+async def open_bundle_scope(bundle: Bundle, requested: str | None, *, shows_configuration: bool = False) -> Scope:
     """Return the scope of one of a bundle's namespaces, as of its capture time."""
     namespace = choose_namespace(bundle, requested)
     evidence = await asyncio.to_thread(read_evidence, bundle, namespace=namespace)
@@ -53,7 +54,14 @@ async def open_bundle_scope(bundle: Bundle, requested: str | None) -> Scope:
         for series in group
         if is_in_namespace(series, namespace)
     ]
-    sources = Sources(BundleCluster(bundle), RecordedPrometheus(recorded) if recorded else None)
+    is_partial = bundle.captured_namespaces and namespace not in bundle.captured_namespaces
+    sources = Sources(
+        BundleCluster(bundle),
+        RecordedPrometheus(recorded) if recorded else None,
+        has_asker=True,
+        shows_configuration=shows_configuration,
+        caveat=f"the bundle has only part of {namespace}, so a missing object may exist" if is_partial else "",
+    )
     return await build_scope(sources, evidence, namespace)
 
 
@@ -63,4 +71,4 @@ async def open_cluster_scope(
     """Return the scope of a live namespace, read with the kubeconfig's permissions."""
     await context.namespace_must_exist(namespace, "list namespaces with `kubectl get namespaces`")
     active = await fetch_alerts(addresses, namespace)
-    return await open_live_scope(sources, SystemClock(), namespace, incident, active.alerts)
+    return await open_live_scope(replace(sources, has_asker=True), SystemClock(), namespace, incident, active.alerts)

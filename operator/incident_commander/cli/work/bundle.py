@@ -16,6 +16,7 @@ from incident_commander.api.incident import AlertStatus, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.statement import CitationKind
+from incident_commander.bundles._capture import record_replicas_and_dns
 from incident_commander.bundles.recorder import RecordingCluster, RecordingMetrics
 from incident_commander.bundles.writer import Record, build_record, write_bundle
 from incident_commander.cli.render.text import styled
@@ -120,6 +121,7 @@ async def _capture(
         symptoms = {(s.fingerprint, s.promql, str(s.labels)): s for evidence in captures for s in evidence.symptoms}
         metrics.record_symptoms(list(symptoms.values()))
     gaps = [*(gap for evidence in captures for gap in evidence.gaps), *active.gaps]
+    gaps += await record_replicas_and_dns(cluster, namespaces, SystemClock())
     gaps += _list_missing_logs(parsed, cluster) if parsed else ()
     # The Incident's alerts may lack a namespace label, and they record the target that the gateway resolved.
     own = {a.fingerprint: a.to_json() for a in (parsed.spec.alerts if parsed else ()) if a.status is AlertStatus.FIRING}

@@ -11,6 +11,7 @@ from typing import Any
 
 from incident_commander._lazy import compile_lazily
 from incident_commander.api.names import GROUP
+from incident_commander.evidence.redaction.named import NO_VALUE
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.objects import redact_value
 from incident_commander.evidence.redaction.redactor import Redactor
@@ -49,6 +50,11 @@ _ASSIGNMENT = compile_lazily(
 _STRUCTURE = compile_lazily(r"[\s{}\[\](),;|>-]*")
 _TOKEN = compile_lazily(r"[A-Za-z0-9]{8,}")
 _WORD = compile_lazily(r"(?:[A-Z]?[a-z]{1,20}+(?>(?:[A-Z]{1,5}+[a-z]{2,20}+)*)|[A-Z]{1,20}+)\d{0,2}|\d+[A-Za-z]{0,3}")
+_CAMEL_CASE = compile_lazily(r"(?>(?:[A-Z]{0,6}+[a-z]{3,20}+){1,6})[A-Z]{0,5}")
+_UPSTREAM_DIRECTIVE = compile_lazily(r"(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass\s+[\w$:/.-]+;")
+_VARIABLE_OR_STATUS = compile_lazily(r"\$[A-Z][A-Z_]*|[1-5]\d\d")
+_POSSIBLE_SECRET = compile_lazily(NO_VALUE)
+_SETTING = compile_lazily(r"""(?<![\w.$/{-])(?=([\w.-]{1,80}+)["']?(\s*+[=:]\s*+|\s++)["']?([^\s"',;]{1,256}))""")
 
 
 def find_opaque_tokens(text: str) -> list[str]:
@@ -99,6 +105,36 @@ def _mask_line(name: str, line: str) -> str:
     value = match["value"].strip("\"',; \r")
     masked = value if _STRUCTURE.fullmatch(value) else mask_value(match["key"], value)
     return line if masked == value else match["head"] + masked
+
+
+def mask_credentials(name: str, text: str) -> str:
+    """Mask only what may be a credential, by pattern, by its setting's name or because it looks generated.
+
+    Unlike the allow-list, this shows a password that consists of words and has no sensitive name.
+    """
+    if _is_sensitive(name, text) and ("\n" not in text.strip() or holds_secret(name, text)):
+        return mask_value(name, text)
+    text = "\n".join(map(_mask_sensitive_setting, _REDACTOR.lines(text.split("\n"))))
+    return _TOKEN.sub(lambda m: m[0] if _WORD.fullmatch(m[0]) or _CAMEL_CASE.fullmatch(m[0]) else HIDDEN_VALUE, text)
+
+
+def _is_sensitive(name: str, value: str) -> bool:
+    is_suspect = _SENSITIVE_NAME.search(name) and not _DESCRIPTIVE_NAME.search(name) and not is_harmless(name, value)
+    return bool(is_suspect) or holds_secret(name, value)
+
+
+def _mask_sensitive_setting(line: str) -> str:
+    """Hide the rest of a line from the first value of a setting with a sensitive name."""
+    for match in _SETTING.finditer(line):
+        name, separator, value = match.groups()
+        is_first = _STRUCTURE.fullmatch(line, 0, match.start())
+        is_prose = not (is_first or separator.strip() or value.isdigit() or _POSSIBLE_SECRET.match(value))
+        if is_prose or _VARIABLE_OR_STATUS.fullmatch(value):
+            continue
+        is_sensitive = _is_sensitive if is_first or (separator.strip() and name.isupper()) else holds_secret
+        if is_sensitive(name, value) and not _UPSTREAM_DIRECTIVE.match(line, match.start()):
+            return line if _STRUCTURE.fullmatch(line, match.start(3)) else line[: match.start(3)] + HIDDEN_VALUE
+    return line
 
 
 def mask_free_text(name: str, text: str) -> str:

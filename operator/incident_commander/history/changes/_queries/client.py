@@ -15,6 +15,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.role import Role
 from incident_commander.errors import Conflict, Forbidden, NotFound, Unavailable
 from incident_commander.evidence._workloads.edits import EditReader
+from incident_commander.evidence.changes import WINDOW
 from incident_commander.evidence.edited import list_edits
 from incident_commander.evidence.kube import fields
 from incident_commander.history.changes._queries.encryption import decrypt
@@ -22,7 +23,7 @@ from incident_commander.history.changes._queries.gather import read_namespace
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.changes.store import Part, get_key
 from incident_commander.history.changes.watched import WRITERS
-from incident_commander.ports import Cluster, Version
+from incident_commander.ports import Clock, Cluster, Version
 
 VIEWER_ROLE = "incident-changes-viewer"
 _POLL_SECONDS = (0.3,) * 6 + (1.0,) * 8
@@ -45,6 +46,27 @@ class _Responses(Memory):
 
     async def _read(self, writer: Role) -> list[Part]:
         return [self.parts[writer]] if writer in self.parts else []
+
+
+class UserHistory(Memory):
+    """The journals or, for a user without access to them, the responses to one query about a namespace."""
+
+    def __init__(self, cluster: Cluster, clock: Clock, operator_namespace: str, namespace: str) -> None:
+        super().__init__(cluster, clock.now, operator_namespace)
+        self._clock, self._subject = clock, namespace
+        self._responses: Mapping[Role, Part] | None = None
+
+    async def _read(self, writer: Role) -> list[Part]:
+        if self._responses is None:
+            try:
+                return await super()._read(writer)
+            except Forbidden as refusal:
+                try:
+                    since = self._now() - WINDOW
+                    self._responses = await _query(self._cluster, self._subject, since, self._clock.sleep)
+                except (Forbidden, NotFound):
+                    raise refusal from None
+        return [self._responses[writer]] if writer in self._responses else []
 
 
 async def read_timeline(

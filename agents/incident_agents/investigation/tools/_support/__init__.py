@@ -1,0 +1,1 @@
+"""Manifests, changes and error rates for the tools."""

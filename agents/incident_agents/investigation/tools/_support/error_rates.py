@@ -1,0 +1,57 @@
+"""Measure each pod's current ratio of failed requests."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import NamedTuple
+
+from incident_agents.investigation.scope import Scope
+from incident_agents.investigation.tools.logs import read_timed_lines
+from incident_agents.investigation.tools.metrics import is_in_namespace
+from incident_commander.errors import ClusterError, LogsUnavailable
+from incident_commander.evidence._requests.namespace import ERRORS
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.logs._errors import is_probe, parse_http_status
+from incident_commander.ports import LogRef, Object
+
+_WINDOW_SECONDS = 120
+_MAX_PODS, _MAX_LINES, _TIMEOUT_SECONDS = 24, 200, 10
+_MIN_FAILING_RATIO, _MIN_FAILURES = 0.05, 3
+
+
+class ErrorRate(NamedTuple):
+    """A pod's failed requests."""
+
+    text: str
+    is_failing: bool
+
+
+async def measure_error_rates(scope: Scope, listed: Sequence[Object]) -> dict[str, ErrorRate]:
+    """Return the rates by pod name, from request metrics or else access logs. Pods with neither are left out."""
+    since = scope.end.timestamp() - _WINDOW_SECONDS
+    rates = {
+        series.labels["pod"]: ErrorRate(f"{ratio:.0%} of requests fail", ratio >= _MIN_FAILING_RATIO)
+        for series in scope.case.evidence.series.get(ERRORS, ())
+        for at, ratio in series.points[-1:]
+        if "pod" in series.labels and is_in_namespace(series, scope.namespace) and at >= since and ratio >= 0
+    }
+
+    async def count_responses(pod: Object) -> None:
+        statuses = []
+        for container in pods.containers(pod):
+            with suppress(ClusterError, LogsUnavailable):
+                ref = LogRef(scope.namespace, fields.name(pod), container.name)
+                lines, _ = await read_timed_lines(scope, ref, _MAX_LINES)
+                recent = (text for at, text in lines if at and at.timestamp() >= since and not is_probe(text))
+                statuses += [status for text in recent if (status := parse_http_status(text))]
+        if statuses:
+            failed = sum(status.startswith("5") for status in statuses)
+            is_failing = failed >= max(_MIN_FAILURES, _MIN_FAILING_RATIO * len(statuses))
+            rates[fields.name(pod)] = ErrorRate(f"5xx in {failed} of {len(statuses)} logged requests", is_failing)
+
+    unmeasured = [pod for pod in listed if pods.is_ready(pod) and fields.name(pod) not in rates]
+    with suppress(TimeoutError):
+        await asyncio.wait_for(asyncio.gather(*map(count_responses, unmeasured[:_MAX_PODS])), _TIMEOUT_SECONDS)
+    return rates
