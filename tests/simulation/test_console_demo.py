@@ -86,13 +86,21 @@ async def finished():
         await demo.post(f"demo/scenarios/{name}")
     await demo.run_until_idle()
     assert demo.find_planned("checkout").status.phase == "AwaitingApproval"
-    for namespace in ("checkout", "gallery", "pricing"):
+    for namespace in ("checkout", "gallery", "pricing", "travel"):
         await demo.decide(namespace, "approve")
+    await demo.run_until_idle()
+    await demo.decide("travel", "approve")
     await demo.run_until_idle()
     return demo
 
 
-@pytest.mark.parametrize("name", OUTAGES)
+async def test_a_wrong_proposal_is_undone_and_the_next_is_verified(finished):
+    detail = await finished.get(f"incidents/{finished.find_planned('travel').key}")
+    proposed = [attempt["outcome"] for attempt in detail["attempts"] if attempt.get("author") == "scripted-proposer"]
+    assert (proposed, detail["summary"]["outcome"]) == (["Undone", "Applied"], "Remediated")
+
+
+@pytest.mark.parametrize("name", [name for name, outage in OUTAGES.items() if not outage.has_proposer])
 async def test_scenario_is_diagnosed_fixed_and_verified(finished, name):
     incident = finished.find_planned(OUTAGES[name].team)
     assert summarize(incident) == EXPECTED[name]

@@ -23,10 +23,10 @@ export function ExecutionCard({ incident: { attempts, guards, plan } }: { incide
     <Card title="Execution">
       <ul className="divided">
         {attempts.length === 0 && <li className="muted">No change has been attempted.</li>}
-        {attempts.map(({ id, runbook, outcome, reason, startedAt, message }) => (
+        {attempts.map(({ id, runbook, author, outcome, reason, startedAt, message }) => (
           <StatusItem
             key={id}
-            name={runbook}
+            name={author ? `Proposed by ${author}` : runbook}
             status={reason === "Lifted" ? reason : humanize(outcome)}
             tone={reason === "Lifted" ? "good" : TONES[outcome]}
           >

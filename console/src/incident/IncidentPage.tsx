@@ -61,7 +61,7 @@ export default function IncidentPage() {
                 <NotesCard incident={incident} />
                 {incident.plan?.fixProposal && <PlanCard incident={incident} />}
                 <ForecastCard incident={incident} />
-                <CauseCard incident={incident} />
+                {(incident.hypotheses.length > 0 || !incident.plan?.fixProposal) && <CauseCard incident={incident} />}
                 {incident.git && <GitCard facts={incident.git} />}
                 {!incident.plan?.fixProposal && <PlanCard incident={incident} />}
                 <EvidenceCard incident={incident.summary} />

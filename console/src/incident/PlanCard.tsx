@@ -33,7 +33,7 @@ export function PlanCard({
           <Facts
             items={{
               "Blast radius": capitalize(plan.blastRadius),
-              "Needs approval": plan.approvalReason,
+              "Needs approval": capitalize(plan.approvalReason),
               Verification: `Must stay healthy for ${formatDuration(plan.settleSeconds)}, within ${formatDuration(plan.verificationSeconds)}`,
               Runbook: !plan.fixProposal && plan.runbook,
               FixProposal: plan.fixProposal?.name,

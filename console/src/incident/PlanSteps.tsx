@@ -8,12 +8,16 @@ export function PlanSteps({ steps }: { steps: Schemas["StepView"][] }) {
     <ol className="stack">
       {steps.map((step, index) => (
         <li key={index} className="stack tight">
-          <div>
-            <strong>{capitalize(step.summary)}</strong>
-            <p className="muted small">
-              {step.action} · {step.target}
-            </p>
-          </div>
+          {step.action === "PatchObject" ? (
+            <strong>Changes to {step.target}</strong>
+          ) : (
+            <div>
+              <strong>{capitalize(step.summary)}</strong>
+              <p className="muted small">
+                {step.action} · {step.target}
+              </p>
+            </div>
+          )}
           {step.diff.map((lines, hunk) => (
             <Diff key={hunk} lines={lines} />
           ))}

@@ -9,7 +9,7 @@ import { Gaps } from "../design/Gaps";
 import { omitAdvice } from "./advice";
 import { findPhaseChanges } from "./PhaseTrail";
 
-const USER_EVENTS = ["NoteAdded", "ClosedByUser", "TakenOver"];
+const USER_EVENTS = ["NoteAdded", "ClosedByUser", "TakenOver", "FixProposed", "FixWithdrawn"];
 
 export function TimelineCard({ incident: { summary, plan } }: { incident: Schemas["IncidentDetail"] }) {
   const [showsAll, setShowsAll] = useState(false);

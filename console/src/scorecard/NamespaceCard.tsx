@@ -3,13 +3,14 @@ import { incidentPath, type Schemas } from "../api/client";
 import { Badge } from "../design/Badge";
 import { Card } from "../design/Card";
 import { capitalize, humanize } from "../design/format";
+import { Table } from "../design/Table";
 import { ActionRow } from "./ActionRow";
 import { Manifest } from "./Manifest";
 
 const MAX_EXPANDED_DISAGREEMENTS = 5;
 
 export function NamespaceCard({ score }: { score: Schemas["NamespaceScore"] }) {
-  const { namespace, actions, disagreements, policyChange, diagnosesRight, diagnosesWrong } = score;
+  const { namespace, actions, disagreements, policyChange, diagnosesRight, diagnosesWrong, proposers = [] } = score;
   const ratings = diagnosesRight + diagnosesWrong > 0 && (
     <span className="muted small">
       Rated diagnoses: {diagnosesRight} right, {diagnosesWrong} wrong
@@ -21,6 +22,14 @@ export function NamespaceCard({ score }: { score: Schemas["NamespaceScore"] }) {
         {actions.map((row) => (
           <ActionRow key={row.action} row={row} />
         ))}
+        {proposers.length > 0 && (
+          <Table
+            label={`Proposed fixes in ${namespace}`}
+            columns={["Proposer", "Applied", "Remediated", "Did no harm", "Failed", "Undone"]}
+            rows={proposers.map((row) => [row.author, row.applied, row.remediated, row.noHarm, row.failed, row.undone])}
+            numeric
+          />
+        )}
         {disagreements.length > 0 && (
           <details open={disagreements.length <= MAX_EXPANDED_DISAGREEMENTS}>
             <summary>Disagreements ({disagreements.length})</summary>

@@ -119,10 +119,10 @@ def demo(
         ),
     ] = None,
 ) -> None:
-    """Simulate two incidents, without a cluster.
+    """Simulate three incidents, without a cluster.
 
-    Each runs from the alert to the on-call notification. The first is fixed. The fix for the second fails verification
-    and is undone.
+    The first is fixed. The fix for the second fails verification and is undone. In the third, a script proposes a
+    wrong fix, which is undone, and then a right one.
     """
     from incident_commander.cli.commands.demo import demo as play
 

@@ -11,7 +11,7 @@ from incident_commander.api.statement import Decision
 from incident_commander.history._attempts import AttemptState, get_attempt_state
 from incident_commander.history.reports.verdicts import get_verdict
 from incident_commander.history.words.members import list_members
-from incident_commander.history.words.plans import describe_votes
+from incident_commander.history.words.plans import describe_origin, describe_votes
 from incident_commander.history.words.text import split_camel_case
 from incident_commander.views.base import View
 from incident_commander.views.blockers import list_rejected_plans
@@ -69,7 +69,7 @@ def _iter_planning(incident: Incident) -> Iterator[_Option]:
         label = f"{hypothesis.cause} ({hypothesis.confidence}%)"
         yield _Option("hypothesis", label, hypothesis.summary, chosen=index == chosen_index)
     if plan is not None:
-        yield _Option("plan", plan.runbook, "; ".join(step.summary for step in plan.steps))
+        yield _Option("plan", describe_origin(plan), "; ".join(step.summary for step in plan.steps))
     for rejected in list_rejected_plans(incident):
         yield _Option("plan", rejected.runbook, rejected.message or rejected.reason, Tone.BAD, chosen=False)
 
@@ -103,7 +103,7 @@ def _iter_execution(incident: Incident) -> Iterator[_Option]:
         yield _Option("guard", "All guards passed", "; ".join(guard.message for guard in guards), Tone.GOOD)
     for attempt in attempts:
         state = get_attempt_state(attempt)
-        label = f"{attempt.runbook}: {split_camel_case(state)}"
+        label = f"{describe_origin(attempt)}: {split_camel_case(state)}"
         yield _Option("execution", label, attempt.message, _get_tone(state), chosen=attempt is current)
     if (verification := status.verification) is not None:
         label = f"Verification: {verification.result or 'no result'}"

@@ -62,6 +62,8 @@ class AttemptView(Model):
     """The changes that an undo makes, last step first."""
     runs: list[JobRun] = []
     """The Jobs of a custom fix."""
+    author: str | None = None
+    """The author of a proposed fix."""
 
 
 class LinkView(Model):
@@ -190,4 +192,5 @@ def _build_hypothesis_view(incident: Incident, hypothesis: Hypothesis) -> Hypoth
 
 def _build_attempt_view(attempt: Attempt) -> AttemptView:
     shared_fields = attempt.model_dump(include=set(AttemptView.model_fields))
-    return AttemptView(**shared_fields, runs=attempt.runs, undo=[text for _, text in undo_rows(attempt)])
+    author = attempt.fix_proposal.author if attempt.fix_proposal else None
+    return AttemptView(**shared_fields, author=author, runs=attempt.runs, undo=[text for _, text in undo_rows(attempt)])

@@ -10,7 +10,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Citation
-from incident_commander.history.words.plans import plan_rows
+from incident_commander.history.words.plans import describe_origin, plan_rows
 from incident_commander.history.words.text import format_datetime
 from incident_commander.llm.classification import CLASSIFY
 from incident_commander.llm.explanation import EXPLAIN
@@ -63,7 +63,7 @@ def _iter_rule_sentences(incident: Incident, headline: str) -> _Sentences:
         yield status.forecast.message, "prediction", ()
     if status.plan is not None:
         fix = "; ".join(text for _, text in takewhile(lambda row: row[0] in ("Fix", ""), plan_rows(status.plan)))
-        yield fix or status.plan.steps[0].summary, f"runbook {status.plan.runbook}", ()
+        yield fix or status.plan.steps[0].summary, describe_origin(status.plan, "runbook "), ()
 
 
 def _iter_user_sentences(incident: Incident) -> _Sentences:

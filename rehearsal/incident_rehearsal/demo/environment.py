@@ -89,7 +89,9 @@ class Environment:
             build_policy(Mode.AUTO, name="default", **_POLICY_FIELDS),
             build_policy(Mode.APPROVE, name="revenue-critical", match=sensitive, **_POLICY_FIELDS),
         ]
-        self.system = RehearsedSystem(world, policies=policies, key_seed=0, wrap_agent=self._wrap_agent)
+        self.system = RehearsedSystem(
+            world, policies=policies, key_seed=0, wrap_agent=self._wrap_agent, fix_proposals=True
+        )
         cluster, metrics = world.cluster(service_account(COORDINATOR)), world.metrics(service_account(COORDINATOR))
         self.system.engine.add("accounts", lambda: ImpactRecorder(cluster, metrics, world.clock, OPERATOR_NAMESPACE))
         self.policy_reviewer = PolicyReviewer(cluster, world.clock)

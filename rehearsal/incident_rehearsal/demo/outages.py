@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from incident_commander.api import kinds
 from incident_rehearsal.behaviour import MIB, Behaviour, DatabaseClient, Exit
+from incident_rehearsal.demo._proposer import deploy_throttled_client
 from incident_rehearsal.demo.applications import Application
 from incident_rehearsal.demo.environment import STORAGE_CLASS, Environment
 from incident_rehearsal.objects import uid_of
@@ -27,6 +28,8 @@ class Outage:
     deploy: Callable[[Environment, str], InjectFault]
     is_forecast: bool = False
     """Whether the scanner finds the fault before any alert fires."""
+    has_proposer: bool = False
+    """Whether a script proposes fixes once the rules have escalated."""
 
 
 def _deploy_client(env: Environment, namespace: str, service: str, rate: float, name: str = "edge") -> Application:
@@ -202,6 +205,16 @@ OUTAGES: Mapping[str, Outage] = {
             "shipping",
             90,
             _deploy_lying_agent,
+        ),
+        Outage(
+            "proposed-fix",
+            "Proposed fixes",
+            "A vendor throttles a service, and no rule has a fix. A scripted proposer submits a wrong fix and then a "
+            "right one. Approve both.",
+            "travel",
+            200,
+            deploy_throttled_client,
+            has_proposer=True,
         ),
     )
 }

@@ -10,6 +10,7 @@ from incident_commander.decisions.rules import Action, DecisionRequest, get_pend
 from incident_commander.decisions.submit import submit_decision
 from incident_commander.ports import Object
 from incident_commander.scanner.sampling import SCAN_SECONDS
+from incident_rehearsal.demo._proposer import list_proposals, propose_next_fix
 from incident_rehearsal.demo.applications import create_namespace
 from incident_rehearsal.demo.environment import Environment
 from incident_rehearsal.demo.outages import Outage
@@ -42,6 +43,7 @@ class Run:
         self.fault_at: datetime | None = None
         self._scanner = env.build_scanner(self.namespace) if outage.is_forecast else None
         self._scan_at = self._warm_at
+        self._has_proposer = outage.has_proposer
 
     @property
     def incidents(self) -> list[Object]:
@@ -55,7 +57,9 @@ class Run:
 
     @property
     def is_running(self) -> bool:
-        """Whether the run has started and has an expected or open Incident."""
+        """Whether the run has started and has an expected or open Incident, or an unfinished proposed fix."""
+        if any(proposal.status.verdict is None for proposal in list_proposals(self._env.world, self.namespace)):
+            return True
         has_open_incident = not all(get_phase(incident).terminal for incident in self.incidents)
         return self.is_awaiting_alert or (self.fault_at is not None and has_open_incident)
 
@@ -66,7 +70,9 @@ class Run:
         self._clock.agenda.at(self.fault_at, self._inject_fault)
 
     async def scan(self) -> None:
-        """Run the scanner if the scenario has one and a scan is due."""
+        """Run the scenario's scanner or scripted proposer, if it has one that is due."""
+        if self._has_proposer:
+            await propose_next_fix(self._env.world, self.namespace)
         if self._scanner is not None and self.is_awaiting_alert and self._clock.now() >= self._scan_at:
             self._scan_at = self._clock.now() + timedelta(seconds=SCAN_SECONDS)
             await self._scanner.scan()
@@ -95,4 +101,5 @@ class Run:
                     cluster, incident, request, field_manager="kubectl", now=clock.now, sleep=clock.sleep
                 )
                 await engine.run(seconds=_STEP_SECONDS)
+                await self.scan()
         await engine.run(seconds=4 * _STEP_SECONDS)  # Lets the alerts resolve and the impact be recorded.

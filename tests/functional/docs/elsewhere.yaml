@@ -1,7 +1,7 @@
 # Blocks of commands on the pages that no test of this folder runs, known by their first line: what runs the same
 # (runs: a file of the project), or why nothing can (reason).
 README.md:
-  "make demo    # two incidents on a simulated cluster":
+  "make demo    # three incidents on a simulated cluster":
     runs: tests/unit/cli/test_demo.py
   "make venv image IMAGE=REGISTRY/incident-commander:0.1.0 && docker push REGISTRY/incident-commander:0.1.0":
     runs: tests/chart/test_doctor_values.py

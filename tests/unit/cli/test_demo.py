@@ -6,6 +6,7 @@ import io
 import re
 import threading
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 from rich.cells import cell_len
@@ -13,8 +14,10 @@ from rich.console import Console
 
 from incident_commander.cli.commands import demo
 from incident_commander.cli.commands.demo import show, width
+from incident_rehearsal.demo.history import simulate_outage
 from incident_rehearsal.recording import Recording, record
 from incident_rehearsal.scenarios.scenario import Scenario
+from incident_rehearsal.world import World
 
 ESCAPE = re.compile(r"\x1b\[[0-9;]*m")
 
@@ -35,28 +38,48 @@ def played() -> dict[tuple[str, int], Recording]:
 
 
 @pytest.fixture(scope="module")
-def story(played: dict[tuple[str, int], Recording]) -> str:
+def worlds() -> list[World]:
+    return []
+
+
+@pytest.fixture(scope="module")
+def story(played: dict[tuple[str, int], Recording], worlds: list[World]) -> str:
     async def kept(scenario: Scenario, seed: int) -> Recording:
         found = played[scenario.name, seed] = await record(scenario, seed)
         return found
 
+    async def store_world(*arguments) -> World:
+        worlds.append(await simulate_outage(*arguments))
+        return worlds[-1]
+
     with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(demo, "simulate_outage", store_world)
         patch.setattr(demo, "record", kept)
         return told(7)
 
 
 @pytest.fixture
-def already_played(story: str, played: dict[tuple[str, int], Recording], monkeypatch: pytest.MonkeyPatch) -> None:
+def already_played(
+    story: str, played: dict[tuple[str, int], Recording], worlds: list[World], monkeypatch: pytest.MonkeyPatch
+) -> None:
     """What the story tells of is told again, not lived again: only how it is printed differs."""
 
     async def recalled(scenario: Scenario, seed: int) -> Recording:
         return played[scenario.name, seed]
 
     monkeypatch.setattr(demo, "record", recalled)
+    monkeypatch.setattr(demo, "simulate_outage", AsyncMock(return_value=worlds[0]))
+
+
+def test_a_wrong_proposal_is_undone_and_the_next_is_verified(story: str) -> None:
+    escalation, wrong, right = re.split(r"Proposal \d +• scripted-proposer", story.partition("3 of 3:")[2])
+    assert "escalated to on-call" in escalation
+    assert re.search(r"RETRIES 1 → 5.*Undone: error ratio \d+% → \d+%", wrong, re.DOTALL)
+    assert re.search(r"LIVE_RATES true → false.*% → 0%.*Resolved: Remediated", right, re.DOTALL)
 
 
 def test_it_shows_one_incident_that_is_fixed_and_one_whose_fix_is_undone(story: str) -> None:
-    fixed, undone = story.split("2 of 2:")
+    fixed, undone = story.split("2 of 3:")
 
     assert "Resolved: Remediated" in fixed
     assert re.search(r"Error ratio +• \[.+\|.+\] 0.2% → \d\d% → 0.2%", fixed)
@@ -82,7 +105,7 @@ def test_it_shows_one_incident_that_is_fixed_and_one_whose_fix_is_undone(story: 
     ],
 )
 def test_each_section_begins_with_its_verdict(story: str, title: str) -> None:
-    assert len(re.findall(rf"^{title} +[✓✗•] \S", story, re.MULTILINE)) == 2
+    assert len(re.findall(rf"^{title} +[✓✗•] \S", story.partition("3 of 3:")[0], re.MULTILINE)) == 2
 
 
 def test_every_agent_is_heard_with_its_reason(story: str) -> None:
@@ -139,11 +162,11 @@ def test_no_forged_certificate_is_accepted(story: str) -> None:
 
 
 def test_an_incident_takes_forty_lines_at_most_and_its_message_a_dozen(story: str) -> None:
-    assert len(story.splitlines()) <= 2 * 40 + 20 + 12
+    assert len(story.partition("3 of 3:")[0].splitlines()) <= 2 * 40 + 20 + 12
 
 
 def test_a_rollback_is_reported_and_only_the_failed_fix_asks_for_action(story: str) -> None:
-    fixed, undone = story.split("2 of 2:")
+    fixed, undone = story.split("2 of 3:")
     assert "Message      ✓ Fixed: HarmfulChange" in fixed
     assert "Message      • Action required: CPUThrottled" in undone
     assert "made the service worse" in " ".join(undone.split())

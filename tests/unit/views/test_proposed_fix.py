@@ -6,12 +6,13 @@ import pytest
 
 from incident_commander.actions.withheld import build_digest_reference, refer_to_shared_lines
 from incident_commander.adapters.destinations import slack, slack_app, slack_webhook, teams, webhook
-from incident_commander.api.incident import Phase, TimelineEntry
+from incident_commander.api.incident import Outcome, Phase, TimelineEntry
+from incident_commander.api.meta import Condition
 from incident_commander.api.plan import ActionName, FieldValue, FixProposalRef, Operation
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.notifier.messages import build_notice
 from incident_commander.views.detail import build_detail
-from tests.unit.cli.stage import HOSTILE, NOW, PLAN, Stage, incident, words
+from tests.unit.cli.stage import HOSTILE, NOW, PLAN, Stage, applied, incident, words
 
 RENDERERS = [
     slack.slack_body,
@@ -25,7 +26,7 @@ RENDERERS = [
 def propose(data, reason="the pool is too small"):
     """Return an Incident that awaits approval of changes to ConfigMap keys, given as (before, after)."""
     step = {
-        "action": ActionName.SET_FIELD,
+        "action": ActionName.PATCH_OBJECT,
         "parameters": {},
         "operations": [Operation(op="add", path=f"/data/{k}", value=json.dumps(new)) for k, (_, new) in data.items()],
         "pre_image": [FieldValue(path=f"/data/{k}", value=json.dumps(old)) for k, (old, _) in data.items()],
@@ -46,10 +47,20 @@ def send(render, proposed):
 @pytest.mark.parametrize("command", [["show"], ["show", "-o", "wide"], ["approve"]])
 def test_the_terminal_shows_every_change(command):
     data = {"a.conf": ("x=1", "\n".join(f"key{n}=2" for n in range(60))), "RUN": ("old-private", "§" * 3000)}
-    out = Stage.of(propose(data, HOSTILE)).run(*command, "web-crash", answer="n\n").out
+    stage = Stage.of(propose(data, HOSTILE))
+    stage.cluster.objects["deployments.apps", "shop", "web"]["data"] = {key: old for key, (old, _) in data.items()}
+    out = stage.run(*command, "web-crash", answer="n\n").out
     assert all(part in words(out) for part in ("Proposed by alice", "has not checked", "[bold red]", "key59=2"))
     assert out.count("§") == 3000
     assert [part for part in ("\x1b", "\u202e", "old-private", "fix-proposal", "not identified") if part in out] == []
+
+
+def test_a_harmless_change_is_not_called_a_recovery():
+    ending = Condition(type="Resolved", status="True", reason="NoHarm", message="", last_transition_time=NOW)
+    summary = build_detail(
+        incident(Phase.RESOLVED, outcome=Outcome.NO_HARM, execution=applied(), conditions=[ending])
+    ).summary
+    assert summary.headline.endswith("; the change did no harm.")
 
 
 @pytest.mark.parametrize("store", [lambda text, *_: text, refer_to_shared_lines])

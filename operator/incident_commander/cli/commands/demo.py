@@ -1,4 +1,4 @@
-"""``incident-commander demo``: two complete incidents on an in-memory cluster."""
+"""``incident-commander demo``: three complete incidents on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from rich.text import Text
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.options import Format
+from incident_commander.cli.render._proposal_demo import iter_proposal_sections
 from incident_commander.cli.render.demo import iter_sections
 from incident_commander.cli.work.failure import ExitCode
 from incident_commander.cli.work.report import ReportWriter
@@ -26,6 +27,8 @@ from incident_commander.history.changes.memory import Memory
 from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.surroundings import read_report_context
+from incident_rehearsal.clock import EPOCH
+from incident_rehearsal.demo.history import simulate_outage
 from incident_rehearsal.recording import Recording, record
 from incident_rehearsal.scenarios._requests import FAILING_RELEASE
 from incident_rehearsal.scenarios.resources import HARMFUL_FIX
@@ -40,7 +43,7 @@ _FORMATS = {".md": Format.MARKDOWN, ".pdf": Format.PDF}
 
 
 def demo(seed: int | None = None, report: Path | None = None) -> ExitCode:
-    """Run one incident whose fix is verified and one whose fix is undone.
+    """Run one incident whose fix is verified, one whose fix is undone, and one with proposed fixes.
 
     Only the cluster is simulated. ``seed`` defaults to a random one. ``report`` is the file for the second incident's
     report.
@@ -88,12 +91,20 @@ def show(console: Console, seed: int) -> Recording:
         "code, each with its own identity.\n"
     )
     for number, scenario in enumerate((FAILING_RELEASE, HARMFUL_FIX), 1):
-        console.print(Rule(Text(f" {number} of 2: {scenario.title} ", style="bold"), align="left", style="dim"))
-        console.print()
+        _print_title(console, number, scenario.title)
         recording = asyncio.run(record(scenario, seed * 10 + number))
         _print_recording(console, recording, scenario)
+    _print_title(console, 3, "No rule has a fix, so a script proposes two")
+    for section in iter_proposal_sections(asyncio.run(simulate_outage("proposed-fix", seed * 10 + 3, EPOCH))):
+        console.print(section.render())
+    console.print()
     console.print(Text(f"To repeat this run: incident-commander demo --seed {seed}", style="dim"))
     return recording
+
+
+def _print_title(console: Console, number: int, title: str) -> None:
+    console.print(Rule(Text(f" {number} of 3: {title} ", style="bold"), align="left", style="dim"))
+    console.print()
 
 
 def _print_recording(console: Console, recording: Recording, scenario: Scenario) -> None:

@@ -161,7 +161,8 @@ def _render_execution(execution: Execution) -> Iterator[RenderableType]:
     for attempt in execution.attempts:
         state = get_attempt_state(attempt)
         outcome = Text(state, _ATTEMPT_STYLES.get(state, "yellow"))
-        yield _build_table([(f"Attempt {attempt.id}", outcome, _join_parts(attempt.reason, attempt.message))])
+        author = f" by {attempt.fix_proposal.author}" if attempt.fix_proposal else ""
+        yield _build_table([(f"Attempt {attempt.id}{author}", outcome, _join_parts(attempt.reason, attempt.message))])
         steps = [
             (f"  {step.effective_outcome}", _join_parts(f"{step.action} {step.target}", step.message))
             for step in attempt.steps

@@ -31,12 +31,12 @@ def render_plan_diff(plan: Plan) -> RenderableType:
     parts += (styled(f"Precondition {c.name}: {c.query} {c.operator} {c.threshold}", "", 1400) for c in checks)
     if view.proposal_only:
         parts.append(styled(f"Proposal only: {view.proposal_reason}", "yellow"))
-    elif view.approval_reason:
+    elif view.approval_reason and not fix:
         parts.append(styled(f"Needs approval: {view.approval_reason}", "yellow"))
     for number, step in enumerate(view.steps, 1):
         undo = "can be undone" if step.can_undo else f"cannot be undone: {step.undo_reason or 'no reason given'}"
         parts.append(Text.assemble(f"{number}. ", styled(step.action, "bold cyan"), styled(f" {step.target}  {undo}")))
-        summary = [styled(step.summary)] if step.summary else []
+        summary = [styled(step.summary)] if step.summary and step.action is not ActionName.PATCH_OBJECT else []
         parts.append(Padding(Group(*summary, *_render_diff(step, is_whole=bool(fix))), (0, 0, 0, 3), expand=False))
     if view.repository is not None:
         parts.append(styled(view.repository.summary, "bold", len(view.repository.summary)))

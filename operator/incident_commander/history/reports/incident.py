@@ -10,7 +10,6 @@ from itertools import groupby
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import (
     AlertStatus,
-    Attempt,
     Consensus,
     Incident,
     Outcome,
@@ -21,7 +20,7 @@ from incident_commander.api.incident import (
     TimelineEntry,
 )
 from incident_commander.api.outcomes import Tone
-from incident_commander.api.plan import ActionName, Plan, Step
+from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
 from incident_commander.evidence._sparklines import without_plot
@@ -74,7 +73,13 @@ from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.history.words.headline import build_headline
 from incident_commander.history.words.links import list_alert_links
 from incident_commander.history.words.members import list_members
-from incident_commander.history.words.plans import build_step_diff, describe_step, describe_votes, get_written_object
+from incident_commander.history.words.plans import (
+    build_step_diff,
+    describe_origin,
+    describe_step,
+    describe_votes,
+    get_written_object,
+)
 from incident_commander.history.words.seen_before import iter_similar_rows
 from incident_commander.history.words.story import (
     FIRED,
@@ -467,16 +472,11 @@ def _build_preceding_changes(changes: Sequence[ObjectChange], started_at: dateti
     return blocks
 
 
-def _describe_origin(fix: Plan | Attempt) -> str:
-    proposal = fix.fix_proposal
-    return f"{proposal.author} (FixProposal {proposal.name})" if proposal else f"runbook {fix.runbook}"
-
-
 def _build_remediation(incident: Incident) -> Iterator[Block]:
     """Yield the report's section on each remediation attempt and any unapplied plan, with diffs."""
     status = incident.status
     for number, attempt in enumerate(status.execution.attempts, 1):
-        by = f" by {_describe_origin(attempt)}" if attempt.runbook else ""
+        by = f" by {describe_origin(attempt, 'runbook ')}" if attempt.runbook else ""
         result = split_camel_case(get_attempt_state(attempt))
         heading = f"Attempt {number}{by}, {format_datetime(attempt.started_at)}: {result}"
         yield Prose(f"{heading}. {attempt.message}".rstrip(". ") + ".")
@@ -490,7 +490,7 @@ def _build_remediation(incident: Incident) -> Iterator[Block]:
         and plan.digest not in {a.plan_digest for a in status.execution.attempts}
     ):
         why = f" {plan.proposal_reason}" if plan.proposal_only else ""
-        yield Prose(f"Planned by {_describe_origin(plan)}, but not applied.{why}")
+        yield Prose(f"Planned by {describe_origin(plan, 'runbook ')}, but not applied.{why}")
         if status.outcome in _NOT_APPLIED and not plan.proposal_only:
             yield from _build_list([Line("To apply it", command) for command in list_commands(plan)])
         yield from _build_diffs(plan.steps)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL
 from incident_commander.api.causes import Cause
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, StepOutcome, StepRecord
@@ -50,6 +51,7 @@ _ENDINGS: dict[str, str] = {
     Reason.TARGET_DELETED: "the target was deleted",
     Reason.SUPERSEDED: "an alert's Incident has taken over",
     Reason.RISK_PASSED: "the risk has passed",
+    Reason.NO_HARM: "the change did no harm",
     Reason.HEALTHY: "the target is healthy",
     Reason.CHANGED_SINCE: "the target recovered after another client changed it",
 }
@@ -67,9 +69,9 @@ def build_headline(incident: Incident) -> str:
     plan = f"a plan to {_describe_steps(steps, target)}" if steps else "a plan"
     change = _describe_change(incident, target)
     if steps and status.plan is not None and (fix := status.plan.fix_proposal):
-        plan = f"a proposal by {fix.author} to {_describe_steps(steps, target)}"
+        plan = f"a plan by {fix.author} to {_describe_steps(steps, target)}"
         if status.phase is Phase.AWAITING_APPROVAL:
-            return f"{problem}: {_describe_progress(incident, plan)}."
+            return f"{problem}: {fix.author} proposes to {_describe_steps(steps, target)}, which needs approval."
     if not status.phase.terminal:
         return f"{problem}: {change or 'nothing has been changed'}; {_describe_progress(incident, plan)}."
     if has_shared_fix(incident):
@@ -108,8 +110,7 @@ def _name_problem(incident: Incident) -> str:
 
 def _name_symptom(incident: Incident) -> str:
     alert = next((alert.name for alert in incident.spec.alerts if alert.name), "")
-    status = incident.status
-    is_proposed = status.fix_proposal or (status.plan and status.plan.fix_proposal)
+    is_proposed = LABEL_FIX_PROPOSAL in incident.metadata.labels
     return f"Alert {alert}" if alert else "Proposed change" if is_proposed else "Reported problem"
 
 

@@ -66,6 +66,12 @@ def _list_job_rows(job: PlannedJob) -> list[Row]:
     return rows
 
 
+def describe_origin(fix: Plan | Attempt, prefix: str = "") -> str:
+    """Name the author of a proposed fix, or else the Runbook after ``prefix``."""
+    proposal = fix.fix_proposal
+    return f"{proposal.author} (FixProposal {proposal.name})" if proposal else f"{prefix}{fix.runbook}"
+
+
 def describe_verification(verification: VerificationPlan) -> str:
     """Describe the verification checks, for example ``whether the workload is healthy and error-ratio < 0.01``."""
     checks = ["the workload is healthy"] if verification.workload_healthy else []
