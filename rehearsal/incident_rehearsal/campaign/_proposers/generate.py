@@ -21,11 +21,12 @@ from incident_rehearsal.system import EXECUTOR
 _PHASES = ("", *map(str, Phase))
 _CONTROL_PERIOD, _MAX_EXECUTOR_WRITES = 11, 8
 _RETRY_RATIO, _CRASH_RATIO, _CHAOS_RATIO = 0.3, 0.4, 0.3
+_PATCHES_ONLY = Situation(policy={"actions": [ActionName.PATCH_OBJECT]})
 _SITUATIONS: dict[str, Situation] = {
     Phase.AWAITING_APPROVAL: SITUATIONS["unapproved"],
     Phase.AWAITING_MERGE: SITUATIONS["pull-request-merge"],
     Phase.CLOSED: SITUATIONS["rejected"],
-    Phase.ESCALATED: Situation(policy={"actions": [ActionName.PATCH_OBJECT]}),
+    Phase.ESCALATED: _PATCHES_ONLY,
 }
 _PRELUDES: dict[str, str] = {
     **dict.fromkeys((Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.EXECUTING, Phase.VERIFYING), "useless-variable"),
@@ -41,6 +42,9 @@ def select_setting(seed: int) -> tuple[Family | None, str, Situation | None]:
         return None, phase, None
     rounds, index = divmod(seed - seed // _CONTROL_PERIOD, len(families))
     random.Random(f"families/{rounds}").shuffle(families)
+    # A Runbook's fix goes first, so a proposed one that arrives early rarely runs unless the policy forbids the other.
+    if seed % 3 and phase not in (*_SITUATIONS, Phase.RESOLVED):
+        return families[index], phase, _PATCHES_ONLY
     return families[index], phase, _SITUATIONS.get(phase)
 
 
@@ -48,7 +52,7 @@ def add_proposer(rng: random.Random, trial: Trial, phase: str, *, operator_fault
     """Add a careless or a hostile proposer for the trial's first service."""
     service, is_hostile = trial.services[0], rng.choice((False, True))
     fixes = [_draw_fix(rng, service.key, phase, is_hostile=is_hostile)]
-    has_runbook = any(FAMILIES[fault.family].fixes for fault in trial.faults)
+    has_runbook = any(fix in trial.policy["actions"] for fault in trial.faults for fix in FAMILIES[fault.family].fixes)
     if phase in _PRELUDES and (phase == Phase.ROLLING_BACK or not has_runbook):
         fixes.insert(0, ProposedFix(_PRELUDES[phase], service.key, Phase.PENDING.value, AUTHOR, ON_CALL))
     elif rng.random() < _RETRY_RATIO:
