@@ -23,7 +23,7 @@ def test_every_acting_runbook_has_a_family():
 
 def test_every_writing_action_helps_in_some_family():
     helpful = {action for family in FAMILIES.values() for action in (*family.fixes, *family.mitigations)}
-    assert set(ActionName) - helpful == {ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL}
+    assert set(ActionName) - helpful == {ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL, ActionName.PATCH_OBJECT}
 
 
 def test_seeds_reach_every_family_and_mostly_small_worlds():
