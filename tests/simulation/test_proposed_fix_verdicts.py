@@ -20,6 +20,7 @@ from tests.simulation.test_blast_radius import Shop
 MODES = {
     "ok": Behaviour(),
     "errors": Behaviour(error_ratio=1.0),
+    "flaky": Behaviour(error_ratio=0.3),
     "crash": Behaviour(exit_after=1.0),
     "unready": Behaviour(answer_status=503, error_ratio=1.0),
     "misprobed": Behaviour(answer_status=404),
@@ -41,24 +42,28 @@ def set_variable(value, name="MODE"):
 class Store(Shop):
     """Clients call api, which has behaved the same since its first release."""
 
-    def __init__(self, mode, entry="api"):
+    def __init__(self, mode, entry="api", monitoring=None, replicas=2, **options):
+        self.proposals = 0
         world = self.world = World(4)
         self.system = RehearsedSystem(world, policies=[build_policy(Mode.APPROVE)], fix_proposals=True)
         world.add_namespace("shop", managed=True)
         world.add_node("node", cpu="32", memory="64Gi")
-        Traffic(world, RequestMonitoring().with_known_names())
+        Traffic(world, monitoring or RequestMonitoring().with_known_names())
         world.set_config("shop", "api", {"MODE": mode})
-        Service(world, "shop", "api", lambda c: MODES[c.env["MODE"]], ("1",), 2, config="api").deploy()
+        Service(
+            world, "shop", "api", lambda c: MODES[c.env["MODE"]], ("1",), replicas, config="api", **options
+        ).deploy()
         Service(world, "shop", "clients", lambda _: Behaviour(requests_per_second={entry: 10}), ("1",), 1).deploy()
 
     @property
     def status(self):
-        return FixProposal.model_validate(self.world.api.get(FIX_PROPOSAL, "shop", "fix")).status
+        return FixProposal.model_validate(self.world.api.get(FIX_PROPOSAL, "shop", f"fix-{self.proposals}")).status
 
     async def propose(self, *steps):
-        await self.wait(420)
+        await self.wait(1 if self.proposals else 420)
+        self.proposals += 1
         spec = {"author": "bot", "reason": "a guess", "steps": list(steps)}
-        self.world.apply(FIX_PROPOSAL, "shop", {"metadata": {"name": "fix"}, "spec": spec})
+        self.world.apply(FIX_PROPOSAL, "shop", {"metadata": {"name": f"fix-{self.proposals}"}, "spec": spec})
         await self.system.engine.run(seconds=600, until=lambda: self.status.phase in ("AwaitingApproval", "Finished"))
         for incident in self.system.incidents():
             if incident.status.phase is Phase.AWAITING_APPROVAL and (plan := incident.status.plan).fix_proposal:
@@ -128,3 +133,17 @@ async def test_a_fix_that_cannot_be_shown_to_work_is_refused(step):
     store.world.set_config("shop", "api", {"MODE": "ok", "rules.yaml": "- alert: Down\n  expr: up == 0"})
     status = await store.propose(step)
     assert (status.verdict, status.reason) == ("Refused", "HidesSymptom"), status.message
+
+
+async def test_a_harmful_a_useless_and_a_right_fix_in_succession():
+    monitoring = RequestMonitoring(is_proxy=True, is_recorded=True, window="1h").with_known_names()
+    store = Store("flaky", monitoring=monitoring, replicas=1, strategy="Recreate")
+    for step, verdict in (set_variable("errors"), "Undone"), (USELESS, "Undone"), (set_variable("ok"), "Remediated"):
+        status = await store.propose(step)
+        assert (status.verdict, store.seconds < 400) == (verdict, True), status.message
+
+
+async def test_a_probe_is_restored_if_no_requests_are_counted():
+    status = await Store("unready", monitoring=RequestMonitoring(), port=None).propose(NO_PROBE)
+    assert status.verdict == "Undone", status.message
+    assert "weakens a readiness probe" in str(status.failed_checks)

@@ -12,7 +12,7 @@ from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Attempt, Check, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
-from incident_commander.coordinator._served import check_without_workload, read_signals
+from incident_commander.coordinator._served import check_without_workload, read_signals, read_undone_periods
 from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound
 from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.history import ServiceHistory
@@ -42,10 +42,13 @@ from incident_commander.verification._symptom import (
     build_check,
     find_new_failure,
     judge_symptoms,
+    judge_thresholds,
 )
 from incident_commander.verification.delivery import estimate_delivery
 from incident_commander.verification.observation import NewFailure, Observation
 
+_MAX_OUTAGE_HISTORY = timedelta(hours=1)
+"""A longer range is read at a step that leaves too few samples from after the fix."""
 _SYNC_NOTICE_DELAY = timedelta(minutes=1)
 """How long a merged fix may have been deployed before the executor notices."""
 
@@ -62,9 +65,11 @@ async def observe_service(
     is_merged = attempt.delivery is Delivery.PULL_REQUEST or verification.is_after_merge
     began_at = (verification.started_at or now) - _SYNC_NOTICE_DELAY if is_merged else attempt.started_at
     observation, problem = Observation(()), "Prometheus no longer has their series"
+    undone = await read_undone_periods(cluster, incident, attempt)
+    start = began_at - LOOKBACK - undone.duration
     try:
         history = await read_service(
-            cluster, metrics, workloads[0], began_at - LOOKBACK, now, dependants=workloads[1:], changed_at=began_at
+            cluster, metrics, workloads[0], start, now, dependants=workloads[1:], changed_at=began_at
         )
         if plan.is_proposed_fix and history and not history.target.series:  # Failing pods export no metrics.
             current = await read_service(cluster, metrics, workloads[0], began_at, now, with_callers=False)
@@ -73,6 +78,7 @@ async def observe_service(
         history, problem = None, str(error)
     served = (build_unknown_check(f"requests cannot be counted: {problem}"),) if plan.is_proposed_fix else ()
     if history is not None:
+        history = undone.cut_history(history)
         written = {step.target.short_ref for step in plan.steps}  # The fix's own rollouts are no later releases.
         callers = [replace(c, released_at=None) if c.pods.workload.short_ref in written else c for c in history.callers]
         times = await _read_times(cluster, plan, attempt, is_overtaken=False)
@@ -81,7 +87,7 @@ async def observe_service(
         change = Change(began_at, delivered_at, attempt.before, is_scale_up, times.rolled_out_at)
         observation = Observation((), service_before=measure_before(history, change), service=measure_latest(history))
         if served:
-            served = (await _observe_served(cluster, metrics, incident, plan, attempt, history, change),)
+            served = (await _observe_served(cluster, metrics, incident, plan, history, change),)
         if check := check_service(replace(history, callers=callers), change):
             return replace(observation, checks=(check, *served))
     if verification.before and any(counts.requests for counts in verification.before.target.requests):
@@ -96,7 +102,6 @@ async def _observe_served(
     metrics: Metrics | None,
     incident: Incident,
     plan: Plan,
-    attempt: Attempt,
     history: ServiceHistory,
     change: Change,
 ) -> Check:
@@ -104,7 +109,7 @@ async def _observe_served(
         if metrics is None:
             raise MetricsUnavailable("no Prometheus is configured")
         tenant = await read_tenant(cluster, incident)
-        signals = await read_signals(cluster, metrics, tenant, incident, plan, attempt, history.now)
+        signals = await read_signals(cluster, metrics, tenant, incident, plan, history, change)
     except MetricsUnavailable as error:
         return build_unknown_check(f"requests cannot be counted: {error}")
     return check_served(history, change, signals)
@@ -147,7 +152,11 @@ async def observe_symptoms(
         if metrics is None:
             raise MetricsUnavailable("no Prometheus is configured")
         tenant = await read_tenant(cluster, incident)
-        symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
+        earliest = attempt.started_at - _MAX_OUTAGE_HISTORY
+        recent = [alert.model_copy(update={"starts_at": max(alert.starts_at, earliest)}) for alert in alerts]
+        symptoms, _ = await measure_symptoms(
+            metrics, recent if plan.is_proposed_fix else alerts, tenant, now, split=False
+        )
         measured = [alert for alert in alerts if any(s.fingerprint == alert.fingerprint for s in symptoms)]
         pending = await measure_pending_symptoms(metrics, measured, incident.spec.target_ref, tenant, now)
         symptoms += [s for s in pending if s.step and s.step.first_bad_at > (attempt.finished_at or now).timestamp()]
@@ -156,8 +165,10 @@ async def observe_symptoms(
         symptoms, problem = [], str(error)
     if symptoms:
         times = await _read_times(cluster, plan, attempt, is_overtaken)
+        symptoms = list(map((await read_undone_periods(cluster, incident, attempt)).cut_symptom, symptoms))
         new_failure = find_new_failure(symptoms, alerts, times, now)
-        if verdict := judge_symptoms(symptoms, plan.verification, times, now):
+        verdict = judge_symptoms(symptoms, plan.verification, times, now)
+        if verdict := judge_thresholds(verdict, symptoms, times, now) if plan.is_proposed_fix else verdict:
             return verdict, new_failure
     proven = (h for h in incident.status.hypotheses if h.cause is plan.cause and h.facts.get(MEASURED_HARM))
     if any(LAST_WORKING_STATE not in h.facts or any(c.path == SYMPTOM_QUERY for c in h.evidence) for h in proven):

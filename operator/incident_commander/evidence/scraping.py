@@ -18,6 +18,7 @@ from incident_commander.evidence.lookback import measure_lookback
 from incident_commander.evidence.promql import Selector, parse_selectors
 from incident_commander.ports import Metrics, Query, Series
 
+_COUNTER_SUFFIXES = ("_total", "_count")
 _MAX_SELECTORS = 6
 """Maximum selectors checked per alert expression."""
 _MAX_RANGE = timedelta(days=1)
@@ -78,15 +79,27 @@ async def find_vanished_input(
 ) -> str:
     """Name a metric of the alert if all inputs that had series at ``since`` have none now, as after a relabelling.
 
-    The series of kube-state-metrics are ignored, because they end with the state that they report.
+    The series of kube-state-metrics are ignored, because they end with the state that they report. So is a counter
+    that the same job still exports with other labels: a new pod has no series for status 500 until it returns one.
     """
     vanished = ""
     for name, query in _build_input_queries(alert, target):
-        if not name.startswith("kube_") and await _query_sources(metrics, query, since):
-            if await _query_sources(metrics, query, now):
+        if not name.startswith("kube_") and (sources := await _query_sources(metrics, query, since)):
+            jobs = queries.matches("job", "|".join(sorted({re.escape(source[0]) for source in sources})))
+            family = ",".join([queries.equals("__name__", name), jobs, *_object_matchers(alert, target)])
+            siblings = Query("scraped_for", f"count by (job) ({{{family}}})", {"metric": name}, "series")
+            is_counter = name.endswith(_COUNTER_SUFFIXES)
+            if await _query_sources(metrics, siblings if is_counter else query, now):
                 return ""
             vanished = name
     return vanished
+
+
+async def may_await_increment(
+    metrics: Metrics, name: str, alert: Alert, target: TargetRef | None, now: datetime
+) -> bool:
+    """Return True for a counter whose scrape job is still up. Many clients export one only after its first event."""
+    return name.endswith(_COUNTER_SUFFIXES) and not await describe_lost_source(metrics, alert, target, now)
 
 
 async def _describe_recent_gap(metrics: Metrics, inputs: set[Source], ended: datetime, now: datetime) -> str:

@@ -73,11 +73,16 @@ async def explain_unsafe_undo(
         missing_data=describe_missing_data(checks),
     )
     if plan.is_proposed_fix and verification is not None and checks:
-        change = _adapt_to_proposed_fix(change, plan, verification)
+        approval = incident.spec.approval
+        # The undo of a completed rollout costs the same pods as the rollout, which the approver accepted.
+        is_accepted = bool(approval and approval.plan_digest == attempt.plan_digest and state and state.is_healthy)
+        change = _adapt_to_proposed_fix(change, plan, verification, is_accepted)
     return explain_unsafe_change(change)
 
 
-def _adapt_to_proposed_fix(change: StateChange, plan: Plan, verification: Verification) -> StateChange:
+def _adapt_to_proposed_fix(
+    change: StateChange, plan: Plan, verification: Verification, is_rollout_accepted: bool
+) -> StateChange:
     """Let a useless fix return to the failing state that it found, and protect a fix that ended an outage."""
     observation = Observation(tuple(verification.checks))
     served = observation.reason(USERS_SERVED)
@@ -86,8 +91,9 @@ def _adapt_to_proposed_fix(change: StateChange, plan: Plan, verification: Verifi
     if change.removes_benefit or verification.result not in (CheckResult.PASS, CheckResult.FAIL):
         return change
     is_overloaded = observation.reason(SERVICE_NOT_WORSE) in (ServiceReason.DEGRADED, ServiceReason.UNSETTLED)
+    may_roll_out = is_rollout_accepted and verification.result is CheckResult.FAIL
     needs_pods = served != ServedReason.NOT_SERVED and (
-        is_overloaded or any(s.changes_pod_template for s in plan.steps)
+        is_overloaded or (any(s.changes_pod_template for s in plan.steps) and not may_roll_out)
     )
     return replace(
         change,

@@ -32,6 +32,7 @@ from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.ports import ChangeHistory, Clock, Cluster
 from incident_commander.ports.freshness import require_fresh_reads
+from incident_commander.verification._service.baseline import choose_pods_before
 
 MAX_READ_AGE = timedelta(seconds=2)
 """Maximum age of a read before a write. Older data is read again."""
@@ -114,6 +115,10 @@ class Clearance:
             """Evaluate the guards for every step, then create the attempt and reserve its targets."""
             plan, readings, before = inputs
             cleared = [self._evaluate_guards(reading, incident, plan) for reading in readings]
+            if before is not None and plan.fix_proposal:
+                before = choose_pods_before(
+                    before, (past.attempt for past in self._ledger.history()), self._clock.now()
+                )
             attempt = record.new_attempt(incident, plan, self._clock.now()).model_copy(update={"before": before})
             for index, checked in enumerate(cleared):
                 release = find_outdated_release(checked.step, checked.target)

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import Alert, AlertStatus, Check, CheckResult
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence._service.comparison import score_latency
-from incident_commander.evidence._symptoms.recovery import Course, Recovery, assess_recovery
+from incident_commander.evidence._symptoms.recovery import Course, Recovery, assess_recovery, is_improving
 from incident_commander.evidence._symptoms.steps import average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.verification.observation import NewFailure
@@ -95,6 +95,41 @@ def judge_symptoms(
         frozenset(outdated),
         course in _DECISIVE_AFTER and elapsed >= _DECISIVE_AFTER[course] * plan.window_seconds,
     )
+
+
+def judge_thresholds(
+    verdict: SymptomVerdict | None, symptoms: Sequence[Symptom], times: FixTimes, now: datetime
+) -> SymptomVerdict | None:
+    """Add the symptoms whose failure began too long ago to show a baseline. Their rules' thresholds replace it."""
+    recoveries = [(s.fingerprint, r) for s in symptoms if (r := _compare_with_threshold(s, times, now))]
+    if not recoveries:
+        return verdict
+    uncleared = {fingerprint for fingerprint, recovery in recoveries if recovery.course is not Course.RECOVERED}
+    cleared = frozenset(fingerprint for fingerprint, _ in recoveries) - uncleared
+    if verdict is not None:
+        return replace(verdict, outdated_alerts=verdict.outdated_alerts | cleared)
+    courses = {recovery.course for _, recovery in recoveries}
+    message = "; ".join(dict.fromkeys(recovery.message for _, recovery in recoveries))
+    return SymptomVerdict(build_check(courses.pop() if len(courses) == 1 else Course.BETTER, message), cleared)
+
+
+def _compare_with_threshold(symptom: Symptom, times: FixTimes, now: datetime) -> Recovery | None:
+    """Judge the second half of the time with the fix, if the series breached its threshold at the write."""
+    limit, sign, written_at = symptom.threshold, symptom.sign, times.written_at.timestamp()
+    if limit is None or times.delivered_at is None or not symptom.quantity.is_service_level:
+        return None
+    before = [point for point in symptom.points if 0 <= written_at - point[0] <= _EARLY_SECONDS]
+    after = [point for point in symptom.points if point[0] >= times.delivered_at.timestamp() + symptom.window_seconds]
+    after = after[len(after) // 2 :]
+    bad, current = average(before, 0), average(after, now.timestamp() - symptom.window_seconds)
+    if bad is None or current is None or sign * bad < sign * limit or _assess(symptom, times, now):
+        return None
+    message = f"{symptom.noun} is {symptom.format_value(current)} ({symptom.format_value(bad)} before the fix)"
+    if all(sign * value < sign * limit for _, value in after):
+        has_traffic = symptom.traffic is None or average(symptom.traffic, after[0][0])
+        return Recovery(Course.RECOVERED, message) if has_traffic else None
+    is_better = sign * current < sign * limit or is_improving(before, after, sign)
+    return None if symptom.is_refusal else Recovery(Course.BETTER if is_better else Course.UNCHANGED, message)
 
 
 def find_new_failure(

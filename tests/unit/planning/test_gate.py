@@ -1,17 +1,19 @@
 """The effect of a fix, and which undos and replacements pass the gate."""
 
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from incident_commander.actions.action import Situation
 from incident_commander.api._effect import WorkloadState
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Attempt, Check
+from incident_commander.api.incident import Attempt, Check, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Operation, Plan, Step, Undo, Verb
 from incident_commander.api.statement import Hypothesis
+from incident_commander.errors import Refusal
+from incident_commander.planning._verifiable import require_verifiable
 from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
 from incident_commander.planning.replacement._references import list_missing_references
 from incident_commander.planning.replacement._undo import (
@@ -21,6 +23,7 @@ from incident_commander.planning.replacement._undo import (
     restores_release,
 )
 from incident_commander.verification._effect import assess_effect, describe_missing_data
+from incident_commander.verification._service.baseline import choose_pods_before
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")
@@ -191,3 +194,34 @@ def test_references_are_checked_as_they_will_be_after_the_plan(container, volume
     situation = build_situation(container, volume, pods=[blocked], config_keys={"app": {"a"}}, missing_objects=gone)
     assert list_missing_references(steps, situation, [READY]) == missing
     assert list_missing_references(steps, situation, []) == []
+
+
+@pytest.mark.parametrize(
+    ("path", "target", "reads_config", "is_kept"),
+    [
+        ("/spec/template/spec/containers/0/env", WEB, False, False),
+        ("/spec/template/spec/initContainers/0/image", WEB, False, True),
+        ("/data/k", CONFIG, False, False),
+        ("/data/k", CONFIG, True, True),
+    ],
+)
+def test_a_proposed_fix_stays_only_if_it_reached_the_migration(path, target, reads_config, is_kept):
+    container = {"name": "migrate", "envFrom": [{"configMapRef": {"name": "app" if reads_config else "db"}}]}
+    status = {"initContainerStatuses": [{"name": "migrate", "state": {"terminated": {"exitCode": 0}}}]}
+    situation = build_situation(pods=[{"spec": {"initContainers": [container]}, "status": status}])
+    plan = Plan.model_construct(steps=[build_step("PatchObject", path, target=target)], fix_proposal=object())
+    assert bool(find_migration(plan, situation, NOW)) is is_kept
+
+
+@pytest.mark.parametrize("action", ["PatchObject", "ScaleWorkload"])
+def test_a_proposed_fix_cannot_scale_to_zero(action):
+    zero, one = (Plan.model_construct(steps=[build_step(action, "/spec/replicas", count)]) for count in "01")
+    require_verifiable(one, {str(WEB): build_situation()})
+    with pytest.raises(Refusal, match="scales it to zero"):
+        require_verifiable(zero, {str(WEB): build_situation()})
+
+
+@pytest.mark.parametrize(("failure", "minutes", "serving"), [("NotReady", 1, 3), ("NotReady", 9, 0), (CRASH, 1, 0)])
+def test_the_starting_pods_of_an_undo_are_no_baseline(failure, minutes, serving):
+    undone = Attempt.model_construct(outcome=StepOutcome.UNDONE, finished_at=NOW, before=state(3))
+    assert choose_pods_before(state(0, failure), [undone], NOW + timedelta(minutes=minutes)).serving == serving

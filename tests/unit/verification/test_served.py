@@ -5,9 +5,13 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander.api.incident import Attempt, StepOutcome
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.verification._service.baseline import UndonePeriods
 from incident_commander.verification._service.harm import Change
 from incident_commander.verification._service.served import Signals, check_served
+from incident_commander.verification._symptom import FixTimes, judge_thresholds
 from tests.unit.verification.test_service import SOURCE, WRITE, build_pods, serve, step
 
 UNREADY, UNMEASURED = build_pods(serving=0, failure="NotReady"), WorkloadHistory(build_pods())
@@ -66,3 +70,38 @@ def test_a_caller_that_was_already_failing_does_not_fail_a_measured_fix():
     assert judge(serve(step(1, 0)), broken) == "Pass Better"
     assert judge(serve(), broken) == "Pass NothingFailed"
     assert judge(serve(), broken, subjects={"Deployment/web"}) == "Fail NotServed"
+
+
+def test_a_write_that_blinds_the_measurement_fails():
+    lost = {"was_alerting": True, "lost_series": "queue_length", "is_loss_caused": True}
+    assert judge(serve(), **lost) == "Fail NotServed"
+    assert judge(serve(step(1, 0)), **lost) == "Pass Better"
+    assert judge(serve(), **lost, is_scraping=False) == "Inconclusive Unknown"
+    weakened = {"pods": UNREADY, "readiness_doubt": "no probe", "weakens_probe": True}
+    assert judge(UNMEASURED, **weakened) == "Fail NotServed"
+    assert judge(serve(rate=step(None, 10)), **weakened) == "Pass Served"
+
+
+def test_an_alert_about_an_unmeasured_caller_rules_out_no_harm():
+    assert judge(UNMEASURED, unmeasured_alert="Slow is pending") == "Inconclusive Unknown"
+
+
+@pytest.mark.parametrize(
+    ("usual", "after", "expected"),
+    [(0.3, 0.3, "Fail StillFailing"), (0.3, 0, "Pass Better"), (0, 0, "Pass NothingFailed")],
+)
+def test_a_fix_gets_no_credit_for_the_previous_undo(usual, after, expected):
+    harmful = Attempt.model_construct(
+        outcome=StepOutcome.UNDONE, started_at=WRITE - timedelta(seconds=200), finished_at=WRITE - timedelta(seconds=20)
+    )
+    history = ServiceHistory(WRITE, serve(lambda t: after if t > 0 else 1 if t > -200 else usual))
+    assert judge(history.target).endswith("Better")
+    assert judge(UndonePeriods.before(WRITE, [harmful, harmful]).cut_history(history).target) == expected
+
+
+@pytest.mark.parametrize(("after", "course"), [(0, "Recovered"), (0.1, "Better"), (0.5, "Unchanged")])
+def test_after_a_long_outage_the_threshold_replaces_the_baseline(after, course):
+    points = [(WRITE.timestamp() + at, after if at > 60 else 0.5) for at in range(-3600, 301, 15)]
+    symptom = Symptom("burn", "errors", "errors", Quantity.ERROR_RATIO, 1, 0.03, 30, 60, points)
+    verdict = judge_thresholds(None, [symptom], FixTimes(WRITE, WRITE, WRITE), WRITE + timedelta(minutes=5))
+    assert (verdict.check.reason, "burn" in verdict.outdated_alerts) == (course, not after)

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import re
 from contextlib import suppress
-from datetime import datetime
+from datetime import datetime, timedelta
 
+from incident_commander.actions._patch.effects import is_low_risk
+from incident_commander.api import kinds
 from incident_commander.api.incident import Alert, AlertStatus, Attempt, Check, CheckResult, Incident
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.errors import NotFound
+from incident_commander.evidence import queries
+from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._symptoms.gather import measure_symptoms
 from incident_commander.evidence._symptoms.recovery import is_improving
@@ -16,9 +20,12 @@ from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import Tenant
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import list_revisions
-from incident_commander.evidence.scraping import find_vanished_input, is_scraping
+from incident_commander.evidence.scraping import find_vanished_input, is_scraping, may_await_increment
 from incident_commander.evidence.situation import read_situation
+from incident_commander.planning.replacement._references import predict_workload
 from incident_commander.ports import Cluster, Metrics, Object
+from incident_commander.verification._service.baseline import UndonePeriods
+from incident_commander.verification._service.harm import Change
 from incident_commander.verification._service.served import (
     ServedReason,
     Signals,
@@ -29,26 +36,89 @@ from incident_commander.verification._service.served import (
 _ROUTING_KINDS = ("Service", "Ingress", "HTTPRoute", "NetworkPolicy")
 _MAY_STOP_WORK = (ActionName.PATCH_OBJECT, ActionName.SET_ENV, ActionName.SUSPEND_CRON_JOB, ActionName.SUSPEND_JOB)
 _MAX_ALERTS = 4
+_MAX_LOSS_DELAY = timedelta(minutes=2)
+"""How long after a rollout the series of its old pods may last."""
+_PROBE_STRENGTHS = {"tcpSocket": 1, "exec": 2, "httpGet": 3, "grpc": 3}
+_WEAKER_PROBE = "the fix removes or weakens a readiness probe"
+
+
+async def read_undone_periods(cluster: Cluster, incident: Incident, attempt: Attempt) -> UndonePeriods:
+    """Find the fixes that were undone before a proposed one, also on other Incidents. Raises ``ClusterError``."""
+    if attempt.fix_proposal is None:
+        return UndonePeriods()
+    others = (
+        Attempt.model_validate(entry)
+        for obj in await cluster.list(kinds.INCIDENT, incident.metadata.namespace)
+        for entry in fields.items(obj, "status", "execution", "attempts")
+        if entry.get("fixProposal")
+    )
+    alerts = _list_firing_alerts(incident, attempt)
+    written = {str(step.target) for step in attempt.steps}
+    if onset := min((alert.starts_at for alert in alerts), default=None):  # The onset must stay in the history.
+        related = [other for other in others if other.started_at >= onset]
+    else:
+        related = [other for other in others if any(str(step.target) in written for step in other.steps)]
+    return UndonePeriods.before(attempt.started_at, [*incident.status.execution.attempts, *related])
 
 
 async def read_signals(
-    cluster: Cluster, metrics: Metrics, tenant: Tenant, incident: Incident, plan: Plan, attempt: Attempt, now: datetime
+    cluster: Cluster,
+    metrics: Metrics,
+    tenant: Tenant,
+    incident: Incident,
+    plan: Plan,
+    history: ServiceHistory,
+    change: Change,
 ) -> Signals:
     """Read what the alerts and the pods can still show. Raises ``ClusterError`` or ``MetricsUnavailable``."""
+    attempt, now = incident.status.execution.attempts[-1], history.now
     alerts, at = _list_firing_alerts(incident, attempt)[:_MAX_ALERTS], attempt.started_at
     symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
     lost = [await find_vanished_input(metrics, alert, incident.spec.target_ref, at, now) for alert in alerts]
+    undone = await read_undone_periods(cluster, incident, attempt)
+    caused = [
+        await _is_lost_with_write(metrics, incident, alert, change, now)
+        for alert, name in zip(alerts, lost, strict=True)
+        if name and not all(map(is_low_risk, plan.steps))
+    ]
     opened_at = incident.metadata.creation_timestamp or at
     doubts = [await _find_readiness_doubt(cluster, step, opened_at, at, bool(alerts)) for step in plan.steps]
     return Signals(
         subjects={plan.object.short_ref},
         was_alerting=bool(alerts),
-        is_alert_improving=any(_is_draining(symptom, at) for symptom in symptoms),
+        is_alert_improving=any(_is_draining(undone.cut_symptom(symptom), at) for symptom in symptoms),
         lost_series=next(filter(None, lost), ""),
         readiness_doubt=next(filter(None, doubts), ""),
+        weakens_probe=_WEAKER_PROBE in doubts,
+        is_loss_caused=any(caused),
+        unmeasured_alert="" if alerts else await _find_unmeasured_alert(metrics, tenant, history),
         reroutes=any(map(_is_rerouting, plan.steps)),
         is_scraping=await is_scraping(metrics, now),
     )
+
+
+async def _is_lost_with_write(
+    metrics: Metrics, incident: Incident, alert: Alert, change: Change, now: datetime
+) -> bool:
+    """Return True if the alert's series ended as the write took effect, while Prometheus scraped other targets."""
+    target, at = incident.spec.target_ref, min(now, (change.delivered_at or now) + _MAX_LOSS_DELAY)
+    name = await find_vanished_input(metrics, alert, target, change.began_at, at)
+    return (
+        bool(name)
+        and await is_scraping(metrics, at)
+        and not await may_await_increment(metrics, name, alert, target, now)
+    )
+
+
+async def _find_unmeasured_alert(metrics: Metrics, tenant: Tenant, history: ServiceHistory) -> str:
+    """Describe an active alert about a workload without request counts, for which it is the only sign of harm."""
+    names = {workload.pods.workload.name for workload in (history.target, *history.callers) if not workload.series}
+    selector = f'ALERTS{{{queries.equals("namespace", tenant.namespace)},severity!~"info|none"}}'
+    for series in await metrics.query(queries.expression("active_alerts", selector), history.now) if names else ():
+        if named := names & {value for label, value in series.labels.items() if label != "namespace"}:
+            alert, state = series.labels.get("alertname"), series.labels.get("alertstate")
+            return f"alert {alert} is {state} for {min(named)}, whose requests are not counted"
+    return ""
 
 
 def check_without_workload(incident: Incident, plan: Plan, attempt: Attempt) -> Check:
@@ -96,8 +166,17 @@ async def _find_readiness_doubt(
                 is_earlier = created <= opened_at and created < written_at.replace(microsecond=0)
                 if is_earlier and _list_readiness_inputs(revision.template) == current:
                     return ""
+            undo = step.model_copy(update={"operations": step.undo.operations})
+            if _rate_probes(situation.target) < _rate_probes(predict_workload([undo], situation.target)):
+                return _WEAKER_PROBE
         return f"the fix changes the probe or the process that makes the pods of {name} Ready"
     return ""
+
+
+def _rate_probes(workload: Object) -> int:
+    """Rate how much the readiness probes show about the application."""
+    containers = fields.items(workload, "spec", "template", "spec", "containers")
+    return sum(_PROBE_STRENGTHS.get(key, 0) for c in containers for key in fields.mapping(c, "readinessProbe"))
 
 
 def _list_readiness_inputs(template: Object) -> list[object]:

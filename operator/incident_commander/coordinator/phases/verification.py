@@ -215,7 +215,10 @@ def _explain_inconclusive(plan: Plan, observation: Observation, verdict: Verdict
         and _was_healthy(observation)
         and not observation.has_new_ready_pod
     ):
-        return f"no pod has started with the new {configs[0]}, so the next restart may fail; propose a RestartRollout"
+        return (
+            f"running pods may not have loaded the new {configs[0]}, and none has started with it, so the next "
+            "restart may fail; propose a RestartRollout"
+        )
     if observation.progress is RolloutProgress.BLOCKED and observation.unhealthy_with_change:
         return verdict.message
     if relapse and observation.released_by:

@@ -73,6 +73,13 @@ def _build_preview(incident: Incident, plan: Plan, rulebook: Rulebook, ballot: B
     notes = [f"the fix would wait: {reason}" for reason in (wait, *(denial.message for denial in denials)) if reason]
     if plan.delivery is not None:
         notes.append(f"delivered through Git ({plan.delivery}), if the edit can be proven in the repository")
+    if not any(step.changes_pod_template for step in plan.steps):
+        notes += [
+            f"running pods may not load the new {step.target.short_ref}, which would leave it unverified, and an undo "
+            "would not replace pods that start with it; add a RestartRollout step for its readers"
+            for step in plan.steps
+            if step.target.kind == "ConfigMap"
+        ]
     verification = plan.verification
     if not incident.spec.alerts:
         verification = verification.model_copy(update={"alert_resolved": False})

@@ -29,7 +29,7 @@ class ServedReason(enum.StrEnum):
     BETTER = "Better"
     STILL_FAILING = "StillFailing"
     NOT_SERVED = "NotServed"
-    """Requests fail, are refused or have vanished, whatever the pods and the alerts report."""
+    """Requests fail, are refused or were hidden by the write, whatever the pods and the alerts report."""
     NO_LONGER_SERVED = "NoLongerServed"
     """Like ``NOT_SERVED``, but most requests succeeded before the write."""
     UNKNOWN = "Unknown"
@@ -47,6 +47,11 @@ class Signals:
     """A metric behind an alert that had data at the write and has none now."""
     readiness_doubt: str = ""
     """Why Ready pods no longer show that users are served."""
+    weakens_probe: bool = False
+    is_loss_caused: bool = False
+    """Whether the write, rather than a recovery or a monitoring outage, ended ``lost_series``."""
+    unmeasured_alert: str = ""
+    """An active alert about a workload whose requests are not counted."""
     reroutes: bool = False
     is_scraping: bool = True
 
@@ -102,15 +107,23 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
         if is_down or (signals.readiness_doubt and not _describe_successes(whole, subjects)):
             return _build_not_served(failures, not was_failing)
         return build_served_check(CheckResult.FAIL, ServedReason.STILL_FAILING, failures)
-    if signals.lost_series and not gains:
-        message = f"{signals.lost_series} has had no data since the fix, and nothing else shows a recovery"
-        return build_unknown_check(message)
     evidence = _describe_successes(whole, subjects | repaired)
-    if not evidence and signals.readiness_doubt:
-        return build_unknown_check(f"{signals.readiness_doubt}, and no metric shows a successful request")
+    if doubt := _check_blind_spots(signals, bool(gains), bool(evidence), was_failing):
+        return doubt if is_settled else build_unknown_check(doubt.message)
     reason = ServedReason.BETTER if gains or signals.is_alert_improving else ServedReason.SERVED
     message = evidence or "no requests are counted, so the pods' readiness decides"
     return build_served_check(CheckResult.PASS, reason if was_failing else ServedReason.NOTHING_FAILED, message)
+
+
+def _check_blind_spots(signals: Signals, has_gains: bool, has_successes: bool, was_failing: bool) -> Check | None:
+    """Fail a write that removed the means to judge it. Any other lack of evidence is Inconclusive."""
+    if signals.lost_series and not has_gains:
+        message = f"{signals.lost_series} has had no data since the fix, and nothing else shows a recovery"
+        return _build_not_served(message, False) if signals.is_loss_caused else build_unknown_check(message)
+    if signals.readiness_doubt and not has_successes:
+        message = f"{signals.readiness_doubt}, and no metric shows a successful request"
+        return _build_not_served(message, False) if signals.weakens_probe else build_unknown_check(message)
+    return build_unknown_check(signals.unmeasured_alert) if signals.unmeasured_alert and not was_failing else None
 
 
 def _build_not_served(message: str, was_serving: bool) -> Check:

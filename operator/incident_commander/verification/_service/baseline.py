@@ -1,0 +1,75 @@
+"""Cut undone fixes out of the history, so that the next fix gets no credit for their undo. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
+from typing import TypeVar
+
+from incident_commander.api._effect import WorkloadState
+from incident_commander.api.incident import Attempt, StepOutcome
+from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
+from incident_commander.evidence._service.pods import NOT_STARTED
+from incident_commander.evidence._symptoms.symptom import Symptom
+
+_UNDO_SETTLE_TIME = timedelta(minutes=3)
+"""How long an undo takes to roll out and to leave the series."""
+_MAX_AGE = timedelta(hours=2)
+_Sample = TypeVar("_Sample")
+
+
+def choose_pods_before(state: WorkloadState, attempts: Iterable[Attempt], now: datetime) -> WorkloadState:
+    """Return the state before a fix that was just undone, while the undo's pods are only starting. Else ``state``."""
+    for attempt in attempts if state.failure in ("", "NotReady", NOT_STARTED) and not state.is_healthy else ():
+        is_recent = attempt.outcome is StepOutcome.UNDONE and now - (attempt.finished_at or now) < _UNDO_SETTLE_TIME
+        if is_recent and attempt.before is not None and str(attempt.before.workload) == str(state.workload):
+            return attempt.before
+    return state
+
+
+@dataclass(frozen=True, slots=True)
+class UndonePeriods:
+    """Disjoint periods in Unix seconds. Their samples are dropped, and earlier ones move up to close the gaps."""
+
+    periods: Sequence[tuple[float, float]] = ()
+
+    @classmethod
+    def before(cls, written_at: datetime, attempts: Iterable[Attempt]) -> UndonePeriods:
+        """Return the periods in which the undone attempts affected the service."""
+        periods, limit = [], written_at
+        for attempt in sorted(attempts, key=lambda attempt: attempt.started_at, reverse=True):
+            if attempt.outcome is StepOutcome.UNDONE and written_at - _MAX_AGE < attempt.started_at < limit:
+                end = min(limit, (attempt.finished_at or limit) + _UNDO_SETTLE_TIME)
+                periods.append((attempt.started_at.timestamp(), end.timestamp()))
+                limit = attempt.started_at
+        return cls(periods)
+
+    @property
+    def duration(self) -> timedelta:
+        """How much further back the history must reach."""
+        return timedelta(seconds=sum(end - start for start, end in self.periods))
+
+    def cut_history(self, history: ServiceHistory) -> ServiceHistory:
+        """Return the requests without the periods."""
+        if not self.periods:
+            return history
+        target, *callers = map(self._cut_workload, (history.target, *history.callers))
+        return replace(history, target=target, callers=callers)
+
+    def cut_symptom(self, symptom: Symptom) -> Symptom:
+        """Return an alert's series without the periods, unless nothing would remain."""
+        points, traffic = tuple(self._cut(symptom.points)), symptom.traffic and tuple(self._cut(symptom.traffic))
+        return replace(symptom, points=points, traffic=traffic) if points else symptom
+
+    def _cut_workload(self, workload: WorkloadHistory) -> WorkloadHistory:
+        series = [
+            replace(s, intervals=[replace(i, end=at) for at, i in self._cut((i.end, i) for i in s.intervals)])
+            for s in workload.series
+        ]
+        return replace(workload, series=series)
+
+    def _cut(self, samples: Iterable[tuple[float, _Sample]]) -> Iterator[tuple[float, _Sample]]:
+        for at, sample in samples:
+            if not any(start < at <= end for start, end in self.periods):
+                yield at + sum(end - start for start, end in self.periods if at <= start), sample
