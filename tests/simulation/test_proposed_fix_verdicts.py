@@ -147,3 +147,11 @@ async def test_a_probe_is_restored_if_no_requests_are_counted():
     status = await Store("unready", monitoring=RequestMonitoring(), port=None).propose(NO_PROBE)
     assert status.verdict == "Undone", status.message
     assert "weakens a readiness probe" in str(status.failed_checks)
+
+
+@pytest.mark.parametrize(("mode", "survivors"), [("unready", 0), ("errors", 1)])
+async def test_pods_that_started_with_an_undone_config_map_are_replaced_or_named(mode, survivors):
+    store = Store("crash")
+    status = await store.propose(patch("ConfigMap", data={"MODE": mode}))
+    assert status.verdict == "Undone", status.message
+    assert status.message.partition("may still use the undone data")[2].count("api-") == survivors, status.message

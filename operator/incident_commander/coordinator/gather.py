@@ -16,7 +16,7 @@ from incident_commander.actions.write import is_undone, written_address
 from incident_commander.api import kinds
 from incident_commander.api._jobs import JobStage
 from incident_commander.api.agent import Agent
-from incident_commander.api.incident import Incident, Phase, StepOutcome
+from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome, StepRecord
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import statement_annotation
 from incident_commander.api.plan import ActionName, Plan, VerificationPlan
@@ -37,6 +37,7 @@ from incident_commander.coordinator.prediction_results import find_early_warning
 from incident_commander.coordinator.view import CoordinatorSettings, TargetState, View
 from incident_commander.errors import ClusterError, Forbidden, InvalidStatement, NotFound, Refusal
 from incident_commander.evidence._service.gather import read_state
+from incident_commander.evidence.kube import fields
 from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
@@ -48,6 +49,7 @@ from incident_commander.planning.runbooks import parse_runbooks
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification._preconditions import require_symptom
 from incident_commander.verification.cause import is_cause_check_requested
+from incident_commander.verification.delivery import list_stale_readers
 from incident_commander.verification.observation import Observation
 
 _ACTING_PHASES = frozenset({Phase.EXECUTING, Phase.AWAITING_MERGE, Phase.VERIFYING})
@@ -352,6 +354,8 @@ async def _check_undo(cluster: Cluster, incident: Incident) -> tuple[bool | None
         try:
             if is_undone(step, current := await fetch_object(cluster, written_address(step))) is None:
                 return False, ""
+            if attempts[-1].fix_proposal and step.target.kind == "ConfigMap":
+                blocker = await _describe_stale_readers(cluster, attempts[-1], step) or blocker
         except (ClusterError, Refusal):
             return None, ""
         if current is not None and any(
@@ -362,6 +366,12 @@ async def _check_undo(cluster: Cluster, incident: Incident) -> tuple[bool | None
             except Refusal as refusal:
                 blocker = str(refusal)
     return True, blocker
+
+
+async def _describe_stale_readers(cluster: Cluster, attempt: Attempt, step: StepRecord) -> str:
+    stale = list_stale_readers(attempt, step, await cluster.list(kinds.POD, step.target.namespace))
+    names = ", ".join(map(fields.name, stale[:3])) + (" and more" if stale[3:] else "")
+    return names and f"pods may still use the undone data of {step.target.short_ref} ({names}); restart them"
 
 
 def _find_proposal(incident: Incident, statements: Mapping[str, Statement]) -> Statement | None:

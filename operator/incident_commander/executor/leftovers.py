@@ -17,14 +17,14 @@ from incident_commander.actions.rollouts import require_rolling
 from incident_commander.actions.send import send
 from incident_commander.actions.write import Write, get_address
 from incident_commander.api import kinds
-from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord
+from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import ClusterError, Conflict, NotFound, Refusal
 from incident_commander.evidence._workloads.rollouts import is_generation_observed
 from incident_commander.evidence.evidence import build_target_ref, reference
-from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.pod_history import find_working_container
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions, pods_of_revision
 from incident_commander.executor import journal, record
@@ -36,6 +36,7 @@ from incident_commander.planning.replacement.order import list_active_pods
 from incident_commander.planning.stuck_pods import MAX_REPLACED_PODS, is_failing
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.freshness import require_fresh_reads
+from incident_commander.verification.delivery import list_stale_readers
 
 _log = structlog.get_logger(__name__)
 
@@ -59,6 +60,32 @@ class LeftoverRemoval:
             is_affected = rolled_out and step.target.kind in ("Deployment", "StatefulSet")
             if is_affected and step.reason == Reason.UNDONE and (problem := await self._remove(index)):
                 self._add_note(index, f"check for failing pods of the undone revision ({problem})")
+            if self.attempt.fix_proposal and step.target.kind == "ConfigMap" and step.reason == Reason.UNDONE:
+                await self._remove_stale_readers(index)
+
+    async def _remove_stale_readers(self, index: int) -> None:
+        """Delete the pods that started with a failed fix's data. They may serve, so each needs a new guard check."""
+        step, verification = self.attempt.steps[index], self.incident.status.verification
+        if verification is None or (verification.attempt_id, verification.result) != (
+            self.attempt.id,
+            CheckResult.FAIL,
+        ):
+            return
+        try:
+            candidates = await self.cluster.list(kinds.POD, step.target.namespace)
+            for pod in sorted(list_stale_readers(self.attempt, step, candidates), key=pods.is_ready)[
+                :MAX_REPLACED_PODS
+            ]:
+                ref = build_target_ref(kinds.POD.body(**pod))
+                with require_fresh_reads():
+                    await self.clearance.clear_leftover(cache_reads(self.cluster), self.incident, ref)
+                write = Write(Verb.DELETE, get_address(ref), uid=ref.uid)
+                await send(self.cluster, write, dry_run=True, field_manager=FIELD_MANAGER_EXECUTOR)
+                await self._write(index, [write])
+                if pods.is_ready(pod):  # Budgets and replica counts do not show its loss yet.
+                    break
+        except (Refusal, GuardDeferred, ClusterError) as error:
+            self._add_note(index, f"pods that started with the undone data were not replaced ({error})")
 
     async def _remove(self, index: int) -> str:
         """Remove one step's leftover pods, and return the obstacle or an empty string."""

@@ -7,11 +7,12 @@ from datetime import datetime, timedelta
 
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
-from incident_commander.api.incident import Attempt
+from incident_commander.api.incident import Attempt, StepRecord
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence.config_state import has_started_since, readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.mounts import keys_read, pod_spec
 from incident_commander.evidence.kube.owners import Objects, find, list_pods
 from incident_commander.evidence.kube.pod_history import may_have_served
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
@@ -55,6 +56,24 @@ def estimate_delivery(attempt: Attempt, rollouts: Sequence[Situation], settled_a
         ready_since = sorted(readiness_changed_at(pod) or settled_at for pod in ready)
         times += ready_since[len(ready) // 2 :][:1]
     return max(times)
+
+
+def list_stale_readers(attempt: Attempt, step: StepRecord, candidates: Sequence[Object]) -> list[Object]:
+    """Return the pods that started with an undone ConfigMap step's data, and that no undone rollout replaces."""
+    since, source = attempt.started_at.replace(microsecond=0), (kinds.CONFIG_MAP, step.target.name)
+    changed = {op.path.split("/")[-1] for op in step.operations}
+    rollouts = (s for s in attempt.steps if any(op.path.startswith("/spec/template") for op in s.operations))
+    prefixes = tuple(f"{rollout.target.name}-" for rollout in rollouts)
+
+    def is_stale(pod: Object) -> bool:
+        starts = (fields.moment(c.status, "state", "running", "startedAt") for c in pods.containers(pod))
+        is_replaced = fields.name(pod).startswith(prefixes) and (fields.created(pod) or since) >= since
+        is_service = fields.text(pod, "spec", "restartPolicy") in ("", "Always") and not pods.is_terminating(pod)
+        keys = keys_read(pod_spec(pod), source)
+        has_loaded = any(start and since <= start < (step.finished_at or since) for start in starts)
+        return is_service and has_loaded and not is_replaced and (keys is None or bool(keys & changed))
+
+    return list(filter(is_stale, candidates))
 
 
 def is_awaiting_first_pod(members: Sequence[Object]) -> bool:

@@ -311,7 +311,7 @@ def _verify_undo(view: View, draft: Draft, attempt: Attempt) -> Transition:
         remainder = "" if was_healthy else ". The original problem remains"
         state = f", but {lost}{caveat}. Check the pods" if lost else caveat + remainder
         return escalate(draft, Reason.VERIFICATION_FAILED, message + state)
-    return continue_after_failed_fix(view, draft, message)
+    return continue_after_failed_fix(view, draft, message + (caveat if attempt.fix_proposal else ""))
 
 
 def _finish_lifted(draft: Draft, message: str) -> Transition:
