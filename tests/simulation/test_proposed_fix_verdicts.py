@@ -45,7 +45,9 @@ class Store(Shop):
     def __init__(self, mode, entry="api", monitoring=None, replicas=2, **options):
         self.proposals = 0
         world = self.world = World(4)
-        self.system = RehearsedSystem(world, policies=[build_policy(Mode.APPROVE)], fix_proposals=True)
+        self.system = RehearsedSystem(
+            world, policies=[build_policy(Mode.APPROVE, limits={"maxAttempts": 3})], fix_proposals=True
+        )
         world.add_namespace("shop", managed=True)
         world.add_node("node", cpu="32", memory="64Gi")
         Traffic(world, monitoring or RequestMonitoring().with_known_names())
@@ -149,9 +151,9 @@ async def test_a_probe_is_restored_if_no_requests_are_counted():
     assert "weakens a readiness probe" in str(status.failed_checks)
 
 
-@pytest.mark.parametrize(("mode", "survivors"), [("unready", 0), ("errors", 1)])
+@pytest.mark.parametrize(("mode", "survivors"), [("unready", 0), ("errors", 2)])
 async def test_pods_that_started_with_an_undone_config_map_are_replaced_or_named(mode, survivors):
-    store = Store("crash")
+    store = Store("crash", replicas=3)
     status = await store.propose(patch("ConfigMap", data={"MODE": mode}))
     assert status.verdict == "Undone", status.message
     assert status.message.partition("may still use the undone data")[2].count("api-") == survivors, status.message
