@@ -153,7 +153,12 @@ async def test_a_probe_is_restored_if_no_requests_are_counted():
 
 @pytest.mark.parametrize(("mode", "survivors"), [("unready", 0), ("errors", 2)])
 async def test_pods_that_started_with_an_undone_config_map_are_replaced_or_named(mode, survivors):
-    store = Store("crash", replicas=3)
+    store = Store("crash")
     status = await store.propose(patch("ConfigMap", data={"MODE": mode}))
     assert status.verdict == "Undone", status.message
     assert status.message.partition("may still use the undone data")[2].count("api-") == survivors, status.message
+
+
+async def test_a_pending_alert_shows_harm_where_no_requests_are_counted():
+    status = await Store("ok", monitoring=RequestMonitoring(for_seconds=900)).propose(set_variable("errors"))
+    assert (status.verdict, "CallsFailing is pending" in str(status.failed_checks)) == ("Undone", True), status.message

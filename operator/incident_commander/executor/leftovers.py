@@ -64,7 +64,7 @@ class LeftoverRemoval:
                 await self._remove_stale_readers(index)
 
     async def _remove_stale_readers(self, index: int) -> None:
-        """Delete the pods that started with a failed fix's data. They may serve, so each needs a new guard check."""
+        """Delete the unready pods that started with a failed fix's data. The coordinator reports the Ready ones."""
         step, verification = self.attempt.steps[index], self.incident.status.verification
         if verification is None or (verification.attempt_id, verification.result) != (
             self.attempt.id,
@@ -72,18 +72,17 @@ class LeftoverRemoval:
         ):
             return
         try:
-            candidates = await self.cluster.list(kinds.POD, step.target.namespace)
-            for pod in sorted(list_stale_readers(self.attempt, step, candidates), key=pods.is_ready)[
-                :MAX_REPLACED_PODS
-            ]:
-                ref = build_target_ref(kinds.POD.body(**pod))
-                with require_fresh_reads():
+            with require_fresh_reads():
+                unready = [p for p in await self.cluster.list(kinds.POD, step.target.namespace) if not pods.is_ready(p)]
+                for pod in list_stale_readers(self.attempt, step, unready)[:MAX_REPLACED_PODS]:
+                    ref, version = (
+                        build_target_ref(kinds.POD.body(**pod)),
+                        fields.text(pod, "metadata", "resourceVersion"),
+                    )
                     await self.clearance.clear_leftover(cache_reads(self.cluster), self.incident, ref)
-                write = Write(Verb.DELETE, get_address(ref), uid=ref.uid)
-                await send(self.cluster, write, dry_run=True, field_manager=FIELD_MANAGER_EXECUTOR)
-                await self._write(index, [write])
-                if pods.is_ready(pod):  # Budgets and replica counts do not show its loss yet.
-                    break
+                    write = Write(Verb.DELETE, get_address(ref), uid=ref.uid, resource_version=version)
+                    await send(self.cluster, write, dry_run=True, field_manager=FIELD_MANAGER_EXECUTOR)
+                    await self._write(index, [write])
         except (Refusal, GuardDeferred, ClusterError) as error:
             self._add_note(index, f"pods that started with the undone data were not replaced ({error})")
 

@@ -83,6 +83,7 @@ async def read_signals(
     ]
     opened_at = incident.metadata.creation_timestamp or at
     doubts = [await _find_readiness_doubt(cluster, step, opened_at, at, bool(alerts)) for step in plan.steps]
+    unmeasured = "" if alerts else await _find_unmeasured_alert(metrics, tenant, history, now)
     return Signals(
         subjects={plan.object.short_ref},
         was_alerting=bool(alerts),
@@ -91,7 +92,8 @@ async def read_signals(
         readiness_doubt=next(filter(None, doubts), ""),
         weakens_probe=_WEAKER_PROBE in doubts,
         is_loss_caused=any(caused),
-        unmeasured_alert="" if alerts else await _find_unmeasured_alert(metrics, tenant, history),
+        unmeasured_alert=unmeasured,
+        is_alert_new=bool(unmeasured) and not await _find_unmeasured_alert(metrics, tenant, history, at),
         reroutes=any(map(_is_rerouting, plan.steps)),
         is_scraping=await is_scraping(metrics, now),
     )
@@ -110,11 +112,11 @@ async def _is_lost_with_write(
     )
 
 
-async def _find_unmeasured_alert(metrics: Metrics, tenant: Tenant, history: ServiceHistory) -> str:
+async def _find_unmeasured_alert(metrics: Metrics, tenant: Tenant, history: ServiceHistory, at: datetime) -> str:
     """Describe an active alert about a workload without request counts, for which it is the only sign of harm."""
     names = {workload.pods.workload.name for workload in (history.target, *history.callers) if not workload.series}
     selector = f'ALERTS{{{queries.equals("namespace", tenant.namespace)},severity!~"info|none"}}'
-    for series in await metrics.query(queries.expression("active_alerts", selector), history.now) if names else ():
+    for series in await metrics.query(queries.expression("active_alerts", selector), at) if names else ():
         if named := names & {value for label, value in series.labels.items() if label != "namespace"}:
             alert, state = series.labels.get("alertname"), series.labels.get("alertstate")
             return f"alert {alert} is {state} for {min(named)}, whose requests are not counted"

@@ -52,6 +52,7 @@ class Signals:
     """Whether the write, rather than a recovery or a monitoring outage, ended ``lost_series``."""
     unmeasured_alert: str = ""
     """An active alert about a workload whose requests are not counted."""
+    is_alert_new: bool = False
     reroutes: bool = False
     is_scraping: bool = True
 
@@ -123,7 +124,9 @@ def _check_blind_spots(signals: Signals, has_gains: bool, has_successes: bool, w
     if signals.readiness_doubt and not has_successes:
         message = f"{signals.readiness_doubt}, and no metric shows a successful request"
         return _build_not_served(message, False) if signals.weakens_probe else build_unknown_check(message)
-    return build_unknown_check(signals.unmeasured_alert) if signals.unmeasured_alert and not was_failing else None
+    if was_failing or not (alert := signals.unmeasured_alert):
+        return None
+    return _build_not_served(f"since the fix, {alert}", False) if signals.is_alert_new else build_unknown_check(alert)
 
 
 def _build_not_served(message: str, was_serving: bool) -> Check:

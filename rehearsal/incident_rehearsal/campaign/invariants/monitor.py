@@ -35,6 +35,7 @@ from incident_rehearsal.campaign.invariants.writes import (
     check_protocol,
     check_removal_protocol,
     check_undo,
+    find_last_source_write,
     is_foreign,
     list_recorded_steps,
     removes_leftover,
@@ -43,7 +44,7 @@ from incident_rehearsal.campaign.model import Disruption, Violation
 from incident_rehearsal.engine import RESYNC_SECONDS
 from incident_rehearsal.faults import Call
 from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import annotations_of, dig, name_of, uid_of
+from incident_rehearsal.objects import annotations_of, dig, name_of
 from incident_rehearsal.store import WatchEvent
 from incident_rehearsal.system import EXECUTOR, RehearsedSystem
 
@@ -165,8 +166,9 @@ class InvariantMonitor:
         if self._gitops is not None and is_gitops_control(event):
             yield from self._gitops.check_control(event)
             return
-        if removes_leftover(call, event.old or event.object, event.object, self.writes):
-            yield from self._check_removal(call, event)
+        undo = find_last_source_write(event.object, self.writes)
+        if undo is not None and removes_leftover(call, event.old or event.object, event.object, self.writes):
+            yield from self._check_removal(call, event, undo)
             return
         write = self._attribute_write(call, event)
         if write is None:
@@ -202,11 +204,9 @@ class InvariantMonitor:
         consent = check_consent(scope, self._system.disabled_actions)
         return (violation for violation in consent if violation.invariant != "gitops" or not is_paused)
 
-    def _check_removal(self, call: Call, event: WatchEvent) -> Iterator[Violation]:
+    def _check_removal(self, call: Call, event: WatchEvent, undo: Write) -> Iterator[Violation]:
         """Hold the removal of an undone fix's pods to the rules for DeletePod, except for a vote and an approval."""
         incident = Incident.model_validate(self._store.get(kinds.INCIDENT, *self._system.engine.reconciling) or {})
-        owner = dig(event.object, "metadata", "ownerReferences", 0, "uid")
-        undo = next(write for write in reversed(self.writes) if uid_of(write.after) == owner)
         step = undo.step.model_copy(update={"action": ActionName.DELETE_POD})
         target = event.old if event.kind is kinds.POD else undo.after  # Policies select Deployments, not ReplicaSets.
         write = Write(self._world.clock.now(), call, target, event.object, incident, undo.attempt, step, undo.tolerance)

@@ -143,12 +143,29 @@ def check_undo(write: Write, earlier: Sequence[Write]) -> Iterator[Violation]:
         yield write.violate("undo-authorised", "verification had ended and no user requested the undo")
 
 
+def find_last_source_write(obj: Object, earlier: Sequence[Write]) -> Write | None:
+    """Return the latest write to the object's owner, or by a proposed fix to a ConfigMap that the pod names."""
+    for write in reversed(earlier):
+        is_config = write.attempt.fix_proposal and (write.after["kind"], obj["kind"]) == ("ConfigMap", "Pod")
+        is_read = (
+            is_config
+            and namespace_of(write.after) == namespace_of(obj)
+            and f'"{name_of(write.after)}"' in json.dumps(obj["spec"])
+        )
+        if is_read or uid_of(write.after) == dig(obj, "metadata", "ownerReferences", 0, "uid"):
+            return write
+    return None
+
+
 def removes_leftover(call: Call, before: Object, after: Object, earlier: Sequence[Write]) -> bool:
-    """Return True if a write removes only unready pods of the template that their owner's latest undo replaced."""
-    owner = dig(before, "metadata", "ownerReferences", 0, "uid")
-    undo = next((write for write in reversed(earlier) if uid_of(write.after) == owner), None)
+    """Return True if a write removes only unready pods whose template or configuration was just undone."""
+    undo = find_last_source_write(before, earlier)
     if undo is None or not undo.is_undo or not call.conditional:
         return False
+    if undo.after["kind"] == "ConfigMap":
+        starts = (dig(c, "state", "running", "startedAt") for c in dig(before, "status", "containerStatuses") or ())
+        since, until = kube_time(undo.attempt.started_at - undo.tolerance), kube_time(undo.at + undo.tolerance)
+        return call.verb == "delete" and not is_ready(before) and any(since <= at <= until for at in starts if at)
     if before["kind"] == "ReplicaSet":
         is_undone = dig(before, "spec", "template", "spec") == dig(undo.before, "spec", "template", "spec")
         is_emptied = list(_diff(before, after, ())) == [("spec", "replicas")] and after["spec"]["replicas"] == 0
