@@ -65,6 +65,14 @@ async def test_tools_redact_link_and_never_write() -> None:
     assert stage.cluster.writes == 0
 
 
+async def test_a_brief_incident_keeps_the_diagnosis_and_plan() -> None:
+    async with connect(Stage.of(incident())) as client:
+        full, brief = [await call(client, "show_incident", **REF, brief=flag) for flag in (False, True)]
+    assert {"votes", "timeline"} <= full.keys() - brief.keys()
+    assert (brief["plan"], brief["hypotheses"]) == (full["plan"], full["hypotheses"])
+    print("SIZES", len(str(full)), len(str(brief)))
+
+
 async def test_replaced_plan_fails_verification() -> None:
     async with connect(Stage.of(incident(of=plan("web:3")))) as client:
         assert (await call(client, "verify_certificate", **REF))["result"] == "Failed"
@@ -184,5 +192,6 @@ async def test_bundle_server_has_typed_tools_and_a_concise_diagnosis() -> None:
     assert all("$ref" in schemas[name]["properties"]["rows"]["items"] for name in TOOLS)
     assert (workloads["rows"][0]["object"], logs["id"]) == ("Deployment/store/checkout", "R2")
     assert logs["rows"]
+    assert "no log lines were read from" in concise["gaps"][-1]
     assert concise["hypotheses"] == verbose["hypotheses"]
     assert (concise["ruledOut"], concise["omitted"]["ruledOut"]) == ([], len(verbose["ruledOut"]))

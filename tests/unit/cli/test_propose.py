@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from mcp import Client
 
+from incident_commander.api import kinds
 from incident_commander.api._fix_proposal.preview import FixPreview, PreviewRefusal
 from incident_commander.cli.mcp_session import open_server
 from incident_commander.cli.options import ConnectionOptions
@@ -114,6 +115,19 @@ async def test_mcp_tools_propose_and_withdraw_but_never_approve() -> None:
     assert "approve fixes" in refused.structured_content["warning"]
     assert "steps.0.type" in misspelt.content[0].text
     assert cluster.fixes[0]["spec"]["withdrawn"]
+
+
+async def test_mcp_tools_take_a_new_snapshot_after_waiting_for_a_fix() -> None:
+    cluster, where = FixCluster(finish("Remediated")), ConnectionOptions()
+    cluster.put(kinds.NAMESPACE, kinds.NAMESPACE.body(metadata={"name": "shop"}))
+    context, shop = CommandContext(Session(), await Stage(cluster).connect(where), where), {"namespace": "shop"}
+    async with open_server(context, Addresses(), "ops", None, propose_fixes=True) as server:
+        fix = (await server.call_tool("propose_fix", shop | REQUEST)).structured_content
+        before = await server.call_tool("list_workloads", shop)
+        cluster.put(kinds.DEPLOYMENT, kinds.DEPLOYMENT.body(metadata=shop | {"name": "restored"}))
+        await server.call_tool("wait_for_fix", shop | {"name": fix["name"]})
+        after = await server.call_tool("list_workloads", shop)
+    assert [len(result.structured_content["rows"]) for result in (before, after)] == [1, 2]
 
 
 async def test_rest_routes_act_as_the_caller() -> None:
