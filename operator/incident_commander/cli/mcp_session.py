@@ -15,6 +15,7 @@ from incident_agents.diagnosis.engine import Workup
 from incident_agents.diagnosis.report.document import DiagnosisReport, build_document
 from incident_agents.diagnosis.report.report import report_of
 from incident_agents.investigation.scope import Scope, Sources
+from incident_agents.investigation.tools.analysis import index_event_times
 from incident_commander.adapters.options import NotInstalled, require_installed
 from incident_commander.cli.diagnose.requested_target import require_known_target, resolve_target
 from incident_commander.cli.diagnose.work import diagnose_bundle, gather_and_diagnose
@@ -130,12 +131,17 @@ def create_bundle_server(path: Path) -> MCPServer:
 
 
 def _build_report(subject: str, workup: Workup) -> dict[str, Any]:
-    """Return a diagnosis report whose gaps include the replicas that the engine did not sample."""
+    """Return a diagnosis report with the dates of cited Events, and a gap for the replicas that were not sampled."""
     report, evidence = build_document(report_of(subject, workup)).to_json(), workup.case.evidence
     ready = {fields.name(pod) for w in workup.case.workloads if w.namespace == evidence.namespace for pod in w.ready}
     if unread := sorted(ready - {log.pod for log in evidence.logs}):
         gap = f"no log lines were read from {len(unread)} of {len(ready)} ready pods, such as {unread[0]}"
         report["gaps"].append(f"{gap}; see summarise_logs")
+    times = index_event_times(evidence)
+    findings = (*report["hypotheses"], *report["suspicions"])
+    for cited in (*report["clues"], *(cited for finding in findings for cited in finding["evidence"])):
+        if at := times.get((cited["ref"], cited["value"])):
+            cited["value"] += f" (last seen {at})"
     return report
 
 

@@ -59,7 +59,7 @@ class LocalInvestigator:
     """``ports.Investigator`` for a console on a workstation, whose only user owns the kubeconfig."""
 
     def __init__(self, config: Configuration, sources: Sources) -> None:
-        self._config, self._sources = config, sources
+        self._config, self._sources = config, replace(sources, has_asker=True)
 
     async def ask(self, incident: Incident, question: str, asker: Asker | None, on_step: OnStep) -> Transcript:
         """See ``ports.Investigator``."""

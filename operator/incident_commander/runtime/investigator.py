@@ -125,7 +125,9 @@ class InvestigatorService:
         sources, budget = self._sources, Amount(request.dollars, request.tokens)
         if request.user is not None:
             sources = replace(
-                sources, cluster=AskerCluster(sources.cluster, Asker(request.user, tuple(request.groups)))
+                sources,
+                cluster=AskerCluster(sources.cluster, Asker(request.user, tuple(request.groups))),
+                has_asker=True,
             )
         async with self._slots:
             incident = Incident.model_validate(

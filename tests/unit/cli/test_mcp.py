@@ -12,6 +12,7 @@ import pytest
 from aiohttp import test_utils, web
 from mcp import Client, StdioServerParameters
 
+from generators.investigation import unpack_bundle
 from incident_agents.investigation.tools import TOOLS
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
@@ -70,7 +71,6 @@ async def test_a_brief_incident_keeps_the_diagnosis_and_plan() -> None:
         full, brief = [await call(client, "show_incident", **REF, brief=flag) for flag in (False, True)]
     assert {"votes", "timeline"} <= full.keys() - brief.keys()
     assert (brief["plan"], brief["hypotheses"]) == (full["plan"], full["hypotheses"])
-    print("SIZES", len(str(full)), len(str(brief)))
 
 
 async def test_replaced_plan_fails_verification() -> None:
@@ -174,6 +174,14 @@ async def test_stdio_server_works_with_access_to_one_namespace(tmp_path: Path) -
             page = await call(client, "list_incidents", state="attention")
     assert [item["name"] for item in page["items"]] == ["web-crash"]
     assert "only shop" in page["gaps"][0]
+
+
+async def test_cited_events_have_a_date() -> None:
+    with unpack_bundle("django-hung-replica") as bundle:
+        async with Client(create_bundle_server(bundle)) as client:
+            report, suspects = await call(client, "diagnose"), await call(client, "rank_suspects")
+    for text in (report["hypotheses"][0]["evidence"][0]["value"], suspects["rows"][0]["evidence"][0]):
+        assert "(last seen 2026-12-28T10:51:52Z)" in text
 
 
 async def test_bundle_server_has_typed_tools_and_a_concise_diagnosis() -> None:

@@ -29,7 +29,7 @@ from incident_commander.ports import Series
 from incident_commander.ports.investigator import Asker
 from incident_commander.runtime.asker_cluster import AskerCluster
 from tests.unit.history.changes.test_queries import Server
-from tests.unit.history.changes.test_timeline import HERE, data, workload
+from tests.unit.history.changes.test_timeline import HERE, Recorder, data, workload
 from tests.unit.investigation.harness import CLOCK, NOW, Outage, open_scope
 from tests.unit.investigation.test_findings import list_rows, open_with
 
@@ -68,6 +68,7 @@ class Tenant(Server):
     """A user who cannot read the journals, and the two agents that respond to a ChangeQuery."""
 
     is_responding = False
+    delete = Recorder.delete
 
     async def get(self, kind, namespace, name):
         if namespace == HERE and not self.is_responding:

@@ -112,16 +112,21 @@ async def list_symptoms(scope: Scope) -> Rows[SymptomRow]:
     return Rows(rows, "; ".join(notes))
 
 
+def index_event_times(evidence: Evidence) -> dict[tuple[str, str], str]:
+    """Return when each Event was last seen, by the object and message that a citation of it has."""
+    events = sorted(filter(event_time, evidence.list_objects(kinds.EVENT)), key=event_time)
+    return {(cited.ref, cited.value): event_time(event) for event in events for cited in [cite_event(event)]}
+
+
 async def rank_suspects(scope: Scope) -> Rows[SuspectRow]:
     """List the rule engine's hypotheses and the localiser's ranking of workloads. Either can be wrong."""
-    events = sorted(scope.case.evidence.list_objects(kinds.EVENT), key=event_time)
-    seen = {(c.ref, c.path): f" (last seen {event_time(event)})" for event in events for c in [cite_event(event)]}
+    seen = {key: f" (last seen {at})" for key, at in index_event_times(scope.case.evidence).items()}
     rows = [
         SuspectRow(
             object=str(hypothesis.object or ""),
             source=f"rules: {hypothesis.cause}, confidence {hypothesis.confidence}",
             summary=hypothesis.summary,
-            evidence=[f"{c.ref} {c.path}{seen.get((c.ref, c.path), '')}: {c.value}" for c in hypothesis.evidence[:3]],
+            evidence=[f"{c.ref} {c.path}{seen.get((c.ref, c.value), '')}: {c.value}" for c in hypothesis.evidence[:3]],
         )
         for hypothesis in scope.workup.diagnosis.hypotheses
         if (scope.includes(str(hypothesis.object)) if hypothesis.object else hypothesis.cause is Cause.UNKNOWN)

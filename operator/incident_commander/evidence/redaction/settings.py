@@ -54,6 +54,7 @@ _CAMEL_CASE = compile_lazily(r"(?>(?:[A-Z]{0,6}+[a-z]{3,20}+){1,6})[A-Z]{0,5}")
 _UPSTREAM_DIRECTIVE = compile_lazily(r"(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass\s+[\w$:/.-]+;")
 _VARIABLE_OR_STATUS = compile_lazily(r"\$[A-Z][A-Z_]*|[1-5]\d\d")
 _POSSIBLE_SECRET = compile_lazily(NO_VALUE)
+_USERINFO_PASSWORD = compile_lazily(r"(?<=\w:)(?<!REDACTED:)(?![$\[{])[^\s:/@]{1,256}+(?=@(?!sha256:))")
 _SETTING = compile_lazily(r"""(?<![\w.$/{-])(?=([\w.-]{1,80}+)["']?(\s*+[=:]\s*+|\s++)["']?([^\s"',;]{1,256}))""")
 
 
@@ -115,6 +116,7 @@ def mask_credentials(name: str, text: str) -> str:
     if _is_sensitive(name, text) and ("\n" not in text.strip() or holds_secret(name, text)):
         return mask_value(name, text)
     text = "\n".join(map(_mask_sensitive_setting, _REDACTOR.lines(text.split("\n"))))
+    text = _USERINFO_PASSWORD.sub(HIDDEN_VALUE, text)
     return _TOKEN.sub(lambda m: m[0] if _WORD.fullmatch(m[0]) or _CAMEL_CASE.fullmatch(m[0]) else HIDDEN_VALUE, text)
 
 
