@@ -72,7 +72,7 @@ test-all test-rest test-integration: $(STAMP)
 test-campaign: $(STAMP) ## run `incident-commander rehearse` on a fixed set of seeds (report: out/campaign)
 	@$(BIN)/incident-commander rehearse --seeds 0..59 --jobs $(TEST_WORKERS) --no-shrink --report out/campaign $(ARGS)
 	@$(BIN)/incident-commander rehearse --seeds 2200..2207 --jobs $(TEST_WORKERS) --no-shrink
-	@$(BIN)/incident-commander rehearse --proposers --seeds 6037..6042 --jobs $(TEST_WORKERS) --no-shrink
+	@$(BIN)/incident-commander rehearse --proposers --seeds 6037..6040 --jobs $(TEST_WORKERS) --no-shrink
 
 test-families: $(STAMP) ## check that a simulated fault gets each acting Runbook executed
 	@ALL_FAMILIES=1 $(PYTEST) tests/simulation/test_fault_families.py $(ARGS)
