@@ -180,10 +180,11 @@ class ScriptedProposer(Proposer):
             if status.get("phase") != "AwaitingApproval" or status["planDigest"] in decided:
                 continue
             ran = await outage.approve(approvers[proposal.approver], status["incident"], status["planDigest"])
-            if ran.code == ExitCode.FORBIDDEN:
+            is_denied = ran.code in (ExitCode.NO, ExitCode.FORBIDDEN)
+            if is_denied:
                 attempt.was_approval_denied, denial = True, " ".join(ran.err.split())
                 await outage.run_as(outage.kubeconfig, f"kubectl incident propose --yes --no-wait --withdraw {name}")
-            if ran.code in (ExitCode.DONE, ExitCode.FORBIDDEN):
+            if is_denied or not ran.code:
                 decided.add(status["planDigest"])
 
     def score(self, fault: Fault, seen: Record) -> tuple[str, bool]:
