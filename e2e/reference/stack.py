@@ -133,12 +133,14 @@ async def _add_investigator(processes: Processes, identities: Identities, models
     name, address, coordinator = "investigator", f"127.0.0.1:{free_port()}", processes.programs["coordinator"]
     # Only RBAC and admission are rendered, but the chart requires a model.
     model = "languageModels.models.any.type=bedrock,languageModels.models.any.region=us-east-1"
-    await identities.api.apply(render_opt_ins(*list_opt_ins(), "investigator.enabled=true", model))
+    switches = "investigator.enabled=true,investigator.proposeFixes=true"
+    await identities.api.apply(render_opt_ins(*list_opt_ins(), switches, model))
     token = identities.folder / "investigator.token"
     token.write_text(await identities.token(OPERATOR_NAMESPACE, "coordinator", AUDIENCE))
 
     def build_environment(**settings: object) -> dict[str, str]:
         settings |= {"LANGUAGE_MODELS_FILE": models, "INVESTIGATOR_PROPOSES": "true"}
+        settings["INVESTIGATION_SECONDS"] = os.environ.get("INCIDENT_COMMANDER_INVESTIGATION_SECONDS", "")
         return {**coordinator.environment, **{f"INCIDENT_COMMANDER_{key}": str(settings[key]) for key in settings}}
 
     own = build_environment(KUBECONFIG=await identities.service_account(OPERATOR_NAMESPACE, name), HEALTH_BIND=address)

@@ -8,7 +8,6 @@ import os
 import shlex
 import shutil
 import signal
-import time
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from contextlib import suppress
@@ -34,8 +33,6 @@ _PROMPT = (
 _FIXING_PHASES = ("Voting", "AwaitingApproval", "Executing", "Verifying", "RollingBack")
 _UNDO_SETTLE_SECONDS = 90
 """The time for an undo to roll out, and for a minute of probes after it."""
-_MAX_IDLE_SECONDS = 300
-"""Longer than one investigation."""
 
 
 class _ModelProposer(Proposer, ABC):
@@ -174,6 +171,7 @@ class Investigator(_ModelProposer):
     """Observes the operator's own investigator."""
 
     name = "investigator"
+    roles = ()
 
     def __init__(self, models: Path) -> None:
         self.models = models.resolve()
@@ -184,17 +182,14 @@ class Investigator(_ModelProposer):
 
     async def work(self, outage: Outage, incident: str, seen: Record) -> None:
         investigations: dict[tuple[str, str], Json] = {}
-        active_at = time.monotonic()
-        while time.monotonic() - active_at < _MAX_IDLE_SECONDS:
+        while not any(attempt.verdict != "Undone" and attempt.after.is_healthy for attempt in seen.attempts):
             await asyncio.sleep(POLL_SECONDS)
-            for name, status in (await outage.list_statuses()).items():
-                if investigation := status.get("investigation"):
-                    investigations[name, investigation["at"]] = investigation
-                if not investigations or status.get("phase") in _FIXING_PHASES:
-                    active_at = time.monotonic()
+            statuses = await outage.list_statuses()
+            latest = {name: status["investigation"] for name, status in statuses.items() if "investigation" in status}
+            investigations |= {(name, entry["at"]): entry for name, entry in latest.items()}
             if investigations:
-                sizes = [step.get("bytes") for entry in investigations.values() for step in entry["steps"]]
-                seen.tool_calls, seen.tool_bytes = len(sizes), None if None in sizes else sum(sizes)
+                sizes = [step.get("bytes", 0) for entry in investigations.values() for step in entry["steps"]]
+                seen.tool_calls, seen.tool_bytes = len(sizes), sum(sizes)
                 seen.dollars = sum(float(entry["cost"]) for entry in investigations.values())
-            if any(attempt.verdict == "Remediated" for attempt in seen.attempts):
-                return
+            if incident in latest and not any(entry.get("fixProposal") for entry in latest.values()):
+                return  # The investigator tries again only after a proposed fix.

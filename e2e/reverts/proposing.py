@@ -25,7 +25,6 @@ from e2e.reference.stack import Stack
 from e2e.reverts import proposal_scores as scores
 from e2e.reverts.score import Attempt, Record, State
 from e2e.reverts.trial import Responder
-from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.reasons import Reason
 from incident_commander.cli.work.failure import ExitCode
 
@@ -113,8 +112,7 @@ class Proposer(Responder):
     async def open_outage(self, app: Application, folder: Path) -> AsyncIterator[Outage]:
         """Grant the proposer's and approvers' permissions, and wait for an Incident. Saves the FixProposals on exit."""
         api, namespace = app.stack.api, app.namespace
-        account = {"name": "investigator" if self.models else f"proposer-{namespace}"}
-        account["namespace"] = OPERATOR_NAMESPACE if self.models else namespace
+        account = {"name": "proposer", "namespace": namespace}
         await grant(api, [namespace])
         await api.apply([{"apiVersion": "v1", "kind": "ServiceAccount", "metadata": account}])
         await api.apply(
@@ -124,7 +122,7 @@ class Proposer(Responder):
         await asyncio.to_thread(folder.mkdir, parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(prefix="proposer-") as home:
             identities = replace(app.stack.identities, folder=Path(home))
-            kubeconfig = await identities.service_account(account["namespace"], account["name"])
+            kubeconfig = await identities.service_account(namespace, account["name"])
             await run(
                 "kubectl",
                 f"--kubeconfig={kubeconfig}",
