@@ -150,6 +150,12 @@ spec:
                       minimum: 0
                       maximum: 100
                       default: 60
+                    targets:
+                      description: Targets of the Incident, as Kind/namespace/name.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: set
+                      items: {type: string, maxLength: 1024}
                 defaultTarget:
                   description: >-
                     Kind/name of the target in the Incident's namespace if the alert identifies none, as with a standalone
@@ -216,7 +222,8 @@ spec:
                         default: Target
                       resource:
                         description: >-
-                          The custom resource that a SetField step changes, in the Incident's namespace. It replaces actOn.
+                          The object that SetField or a standing Runbook changes, in the Incident's namespace. It replaces
+                          actOn.
                         type: object
                         required: [apiVersion, kind, name]
                         properties:
@@ -232,6 +239,12 @@ spec:
                             description: Name of the resource. It may contain the same references as a parameter.
                             type: string
                             maxLength: 256
+                      patch:
+                        description: >-
+                          The literal YAML or JSON patch of a PatchObject step. The parameter type is strategic, merge or
+                          json.
+                        type: string
+                        maxLength: 32768
                 verification:
                   description: How the fix is verified.
                   type: object

@@ -300,6 +300,8 @@ class RulebookReader:
         )
         declined = [Declined(name, Reason.ACTION_DISABLED, how_to_enable(*unreadable)) for name in names]
         plans = tuple(apply_rejections(plan, rulebook.situations, rulebook.history, now) for plan in derived.plans)
+        if rulebook.mode is Mode.AUTO:
+            plans = tuple(rulebook.apply_step_policies(plan) if plan.is_standing_fix else plan for plan in plans)
         return replace(derived, plans=plans, declined=(*unmatched, *derived.declined, *declined)), rulebook
 
     async def _add_remote_callers(

@@ -12,14 +12,17 @@ import yaml
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
+from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.coordinator._fix_proposals.investigator import name_investigator
 from incident_commander.errors import NotAnswered
 from incident_commander.ports.investigator import Asker
 from incident_commander.runtime.investigator import AUDIENCE
 from incident_commander.runtime.investigator_client import connect_investigator
 from incident_commander.settings import PREFIX, Settings
 from tests.chart.test_console import render
+from tests.chart.test_fix_proposals import build_fix, explain_denial
 from tests.chart.test_on_api_server import COMMAND
 from tests.controlplane import ControlPlane
 from tests.functional.installed import MERGE_PATCH, Installed, install
@@ -27,6 +30,7 @@ from tests.ports import free_port
 from tests.unit.investigation.test_commands import models  # noqa: F401
 
 pytestmark = pytest.mark.apiserver
+PROPOSING = "fixProposals.enabled=true,investigator.proposeFixes=true"
 MODEL = "languageModels.models.aws.type=bedrock,languageModels.models.aws.region=eu-west-1"
 
 
@@ -34,9 +38,11 @@ MODEL = "languageModels.models.aws.type=bedrock,languageModels.models.aws.region
 def cluster(control_plane_assets):
     with ControlPlane(control_plane_assets) as plane:
         install(plane)
-        installed, manifests = Installed(plane), render("investigator.enabled=true", MODEL)
+        installed, manifests = Installed(plane), render("investigator.enabled=true", MODEL, PROPOSING)
         chosen = [
-            m for name, m in manifests.items() if any(p in name for p in ("investigator", "console", "own-objects"))
+            m
+            for name, m in manifests.items()
+            if any(p in name for p in ("investigator", "console", "own-objects", "fix-proposals"))
         ]
         applied = installed.kubectl(
             "apply", "--server-side", "--force-conflicts", "-f", "-", stdin=yaml.dump_all(chosen)
@@ -109,3 +115,7 @@ async def test_the_console_asks_for_a_user_and_the_answer_can_be_stored(cluster,
     path, patch = kinds.INCIDENT.path("default", "web", "status"), {"status": {"investigation": answer}}
     stored = cluster.service_account("coordinator").request("PATCH", path, patch, MERGE_PATCH)
     assert stored["status"]["investigation"] == answer
+
+    submit = cluster.service_account("investigator"), "POST", FIX_PROPOSAL.path("default")
+    assert "spec.author must be" in explain_denial(*submit, build_fix("ann"))
+    assert not explain_denial(*submit, build_fix(name_investigator(OPERATOR_NAMESPACE), ["ConfigMap/web"]))

@@ -40,6 +40,9 @@ export function Answer({ investigation }: { investigation: Schemas["Investigatio
           "Model's cause": cause?.object ?? (claims.length > 0 ? "No cause established." : "No answer with evidence."),
           Interpretation: cause && <em>{cause.text}</em>,
           Symptom: cause?.symptom,
+          "Model's fix": investigation.fixProposal,
+          "Model's advice (unchecked)": investigation.advice?.text,
+          "Suggested Runbook": investigation.advice?.runbook,
         }}
       />
       {disagreement && <Notice>Disagreement: {disagreement}</Notice>}

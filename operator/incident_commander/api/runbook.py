@@ -7,8 +7,10 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from incident_commander.api._fix_proposal import MAX_PATCH_LENGTH
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import Condition
+from incident_commander.api.kinds import find_kind
 from incident_commander.api.markers import Key, Rule
 from incident_commander.api.meta import LongText, Model, ObjectMeta, Percent, ShortText, Text
 from incident_commander.api.names import API_VERSION
@@ -59,10 +61,12 @@ class RunbookMatch(Model):
     """
     min_confidence: Percent = MIN_CONFIDENCE
     """Minimum confidence of the hypothesis, in percent. Applies only with causes."""
+    targets: Annotated[list[Text], Field(max_length=16)] | None = None
+    """Targets of the Incident, as Kind/namespace/name."""
 
 
 class StepResource(Model):
-    """The custom resource that a SetField step changes, in the Incident's namespace. It replaces actOn."""
+    """The object that SetField or a standing Runbook changes, in the Incident's namespace. It replaces actOn."""
 
     api_version: ShortText
     """API version of the resource, for example postgresql.cnpg.io/v1."""
@@ -91,6 +95,18 @@ class RunbookStep(Model):
     Serialised as ``actOn``, because YAML 1.1 (kubectl, PyYAML) parses a bare ``on`` as a boolean.
     """
     resource: StepResource | None = None
+    patch: Annotated[str, Field(max_length=MAX_PATCH_LENGTH)] | None = None
+    """The literal YAML or JSON patch of a PatchObject step. The parameter type is strategic, merge or json."""
+
+    def add_patch(self, parameters: dict[str, str]) -> dict[str, str]:
+        """Return the action's parameters with the patch, which is never expanded."""
+        return {**parameters, "patch": self.patch} if self.patch else parameters
+
+    @property
+    def names_built_in_object(self) -> bool:
+        """Whether a built-in action has a namespaced object of a known kind as its resource."""
+        kind = find_kind(self.resource.api_version, self.resource.kind) if self.resource else None
+        return kind is not None and kind.namespaced and self.action not in (ActionName.SET_FIELD, ActionName.RUN_JOB)
 
     @property
     def runs_template(self) -> bool:

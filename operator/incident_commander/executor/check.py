@@ -14,10 +14,12 @@ from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import GuardResult, Incident
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT, FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
+from incident_commander.api.runbook import Runbook
 from incident_commander.errors import Forbidden, Invalid, NotFound, Refusal
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.situation import read_situation
@@ -36,12 +38,15 @@ from incident_commander.guards.gather import (
 from incident_commander.guards.guard import Breaker, ClaimedIncident, Guard, GuardInput, PastAttempt
 from incident_commander.planning._custom_fixes import explain_custom_fix
 from incident_commander.planning._custom_resources import require_field_offered
-from incident_commander.planning._fix_proposals.provenance import require_enabled, require_proposed
-from incident_commander.planning._fix_proposals.steps import ProposedFix
+from incident_commander.planning._fix_proposals.provenance import (
+    require_enabled,
+    require_proposed,
+    require_reversible,
+)
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance
-from incident_commander.planning.recompute import confirm_step
+from incident_commander.planning.recompute import confirm_step, normalize_step
 from incident_commander.planning.replacement.order import list_active_pods
 from incident_commander.planning.stuck_pods import require_still_stuck
 from incident_commander.ports import ChangeHistory, Cluster, Object
@@ -124,9 +129,17 @@ async def verify_plan(
             require_enabled(fix_proposals)
             proposal = await read_fix_proposal(cluster, incident, plan.fix_proposal, now)
             fix = await read_proposed_fix(history, incident, proposal)
-            require_proposed(incident, plan, fix, await _plan_patches(cluster, incident, fix, plan.issued_at))
+            require_proposed(
+                incident, plan, fix, await _plan_patches(cluster, incident, fix.runbook, fix.targets, plan.issued_at)
+            )
         else:
             require_provenance(incident, plan, runbook)
+        if runbook and any(step.is_patch for step in plan.steps):
+            require_enabled(fix_proposals)
+            patches = await _plan_patches(cluster, incident, runbook, [s.target for s in plan.steps], plan.issued_at)
+            if [normalize_step(step) for step in plan.steps if step.is_patch] != list(map(normalize_step, patches)):
+                raise Refusal(Reason.PLAN_STALE, f"the patch of Runbook {plan.runbook} now yields a different write")
+            require_reversible(plan)
         if runbook and not plan.approval_reason and (reason := explain_custom_fix(plan, runbook, policy)):
             raise Refusal(Reason.PLAN_STALE, reason)
         prepared = incident.status.execution.preparation
@@ -135,15 +148,23 @@ async def verify_plan(
     return plan
 
 
-async def _plan_patches(cluster: Cluster, incident: Incident, fix: ProposedFix, issued_at: datetime) -> list[Step]:
+async def _plan_patches(
+    cluster: Cluster, incident: Incident, runbook: Runbook, targets: Sequence[TargetRef], issued_at: datetime
+) -> list[Step]:
     """Apply the proposed patches to the live objects. A plan holds only their result."""
     patches = []
-    for step, target in zip(fix.runbook.spec.steps, fix.targets, strict=True):
+    for step, target in zip(runbook.spec.steps, targets, strict=False):
         if step.action is ActionName.PATCH_OBJECT:
             context = await read_target_context(cluster, incident, target)
             bounds, plan_step = get_bounds(context.policy), CATALOGUE[step.action].plan
             patches.append(
-                plan_step(context.situation, step.parameters, bounds=bounds, issued_at=issued_at, step_name=step.name)
+                plan_step(
+                    context.situation,
+                    step.add_patch(step.parameters),
+                    bounds=bounds,
+                    issued_at=issued_at,
+                    step_name=step.name,
+                )
             )
     return patches
 

@@ -131,7 +131,8 @@ def _order_undo(attempt: Attempt) -> list[int]:
     A proposed fix's ConfigMap data comes before all others, because undoing a restart starts pods that read it.
     """
     indexes, steps = _list_written_steps(attempt)[::-1], attempt.steps
-    if attempt.fix_proposal is None or any(s.action is ActionName.ROLLBACK_ROLLOUT for s in steps):
+    is_proposed = attempt.fix_proposal or any(s.action is ActionName.PATCH_OBJECT for s in steps)
+    if not is_proposed or any(s.action is ActionName.ROLLBACK_ROLLOUT for s in steps):
         return indexes
     return sorted(indexes, key=lambda index: (steps[index].target.kind, steps[index].verb) != ("ConfigMap", Verb.PATCH))
 

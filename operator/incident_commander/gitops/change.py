@@ -84,7 +84,7 @@ async def compute_change(
 
 def require_proven(plan: Plan, change: RepositoryChange) -> None:
     """Refuse a proposed fix whose edit was only matched by name, since it may change more than was checked."""
-    if plan.fix_proposal is not None and not change.is_rendered:
+    if plan.is_proposed_fix and not change.is_rendered:
         message = "a proposed fix needs an edit that rendering has proven; make this change in the repository."
         raise Refusal("SourceUnknown", " ".join([message, *change.warnings[:1]]))
 

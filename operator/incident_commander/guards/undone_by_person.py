@@ -34,7 +34,8 @@ def check_user_undo(inputs: GuardInput) -> GuardVerdict:
 
     This still applies after the Incident is deleted or the object is recreated. The annotation
     ``incidentcommander.io/allowed-since``, which no action can write, lifts the block. After a proposed fix, only
-    its fields are blocked, and an approver can still accept another proposed fix for them.
+    its fields are blocked, and an approver can still accept another proposed fix for them, or a standing
+    Runbook's fix unless a user requested the undo.
     """
     refs = [r for r in (inputs.step.target, inputs.plan.object, inputs.incident.spec.target_ref) if r is not None]
     names, uids = {ref.name for ref in refs}, {ref.uid for ref in refs}
@@ -116,6 +117,9 @@ def _find_user_revert(inputs: GuardInput, past: PastAttempt) -> tuple[str, datet
         return None
     if past.undone_by:
         return f"{past.undone_by} undid the fix of Incident {past.incident} at {at:%Y-%m-%d %H:%M} UTC", at
+    was_proposed = past.attempt.fix_proposal or any(s.action is ActionName.PATCH_OBJECT for s in past.attempt.steps)
+    if was_proposed and inputs.plan.is_standing_fix and inputs.plan.approval_reason:
+        return None  # A saved fix is needed again only once its fields were set back, so the approver decides.
     is_uncertain = _may_have_unrecorded_write(past, inputs.target)
     if not restored or inputs.step.is_trigger or not (past.attempt.outcome is StepOutcome.APPLIED or is_uncertain):
         return None

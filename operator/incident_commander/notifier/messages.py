@@ -57,6 +57,7 @@ from incident_commander.notifier.pages import (
     last_phase_entry,
     page_effect,
 )
+from incident_commander.planning._fix_proposals.draft import build_draft_command
 from incident_commander.ports import Notice
 from incident_commander.views.blockers import describe_blocker, list_blocking_reasons
 
@@ -304,7 +305,9 @@ def _describe_progress(incident: Incident, entry: TimelineEntry, event: str, del
     """Describe the next step of an Incident that waits for no decision."""
     plan = incident.status.plan
     if entry.phase is Phase.RESOLVED:
-        return describe_git_follow_up(incident) or describe_outdated_releases(incident)
+        follow_up = describe_git_follow_up(incident) or describe_outdated_releases(incident)
+        command = build_draft_command(incident)
+        return f"{follow_up} To save this fix as a Runbook, run `{command}`.".lstrip() if command else follow_up
     if event == Event.RECOMMENDED:
         return (
             f"Nothing was changed. Apply the plan manually{_format_manual_fix(plan)}, or fix the problem another way."

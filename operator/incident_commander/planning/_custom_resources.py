@@ -110,6 +110,10 @@ def iter_resource_errors(step: RunbookStep) -> Iterator[str]:
         if step.action is ActionName.SET_FIELD:
             yield "SetField needs the apiVersion, kind and name of a custom resource"
         return
+    if step.names_built_in_object and step.on == "Target":
+        if not _NAME.fullmatch(resource.name):
+            yield f"{resource.name!r} is not a literal object name"
+        return
     if step.action is not ActionName.SET_FIELD or step.on != "Target":
         yield "only a SetField step without actOn takes a resource"
     if not name_resource(TargetRef(api_version=resource.api_version, kind=resource.kind, name=resource.name)):

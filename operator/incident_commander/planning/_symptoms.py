@@ -28,7 +28,7 @@ from incident_commander.planning.promql import find_syntax_error
 from incident_commander.planning.template import ALERT_LABELS, LABEL_REFERENCE
 
 _NAMESPACE_LABELS = ("exported_namespace", "namespace")
-_STANDING_ACTIONS = (
+STANDING_ACTIONS = (
     ActionName.RESTART_ROLLOUT,
     ActionName.ROLLBACK_ROLLOUT,
     ActionName.ABORT_ROLLOUT,
@@ -38,6 +38,7 @@ _STANDING_ACTIONS = (
     ActionName.SET_ENV,
     ActionName.DELETE_POD,
     ActionName.EVICT_POD,
+    ActionName.PATCH_OBJECT,
 )
 """The actions that need no diagnosis: their effect can be measured, and they have an undo or only replace pods."""
 _NEGATIONS = {"<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "!=", "!=": "=="}
@@ -48,7 +49,9 @@ _TRAILING_COMPARISON = re.compile(r"(?:[<>]=?|[=!]=)\s*-?[\d.]+(?:e[+-]?\d+)?\s*
 
 def list_used_labels(runbook: Runbook) -> list[str]:
     """Return the names of the alert labels that the Runbook's steps and queries refer to."""
-    text = runbook.spec.model_dump_json(include={"match", "steps", "verification"})
+    text = runbook.spec.model_dump_json(
+        include={"match", "steps", "verification"}, exclude={"steps": {"__all__": {"patch"}}}
+    )
     return sorted(set(LABEL_REFERENCE.findall(text)))
 
 
@@ -72,7 +75,10 @@ def needs_symptom(runbook: Runbook) -> bool:
 
 
 def list_matching_alerts(incident: Incident, runbook: Runbook) -> list[Alert]:
-    """Return the Incident's alerts that the Runbook names, firing ones first."""
+    """Return the Incident's alerts that the Runbook names, firing ones first. Another target's do not match."""
+    targets = runbook.spec.match.targets
+    if targets and str(apply_default_target(incident, runbook).spec.target_ref) not in targets:
+        return []
     named = (alert for alert in incident.spec.alerts if alert.name in runbook.spec.match.alerts)
     return sorted(named, key=lambda alert: alert.status is not AlertStatus.FIRING)
 
@@ -175,6 +181,7 @@ def iter_match_errors(runbook: Runbook) -> Iterator[tuple[str, str]]:
     acts = any(not (step.action is ActionName.ESCALATE or _is_custom_fix(step)) for step in runbook.spec.steps)
     if match.causes == [Cause.UNKNOWN] and acts:
         yield "spec.match.promql", "without a known cause, a fix needs an alert and a query that measures the symptom"
+    yield from _iter_named_object_errors(runbook)
     if not match.promql and not list_used_labels(runbook):
         return
     if not match.alerts:
@@ -192,12 +199,30 @@ def iter_match_errors(runbook: Runbook) -> Iterator[tuple[str, str]]:
                 yield f"spec.{field}.promql[{index}].query", problem
 
 
+def _iter_named_object_errors(runbook: Runbook) -> Iterator[tuple[str, str]]:
+    """Confine patches, and steps on a named built-in object, to standing Runbooks for named targets."""
+    match, steps = runbook.spec.match, runbook.spec.steps
+    if not all(re.fullmatch(r"[A-Z]\w+/[a-z0-9-]+/[a-z0-9.-]+", target) for target in match.targets or ()):
+        yield "spec.match.targets", "write Kind/namespace/name, for example Deployment/shop/web"
+    for index, step in enumerate(steps):
+        if (step.action is ActionName.PATCH_OBJECT) != bool(step.patch):
+            yield f"spec.steps[{index}].patch", "set it for the action PatchObject, and only for that"
+        if (step.patch or step.names_built_in_object) and (match.causes or not match.targets):
+            yield (
+                f"spec.steps[{index}]",
+                "a patch or a built-in resource needs spec.match.targets, and no spec.match.causes",
+            )
+    is_config = [step.resource is not None and step.resource.kind == "ConfigMap" for step in steps]
+    if is_config != sorted(is_config, reverse=True):
+        yield "spec.steps", "change ConfigMaps first, so that the replaced pods read the new data"
+
+
 def _iter_undiagnosed_step_errors(steps: Sequence[RunbookStep]) -> Iterator[tuple[str, str]]:
     for index, step in enumerate(steps):
         if _is_custom_fix(step) or (index and step.action is ActionName.ESCALATE):
             continue
-        if step.action not in _STANDING_ACTIONS:
-            advice = f"name it in spec.match.causes, or use a custom fix or one of {', '.join(_STANDING_ACTIONS)}"
+        if step.action not in STANDING_ACTIONS:
+            advice = f"name it in spec.match.causes, or use a custom fix or one of {', '.join(STANDING_ACTIONS)}"
             yield f"spec.steps[{index}].action", f"this {step.action} step needs a diagnosed cause; {advice}"
         elif step.on not in ("Target", "Object"):
             yield f"spec.steps[{index}].actOn", f"only a diagnosis identifies the {step.on}; use Target"

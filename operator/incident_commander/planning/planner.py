@@ -309,6 +309,8 @@ def explain_mismatch(incident: Incident, hypothesis: Hypothesis, runbook: Runboo
     alerts = sorted({alert.name for alert in incident.spec.alerts})
     if match.alerts and set(match.alerts).isdisjoint(alerts):
         return f"spec.match.alerts names none of the Incident's alerts ({', '.join(alerts) or 'it has none'})"
+    if match.targets and str(incident.spec.target_ref) not in match.targets:
+        return f"spec.match.targets does not include {incident.spec.target_ref or 'an Incident without a target'}"
     if match.kinds and (subject is None or subject.kind not in match.kinds):
         return f"spec.match.kinds does not include {subject.kind if subject else 'an Incident without a target'}"
     return ""
@@ -417,7 +419,11 @@ def _build_step(
     if edits_target and "trigger" not in parameters and _would_be_reverted(situation, policy):
         name, parameters = ActionName.GITOPS_PROPOSAL, {"action": name.value, **parameters}
     return CATALOGUE[name].plan(
-        situation, parameters, bounds=get_bounds(policy), issued_at=now, step_name=runbook_step.name
+        situation,
+        runbook_step.add_patch(parameters),
+        bounds=get_bounds(policy),
+        issued_at=now,
+        step_name=runbook_step.name,
     )
 
 

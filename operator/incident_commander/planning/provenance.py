@@ -53,6 +53,8 @@ def require_provenance(incident: Incident, plan: Plan, runbook: Runbook | None) 
         raise _build_refusal(plan, f"the Runbook does not cover kind {plan.object.kind}")
     if match.alerts and not {alert.name for alert in incident.spec.alerts} & set(match.alerts):
         raise _build_refusal(plan, "the Runbook covers other alerts")
+    if match.targets and str(incident.spec.target_ref) not in match.targets:
+        raise _build_refusal(plan, "the Runbook covers other targets")
     require_offered(incident, plan, runbook)
     if not _matches_symptom(incident, plan, runbook):
         raise _build_refusal(plan, "the Runbook has other PromQL preconditions or uses other alert labels")
@@ -126,14 +128,15 @@ def _pair_parameters(incident: Incident, plan: Plan, expected: RunbookStep, step
     """Yield pairs of a Runbook template and the plan's value. Raises ``Refusal`` if the steps cannot match."""
     if expected.action is ActionName.ESCALATE:
         return  # Display text only.
-    parameters = dict(step.parameters)
+    parameters = {k: v for k, v in step.parameters.items() if k != "action" or step.action is expected.action}
     if expected.on == "Change":
         if step.target.namespace != plan.object.namespace:
             raise _build_refusal(plan, f"step {expected.name} acts outside the namespace of {plan.object}")
         for own in set(OWN_PARAMETERS) - expected.parameters.keys():
             parameters.pop(own, None)
     elif (resource := expected.resource) is not None:
-        wanted = (ActionName.SET_FIELD, resource.api_version, resource.kind, incident.metadata.namespace)
+        action = expected.action if expected.names_built_in_object else ActionName.SET_FIELD
+        wanted = (action, resource.api_version, resource.kind, incident.metadata.namespace)
         if (expected.action, step.target.api_version, step.target.kind, step.target.namespace) != wanted:
             raise _build_refusal(plan, f"step {expected.name} should set a field of a {resource.kind} in {wanted[-1]}")
         yield resource.name, step.target.name
@@ -147,8 +150,8 @@ def _pair_parameters(incident: Incident, plan: Plan, expected: RunbookStep, step
         ref = incident.spec.target_ref if expected.on == "Target" else plan.object
         if ref is None or not same_object(step.target, ref):
             raise _build_refusal(plan, f"step {expected.name} should act on {ref}, not {step.target}")
-    if step.action is not expected.action:
-        parameters.pop("action")
+    if expected.patch:
+        return  # A plan holds only the patch's result, which the executor computes again.
     if parameters.keys() != expected.parameters.keys():
         differing = ", ".join(sorted(parameters.keys() ^ expected.parameters.keys()))
         raise _build_refusal(plan, f"the plan's step {expected.name} has different parameters ({differing})")

@@ -145,6 +145,8 @@ def _check_steps(runbook: Runbook, source: str) -> None:
         if step.on == "Change" and step.action not in FACT_BY_ACTION:
             raise InvalidPayload(f"{where}.action", f"actOn Change needs one of {', '.join(FACT_BY_ACTION)}")
         objects = FACT_BY_ACTION[step.action] if step.on == "Change" else step.on
+        if step.resource and step.names_built_in_object:
+            objects = f"{step.resource.kind}/{step.resource.name}"
         if objects in written:
             raise InvalidPayload(
                 f"{where}.actOn",

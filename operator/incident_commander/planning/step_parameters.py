@@ -31,7 +31,8 @@ def wrong_parameters(runbook: Runbook) -> list[str]:
 def _iter_parameter_errors(step: RunbookStep) -> Iterator[str]:
     """Yield an error for each unknown or missing parameter of a Runbook step."""
     if ActionName.PATCH_OBJECT in (step.action, step.parameters.get("action")):
-        yield "a Runbook cannot use PatchObject; submit the patch with kubectl incident propose"
+        if not step.patch or step.parameters not in ({}, {"type": "strategic"}, {"type": "merge"}, {"type": "json"}):
+            yield "PatchObject needs the field patch, and takes only the parameter type: strategic, merge or json"
         return
     accepted = _get_accepted_parameters(step)
     if accepted is None:

@@ -68,7 +68,7 @@ def build_plan_view(plan: Plan) -> PlanView:
         runbook=plan.runbook,
         cause=plan.cause,
         risk=plan.risk,
-        steps=[build_step_view(step, is_proposed=plan.fix_proposal is not None) for step in plan.steps],
+        steps=[build_step_view(step, is_proposed=plan.is_proposed_fix) for step in plan.steps],
         fix_proposal=build_fix_view(plan),
         blast_radius=describe_blast_radius(plan),
         approval_reason=plan.approval_reason or "",

@@ -385,7 +385,12 @@ async def test_a_proposed_fix_needs_a_proven_edit_and_its_reason_is_inert():
         patch="spec: {template: {spec: {containers: [{name: web, image: 'web:3'}]}}}",
     )
     fix = SimpleNamespace(
-        cause=Cause.UNKNOWN, object=step.target, steps=[step], digest="sha256:0", fix_proposal=proposed
+        cause=Cause.UNKNOWN,
+        object=step.target,
+        steps=[step],
+        digest="sha256:0",
+        fix_proposal=proposed,
+        is_proposed_fix=True,
     )
     incident = SimpleNamespace(key="shop/web-1", status=SimpleNamespace(plan=fix, hypotheses=[]))
     change = await Site({"prod/web.yaml": WEB}).compute(step)

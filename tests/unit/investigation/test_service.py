@@ -98,6 +98,14 @@ async def test_a_question_never_gets_the_fix_tools(system, monkeypatch, caller, 
         await system.client.ask(build_incident(), question, asker, print)
 
 
+async def test_the_coordinators_own_investigation_gets_the_fix_tools(system, monkeypatch):
+    system.token.write_text(f"coordinator/{AUDIENCE}")
+    monkeypatch.setattr(system.client, "_may_propose", True)
+    await system.client.ask(build_incident(), DEFAULT_QUESTION, None, print)
+    assert "propose_fix" in [tool.name for tool in system.model.questions[0].tools]
+    assert await system.read_spent() == Decimal("0.002")
+
+
 async def test_an_unknown_cause_is_investigated_once(system):
     investigations = Investigations(system.cluster, CLOCK, system.client)
     for _ in range(2):

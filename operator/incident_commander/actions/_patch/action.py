@@ -47,9 +47,10 @@ class _PlannedResult(str):
 
 
 class PatchObject(Action):
-    """Parameters ``patch`` and ``type`` (strategic, merge, json or manifest). Only a FixProposal can use it.
+    """Parameters ``patch`` and ``type`` (strategic, merge, json or manifest).
 
-    The step holds the resulting operations instead of the parameters.
+    Only a FixProposal or a standing Runbook can use it. Both have ``patch`` as a field of the step.
+    The planned step holds the resulting operations instead of the parameters.
     """
 
     name = ActionName.PATCH_OBJECT

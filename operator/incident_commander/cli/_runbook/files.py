@@ -51,7 +51,7 @@ class Manifests:
 
 
 def _name_offered_object(step: RunbookStep) -> str:
-    if step.resource is not None:
+    if step.resource is not None and not step.names_built_in_object:
         return f"{step.resource.kind} {step.resource.name}"
     return f"CronJob {step.parameters['template']}" if step.runs_template else ""
 

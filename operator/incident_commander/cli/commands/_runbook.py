@@ -1,4 +1,4 @@
-"""``runbook``: validate Runbooks and preview their plans."""
+"""``runbook``: draft and validate Runbooks, and preview their plans."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from incident_commander.cli.options import (
     group,
 )
 
-app = group("Validate Runbooks and preview their plans.")
+app = group("Draft and validate Runbooks, and preview their plans.")
 
 
 @command(
@@ -65,3 +65,21 @@ def check_runbook_files(
     request = Request(source, bundle, Addresses.from_options(ctx, prometheus_url, None), operator_namespace)
     options = ConnectionOptions(kubeconfig, context, namespace, False, isinstance(source, str))
     run_on_cluster(ctx, options, lambda command_context: check_files(command_context, paths, request, output))
+
+
+@command(app, "incident-commander runbook draft web-4711 -n shop", name="draft")
+def draft_runbook(
+    ctx: typer.Context,
+    name: Annotated[str, typer.Argument(metavar="INCIDENT", help="An Incident that a proposed fix has remediated.")],
+    namespace: NamespaceOption = None,
+    kubeconfig: KubeconfigOption = None,
+    context: ContextOption = None,
+) -> None:
+    """Print a verified proposed fix as a standing Runbook (read-only).
+
+    Review and apply the Runbook, and the next occurrence needs no proposer.
+    """
+    from incident_commander.cli._runbook.draft import print_draft
+    from incident_commander.cli.work.session import run_on_cluster
+
+    run_on_cluster(ctx, ConnectionOptions(kubeconfig, context, namespace), lambda session: print_draft(session, name))

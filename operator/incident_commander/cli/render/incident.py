@@ -45,6 +45,7 @@ from incident_commander.history.words.links import list_alert_links
 from incident_commander.history.words.plans import Row, describe_verification, plan_rows
 from incident_commander.history.words.seen_before import iter_similar_rows
 from incident_commander.history.words.story import opened_at
+from incident_commander.planning._fix_proposals.draft import build_draft_command
 from incident_commander.ports import Similar
 from incident_commander.verification.observation import ALERT_RESOLVED, CHANGE_IN_PLACE
 from incident_commander.views.blockers import list_rejected_plans
@@ -136,6 +137,7 @@ def render_incident_page(
         *((fact.label, f"{fact.text} {fact.url}".strip()) for fact in iter_git_facts(incident)),
         *_build_change_rows(incident, changed, program, wide),
         *_build_history_rows(incident, past, program),
+        *([("Save this fix", command)] if (command := build_draft_command(incident)) else ()),
     ]
     parts.append(build_table([*rows, *(_build_detail_rows(incident) if wide else ())]))
     if advice:

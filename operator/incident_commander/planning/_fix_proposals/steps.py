@@ -109,9 +109,9 @@ def _require_config_first(targets: Sequence[TargetRef]) -> None:
 def _translate_step(step: ProposedStep, name: str, versions: Sequence[Version]) -> RunbookStep:
     if step.parameters and step.action is None:
         raise Refusal("BadParameter", f"step {name}: only an action takes parameters; remove them")
-    if step.patch is not None:  # A patch may exceed the length limit of a Runbook's parameter.
-        parameters = {"patch": step.patch, "type": step.patch_type.value}
-        return RunbookStep.model_construct(name=name, action=ActionName.PATCH_OBJECT, parameters=parameters)
+    if step.patch is not None:
+        parameters = {"type": step.patch_type.value}
+        return RunbookStep(name=name, action=ActionName.PATCH_OBJECT, parameters=parameters, patch=step.patch)
     if step.revert is not None:
         return RunbookStep(name=name, action=ActionName.REVERT_CHANGE, parameters=_locate_change(step, versions))
     if step.action is None or step.action not in PROPOSABLE_ACTIONS:
