@@ -88,7 +88,7 @@ def step_diff(number: int, step: Step) -> RenderableType:
     return Group(
         styled(f"{number}. {step.action} {step.target}  {undo}"),
         styled(step.summary),
-        *_render_diff(build_step_view(step)),
+        *_render_diff(build_step_view(step), is_whole=False),
     )
 
 
