@@ -50,6 +50,7 @@ async def serve_stdio(
     bundle: Path | None = None,
     *,
     propose_fixes: bool = False,
+    show_configuration: bool = False,
 ) -> None:
     """Serve MCP until the client closes standard input."""
     try:
@@ -58,9 +59,16 @@ async def serve_stdio(
         advice = "install the extra: pip install 'incident-commander[mcp]'"
         raise CommandError("start the MCP server", "the MCP SDK is not installed", advice, ExitCode.USAGE) from None
     if bundle is not None:
-        await create_bundle_server(bundle).run_stdio_async()
+        await create_bundle_server(bundle, show_configuration=show_configuration).run_stdio_async()
         return
-    async with open_server(context, addresses, operator_namespace, console_url, propose_fixes=propose_fixes) as server:
+    async with open_server(
+        context,
+        addresses,
+        operator_namespace,
+        console_url,
+        propose_fixes=propose_fixes,
+        show_configuration=show_configuration,
+    ) as server:
         await server.run_stdio_async()
 
 
@@ -72,6 +80,7 @@ async def open_server(
     console_url: str | None,
     *,
     propose_fixes: bool = False,
+    show_configuration: bool = False,
 ) -> AsyncIterator[MCPServer]:
     """Yield a server whose tools use the command's cluster connection."""
     from incident_commander.cli.investigate.mcp_tools import add_investigation_tools
@@ -93,7 +102,12 @@ async def open_server(
     async with open_prometheus(addresses) as metrics, open_traces(addresses) as traces:
         reader = Reader(context.cluster, context.now, operator_namespace, metrics)
         sources = Sources(
-            context.cluster, metrics, find_log_store(), operator_namespace, traces, shows_configuration=propose_fixes
+            context.cluster,
+            metrics,
+            find_log_store(),
+            operator_namespace,
+            traces,
+            shows_configuration=propose_fixes or show_configuration,
         )
         tools = Tools(reader, diagnose, context.namespace, console_url)
         stale = asyncio.Event()
@@ -102,7 +116,7 @@ async def open_server(
         yield server
 
 
-def create_bundle_server(path: Path) -> MCPServer:
+def create_bundle_server(path: Path, *, show_configuration: bool = False) -> MCPServer:
     """Return a server whose tools read a bundle. Raises ``CommandError``."""
     from incident_commander.cli.investigate.mcp_tools import add_investigation_tools
     from incident_commander.gateway.mcp import build_server, present_diagnosis
@@ -125,7 +139,7 @@ def create_bundle_server(path: Path) -> MCPServer:
 
     server = build_server([diagnose], _describe_error, DiagnosisReport.model_json_schema())
     add_investigation_tools(
-        server, partial(open_bundle_scope, bundle, shows_configuration=True), _describe_error, math.inf
+        server, partial(open_bundle_scope, bundle, shows_configuration=show_configuration), _describe_error, math.inf
     )
     return server
 

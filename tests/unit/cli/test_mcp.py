@@ -203,3 +203,11 @@ async def test_bundle_server_has_typed_tools_and_a_concise_diagnosis() -> None:
     assert "no log lines were read from" in concise["gaps"][-1]
     assert concise["hypotheses"] == verbose["hypotheses"]
     assert (concise["ruledOut"], concise["omitted"]["ruledOut"]) == ([], len(verbose["ruledOut"]))
+
+
+@pytest.mark.parametrize("options", [{}, {"show_configuration": True}])
+async def test_bundle_server_shows_files_only_on_request(options) -> None:
+    with unpack_bundle("django-nginx-typo") as bundle:
+        async with Client(create_bundle_server(bundle, **options)) as client:
+            manifest = await call(client, "read_manifests", objects="configmap/nginx")
+    assert ("proxy_pass" in json.dumps(manifest)) == bool(options)

@@ -44,6 +44,12 @@ def mcp(
     propose_fixes: Annotated[
         bool, typer.Option("--propose-fixes", help="Add tools that preview, propose, follow and withdraw fixes.")
     ] = False,
+    show_configuration: Annotated[
+        bool,
+        typer.Option(
+            "--show-configuration", help="Hide only credentials in settings and files. Implied by --propose-fixes."
+        ),
+    ] = False,
 ) -> Work:
     """Serve tools to an AI assistant.
 
@@ -59,5 +65,11 @@ def mcp(
     validate_url(ctx, "console_url", console_url)
     addresses = Addresses.from_options(ctx, prometheus_url, alertmanager_url, jaeger_url, tempo_url)
     return lambda context: serve_stdio(
-        context, addresses, operator_namespace, console_url, bundle, propose_fixes=propose_fixes
+        context,
+        addresses,
+        operator_namespace,
+        console_url,
+        bundle,
+        propose_fixes=propose_fixes,
+        show_configuration=show_configuration,
     )
