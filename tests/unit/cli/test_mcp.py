@@ -210,4 +210,4 @@ async def test_bundle_server_shows_files_only_on_request(options) -> None:
     with unpack_bundle("django-nginx-typo") as bundle:
         async with Client(create_bundle_server(bundle, **options)) as client:
             manifest = await call(client, "read_manifests", objects="configmap/nginx")
-    assert ("proxy_pass" in json.dumps(manifest)) == bool(options)
+    assert ("proxy_set_header Host" in json.dumps(manifest)) == bool(options)
