@@ -64,6 +64,8 @@ async def test_a_preview_is_redacted_leaves_nothing_behind_and_refuses_as_the_su
     target = {"kind": "ConfigMap", "name": "settings"}
     shown = await preview(shop, {"target": target, "patch": json.dumps({"data": {"COLOUR": "blue"}})})
     assert (shown.refusals, shown.incident) == ([], None)
+    assert '- "red"' in shown.steps[0].diff
+    assert "UsersServed" in str(shown.checks)
     assert [workload.name for workload in shown.blast_radius.dependants] == ["web"]
     assert "Zq8wT4kLm2" not in str(await preview(shop, {"target": target, "patch": "data: {DB: none}"}))
     forbidden = set_mode("") | {"patch": "spec: {template: {spec: {hostNetwork: true}}}"}

@@ -42,7 +42,7 @@ SCALE = patch(spec={"replicas": 3})
 class Shop:
     """The proxy calls web, which calls db. The ledger is unrelated. No coordinator runs."""
 
-    def __init__(self, mode=Mode.AUTO):
+    def __init__(self, mode=Mode.AUTO, logged=()):
         self.world = world = World(1)
         policy = build_policy(mode, release_grace_seconds=0, auto_proposers=["bot"])
         self.system = RehearsedSystem(world, policies=[policy], fix_proposals=True)
@@ -52,7 +52,9 @@ class Shop:
         for name, callee in {"proxy": "web", "web": "db", "db": "", "ledger": ""}.items():
             world.set_config("shop", name, {"MODE": "fast"})
             env = {"UPSTREAM_URL": f"http://{callee}:80"} if callee else {}
-            Service(world, "shop", name, lambda _: Behaviour(), ("1",), 2, env=env, config=name).deploy()
+            Service(
+                world, "shop", name, lambda _: Behaviour(start_lines=logged), ("1",), 2, env=env, config=name
+            ).deploy()
         world.clock.advance(60)
 
     def build_agent(self, role):
@@ -176,3 +178,22 @@ async def test_a_plan_that_differs_from_its_proposal_gets_no_vote_and_no_write(s
 async def test_the_authors_checks_are_confined_to_the_namespace(shop):
     (added,) = (await shop.propose(SCALE, checks=[CHECK])).verification.promql
     assert (added.name, added.query) == ("proposed: up", 'min(up{namespace="shop"})')
+
+
+async def test_auto_never_lowers_capacity_or_changes_another_workload(shop):
+    pod = {"containers": [{"name": "web", "resources": {"limits": {"memory": "100Mi"}}}]}
+    assert "lowers" in (await shop.propose(patch(spec={"template": {"spec": pod}}))).approval_reason
+    other = await shop.propose(patch("Deployment/db", spec={"replicas": 3}), failing=True)
+    assert "does not belong" in other.approval_reason
+
+
+@pytest.mark.parametrize("source", ["log", "config"])
+async def test_a_dependency_that_is_only_named_can_be_fixed_with_approval(shop, source):
+    if source == "config":
+        shop.world.set_config("shop", "proxy", {"routes.map": "/pay ledger\n/ web\n"})
+    else:
+        shop = Shop(logged=("ERROR ledger returned a stale balance",))
+    shop.world.clock.advance(60)
+    plan = await shop.propose(patch("Deployment/ledger", spec={"replicas": 3}), failing=True)
+    assert "only its name" in getattr(plan, "approval_reason", ""), plan
+    await shop.expect_accepted(plan)

@@ -13,15 +13,19 @@ from incident_agents.evidence_source import EvidenceSource
 from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import build_proposal, has_same_hold
 from incident_agents.verification.vote import CheckAvailability, describe_measurement
+from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api._fix_proposal import FixProposal
 from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.plan import FixProposalRef, Plan
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Proposal
+from incident_commander.consensus.digest import with_digest
+from incident_commander.consensus.log_readers import mark_unconfirmed
 from incident_commander.errors import Refusal
 from incident_commander.guards.gather import read_fix_proposal
 from incident_commander.planning._fix_proposals.provenance import require_proposed
-from incident_commander.planning._fix_proposals.relevance import explain_unrelated, list_other_objects
+from incident_commander.planning._fix_proposals.relevance import list_other_objects, require_related
 from incident_commander.planning._fix_proposals.steps import RUNBOOK_NAME
 from incident_commander.planning.planner import Candidates, Declined
 from incident_commander.ports import Cluster
@@ -50,13 +54,19 @@ class FixPlanner:
         measurement = describe_measurement(plan, await self.probe_checks(incident, plan, now))
         if not measurement.measurable:
             raise Refusal(VoteReason.NOT_MEASURABLE, f"the fix could not be verified: {measurement.message}")
+        interrupted = incident.status.fix_run.interrupted if incident.status.fix_run else None
+        if interrupted is not None and interrupted.phase in (Phase.PENDING, Phase.PLANNING):
+            plan = mark_unconfirmed(plan, "the Incident was waiting for a guard or for another Incident")
         others = list_other_objects(plan, rulebook.situations)
         if not others and (proposal.spec.preview_key or incident.status.phase is not Phase.VOTING):
             return plan, rulebook, False  # Only a vote must state whether the logs were read.
         evidence = await self.source.evidence(incident)
-        if problem := explain_unrelated(incident, evidence, plan, others):
-            raise Refusal(VoteReason.ACTS_ELSEWHERE, problem)
-        return plan, rulebook, self.source.has_read_logs(evidence)
+        has_logs = self.source.has_read_logs(evidence)
+        is_listed = others and has_logs and evidence.was_collected(CONFIG_MAP)
+        configs = await self.cluster.list(CONFIG_MAP, incident.metadata.namespace) if is_listed else []
+        doubts = [require_related(incident, evidence, plan, refs, configs if has_logs else None) for refs in others]
+        reason = format_approval_reason(*doubts, plan.approval_reason)
+        return with_digest(plan.model_copy(update={"approval_reason": reason})), rulebook, has_logs
 
     async def propose(self, case: Case, ref: FixProposalRef) -> Proposal | None:
         """Return the statement with the fix's plan or refusal, or None if the published one is current."""

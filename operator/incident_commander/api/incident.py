@@ -7,6 +7,7 @@ its own two annotations. Admission policies enforce this.
 from __future__ import annotations
 
 import enum
+from collections.abc import Callable
 from datetime import datetime
 from typing import Annotated, Literal
 
@@ -984,6 +985,34 @@ class Incident(Model):
     def is_lift_requested(self, attempt: Attempt) -> bool:
         """Return True if the requested undo of the attempt is a valid lift."""
         return bool(self.spec.undo and self.spec.undo.lift) and self.undo_asked(attempt) and self.is_liftable(attempt)
+
+    @property
+    def undoable_attempts(self) -> list[Attempt]:
+        """The attempts, ending with a fix that is still applied if the later ones left no change."""
+        return self._cut_attempts(lambda attempt: attempt.is_left_applied)
+
+    @property
+    def undo_attempts(self) -> list[Attempt]:
+        """The attempts, ending with the one that RollingBack undoes. Only a user's request reaches an earlier one."""
+
+        def is_requested(attempt: Attempt) -> bool:
+            is_due = attempt.is_left_applied or attempt.outcome is StepOutcome.UNDOING
+            is_latest = (attempt.finished_at or attempt.started_at) > self.status.execution.attempts[-1].started_at
+            return self.undo_asked(attempt) and (is_due or is_latest)
+
+        return self._cut_attempts(is_requested)
+
+    def _cut_attempts(self, is_last: Callable[[Attempt], bool]) -> list[Attempt]:
+        """Drop the attempts after a matching one, if they left no change and none involves a Job or Git."""
+        attempts = self.status.execution.attempts
+        for index, attempt in reversed(list(enumerate(attempts))):
+            if attempt.job or attempt.delivery:
+                break
+            if is_last(attempt):
+                return attempts[: index + 1]
+            if attempt.outcome not in (StepOutcome.UNDONE, StepOutcome.REFUSED, StepOutcome.NO_OP):
+                break
+        return attempts
 
     def undo_asked(self, attempt: Attempt) -> bool:
         """Return True if an authorised user requested an undo of the attempt.

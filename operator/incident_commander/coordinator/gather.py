@@ -345,7 +345,7 @@ async def _observe(
 
 async def _check_undo(cluster: Cluster, incident: Incident) -> tuple[bool | None, str]:
     """Return whether the pre-image is restored (None if unknown), and what blocks its rollout, if anything."""
-    attempts, blocker = incident.status.execution.attempts, ""
+    attempts, blocker = incident.undo_attempts, ""
     if not attempts:
         return None, ""
     for step in attempts[-1].steps:

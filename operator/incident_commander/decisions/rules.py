@@ -136,7 +136,7 @@ def get_undoable_attempt(incident: Incident, digest: str | None) -> Attempt:
         raise NotApplicable("the Incident was restored from an audit log; the changed objects were in another cluster")
     if not status.execution.attempts:
         raise NotApplicable("no fix was applied")
-    attempt, plan = status.execution.attempts[-1], status.plan
+    attempt, plan = incident.undoable_attempts[-1], status.plan
     require_digest(attempt.plan_digest, digest)
     if not attempt.is_left_applied:
         raise NotApplicable(f"the last attempt ({attempt.id}) ended as {attempt.outcome}, so there is nothing to undo")

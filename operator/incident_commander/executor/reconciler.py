@@ -233,7 +233,7 @@ class Executor:
     async def _undo(self, incident: Incident) -> float | None:
         """Undo the last attempt, waiting only for a concurrent write to the same target."""
         requested_at = self._clock.now()
-        async with self._targets.hold(_list_lock_names(*incident.status.execution.attempts[-1:])):
+        async with self._targets.hold(_list_lock_names(*incident.undo_attempts[-1:])):
             if self._clock.now() - requested_at > MAX_READ_AGE:
                 return 0.0
             for step in await undo_last_attempt(self._cluster, self._clock, incident, self._clearance):

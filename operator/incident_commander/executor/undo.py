@@ -51,7 +51,7 @@ async def undo_last_attempt(
 
     Raises ``ClusterError`` if an API request fails; progress is then rediscovered from the cluster.
     """
-    attempts = incident.status.execution.attempts
+    attempts = incident.undo_attempts
     if not attempts or not is_still_applied(attempts[-1]):
         return []
     attempt, now = attempts[-1], clock.now()

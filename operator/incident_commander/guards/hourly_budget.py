@@ -15,17 +15,21 @@ HOUR = timedelta(hours=1)
 def check_hourly_budget(inputs: GuardInput) -> GuardVerdict:
     """Limit attempts with writes in any sliding hour to ``spec.limits.maxPerHour`` and ``maxPerNamespacePerHour``.
 
-    Proposed fixes do not use up the budget of the Runbooks' fixes.
+    Proposed fixes may use half of each budget, so that they cannot starve the Runbooks.
     """
     limits = inputs.policy.spec.limits if inputs.policy is not None else Limits()
     namespace, since = inputs.incident.metadata.namespace, inputs.now - HOUR
     recent = [p for p in list_other_attempts(inputs) if may_have_written(p.attempt) and p.attempt.started_at > since]
-    recent = [past for past in recent if inputs.plan.fix_proposal or not past.attempt.fix_proposal]
     local = [past for past in recent if past.incident.startswith(f"{namespace}/")]
-    budgets = (
-        (recent, limits.max_per_hour, "maxPerHour", "the cluster"),
-        (local, limits.namespace_budget, "maxPerNamespacePerHour", f"namespace {namespace}"),
-    )
+    budgets = []
+    for attempts, limit, field, scope in (
+        (recent, limits.max_per_hour, "spec.limits.maxPerHour", "the cluster"),
+        (local, limits.namespace_budget, "spec.limits.maxPerNamespacePerHour", f"namespace {namespace}"),
+    ):
+        budgets.append((attempts, limit, field, f"remediations in {scope}"))
+        if inputs.plan.fix_proposal:
+            proposed = [past for past in attempts if past.attempt.fix_proposal]
+            budgets.append((proposed, (limit + 1) // 2, f"half of {field}", f"proposed fixes in {scope}"))
     spent = [
         (sorted(past.attempt.started_at for past in attempts)[-limit] + HOUR, len(attempts), limit, field, scope)
         for attempts, limit, field, scope in budgets
@@ -36,7 +40,7 @@ def check_hourly_budget(inputs: GuardInput) -> GuardVerdict:
     retry_at, count, limit, field, scope = max(spent, key=lambda budget: budget[0])
     return deny(
         Reason.HOURLY_BUDGET_SPENT,
-        f"{count} remediations in {scope} in the last hour; the policy allows {limit} (spec.limits.{field}). The next"
+        f"{count} {scope} in the last hour; the policy allows {limit} ({field}). The next"
         f" one may start at {retry_at:%H:%M:%S} UTC",
         retry_at=retry_at,
     )

@@ -39,7 +39,7 @@ def has_undoable_change(incident: Incident) -> bool:
     """Return True if the last attempt is still applied, has a reversible step and is not yet in git."""
     return any(
         last.is_left_applied and not last.is_in_git and any(step.undo_possible for step in last.steps)
-        for last in incident.status.execution.attempts[-1:]
+        for last in incident.undoable_attempts[-1:]
     )
 
 

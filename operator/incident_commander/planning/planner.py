@@ -42,10 +42,11 @@ from incident_commander.planning._approval.intent import (
 )
 from incident_commander.planning._approval.replacement import add_blast_radius
 from incident_commander.planning._approval.table import Derivation, judge_plan
+from incident_commander.planning._approval.writes import list_writes
 from incident_commander.planning._change_steps import expand_step, find_offer
 from incident_commander.planning._custom_fixes import require_offered
 from incident_commander.planning._custom_resources import require_field_offered, resolve_resource
-from incident_commander.planning._fix_proposals.provenance import require_reversible
+from incident_commander.planning._fix_proposals.provenance import require_reversible, require_volumes_kept
 from incident_commander.planning._fix_proposals.steps import ProposedFix
 from incident_commander.planning._offer.ranking import insert_offer, mention_offer
 from incident_commander.planning._symptoms import build_verification, needs_symptom
@@ -381,6 +382,7 @@ def derive(
     require_data_kept(plan, hypothesis, situations, policy)
     if plan.is_proposed_fix:
         require_reversible(plan)
+        require_volumes_kept(list_writes(plan, situations))
         require_verifiable(plan, situations)
     else:
         require_confidence(plan, hypothesis, situations, policy)

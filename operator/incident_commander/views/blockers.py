@@ -21,7 +21,7 @@ def describe_blocker(incident: Incident, program: str = "kubectl incident") -> s
         )
     if "BreakerTripped" in reasons:
         return f"an emergency stop or the circuit breaker blocked the fix; to resume fixes: `{program} resume`"
-    if get_user_undo(incident) is not None and (steps := incident.status.execution.attempts[-1].steps):
+    if get_user_undo(incident) is not None and (steps := incident.undo_attempts[-1].steps):
         return f"the undo blocks further fixes; to re-enable them: `{format_allow_command(steps[0].target)}`"
     if UNDONE_BY_PERSON in reasons and ref is not None:
         subject = next((top.object for top in incident.status.hypotheses[:1] if top.object), ref)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from incident_commander.api.gitops import Delivery, PlannedChange
 from incident_commander.api.meta import Model
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
@@ -60,15 +62,18 @@ class PlanView(Model):
     fix_proposal: ProposedFixView | None = None
 
 
-def build_plan_view(plan: Plan) -> PlanView:
-    """Build the view of a plan, with credentials redacted."""
+def build_plan_view(plan: Plan, live: Mapping[str, object] | None = None) -> PlanView:
+    """Build the view of a plan, with credentials redacted. ``live`` has the targets that the user has read."""
     verification = plan.verification
     view = PlanView(
         digest=plan.digest,
         runbook=plan.runbook,
         cause=plan.cause,
         risk=plan.risk,
-        steps=[build_step_view(step, is_proposed=plan.is_proposed_fix) for step in plan.steps],
+        steps=[
+            build_step_view(step, is_proposed=plan.is_proposed_fix, live=(live or {}).get(str(step.target)))
+            for step in plan.steps
+        ],
         fix_proposal=build_fix_view(plan),
         blast_radius=describe_blast_radius(plan),
         approval_reason=plan.approval_reason or "",
@@ -91,9 +96,9 @@ def _build_repository_view(change: PlannedChange, delivery: Delivery | None) -> 
     return RepositoryChangeView(summary=describe_delivery(change, delivery), diff=diff)
 
 
-def build_step_view(step: Step, *, is_proposed: bool = False) -> StepView:
+def build_step_view(step: Step, *, is_proposed: bool = False, live: object = None) -> StepView:
     """Build the view of a step. Only ``build_plan_view`` redacts credentials."""
-    hunks = build_whole_diff(step) if is_proposed else build_step_diff(step)
+    hunks = build_whole_diff(step, live=live) if is_proposed else build_step_diff(step)
     return StepView(
         action=step.action,
         verb=step.verb,

@@ -17,10 +17,12 @@ from incident_commander.actions.action import Bounds, Situation
 from incident_commander.actions.json_patch import preview_patch
 from incident_commander.api.plan import ActionName, Op, Operation
 from incident_commander.errors import Invalid, Refusal
+from incident_commander.planning._fix_proposals.provenance import require_volumes_kept
 from incident_commander.planning.data import explain_unknown_migration
 from incident_commander.planning.delivery import unwrap_proposal
 from incident_commander.planning.recompute import confirm_step
 from incident_commander.planning.replacement.order import predict_disruption
+from incident_commander.views._proposed_fix import build_whole_diff
 from tests.unit.actions.patches import ALLOWED, FORBIDDEN, HPA, PASSWORD, WEB, build_body, pod, web
 from tests.unit.actions.workloads import NOW, plan, workload
 
@@ -177,3 +179,28 @@ def test_a_new_strategy_disrupts_an_unfinished_rollout(updated, remaining):
     live["status"] |= {"replicas": 3, "readyReplicas": 3, "updatedReplicas": updated}
     disruption = predict_disruption(None, patch("spec: {strategy: {type: Recreate}}", live), Situation(live), NOW)
     assert (disruption and disruption.remaining) == remaining
+
+
+@pytest.mark.parametrize(("name", "is_shown"), [("GREETING", True), ("PIN", False)])
+def test_a_reader_of_the_object_sees_old_values_except_credentials(name, is_shown):
+    live = build_live()
+    live["spec"]["template"]["spec"]["containers"][0]["env"].append({"name": name, "value": "hello 42"})
+    step = patch(web(f"env: [{{name: {name}, value: bye}}]"), live)
+    assert "hello" not in str(build_whole_diff(step))
+    assert ("hello" in str(build_whole_diff(step, live=live))) is is_shown
+
+
+def test_scaling_that_deletes_volumes_is_refused():
+    live = build_live("StatefulSet")
+    writes = [SimpleNamespace(before=live, step=patch("spec: {replicas: 5}", live))]
+    require_volumes_kept(writes)
+    live["spec"]["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": "Delete"}
+    with pytest.raises(Refusal, match="delete volumes"):
+        require_volumes_kept(writes)
+
+
+def test_a_reader_sees_only_the_changed_line_of_a_file():
+    text = "server {{\n  greeting {};\n  motto be kind;\n}}\n"
+    live = build_live("ConfigMap") | {"data": {"app.conf": text.format("good day")}}
+    (hunk,) = build_whole_diff(patch(json.dumps({"data": {"app.conf": text.format("bye")}}), live), live=live)
+    assert hunk[1:] == [("-", '"  greeting good day;"'), ("+", '"  greeting bye;"')]

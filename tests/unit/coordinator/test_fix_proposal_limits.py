@@ -72,7 +72,7 @@ def test_limits_apply_to_each_author(phase, count, reason):
         (build_incident(problem={"recoveredAt": NOW}), "IncidentEnded"),
         (build_incident(spec={"claim": {"by": "alice", "at": NOW}}), "TakenOver"),
         (build_incident(spec={"targetRef": None}), "NoFailingTarget"),
-        (build_incident(Phase.PENDING, cascade={"incident": "shop/db", "since": NOW}), "EffectOfAnother"),
+        (build_incident(Phase.PENDING, cascade={"incident": "shop/db", "since": NOW}), None),
         (build_incident(consensus={"round": 13}), "RoundsExhausted"),
     ],
 )

@@ -84,7 +84,7 @@ def test_attempts_are_counted_by_author_and_loops_by_write():
 
 
 def test_failed_proposals_do_not_stop_runbooks():
-    failures = record(scale(), 30)
+    failures = record(scale(), 5)
     assert list_denials(scale(), failures) == []
     assert find_trips(failures, Breaker(), now=NOW, rule=BreakerRule()) == {}
     assert list_denials(propose(scale(6), "ann"), failures) == ["HourlyBudgetSpent"]
@@ -104,3 +104,10 @@ def test_a_users_undo_blocks_the_same_fields_unless_a_user_approves():
     undone = record(scale(), 1, undone_by="ann")
     assert list_denials(scale(6), undone) == list_denials(propose(scale(6)), undone) == ["UndoneByPerson"]
     assert list_denials(scene(), undone) == list_denials(propose(scale(6), approval_reason="proposed"), undone) == []
+
+
+def test_proposed_fixes_count_towards_the_hourly_budget_and_obey_a_stop():
+    assert list_denials(scale(), record(scale(), 10)) == ["HourlyBudgetSpent"]
+    for breaker in (Breaker(tripped=True), Breaker(namespaces={"shop": Breaker(tripped=True)})):
+        (denial,) = list_denials(replace(propose(scale()), breaker=breaker), [])
+        assert denial.endswith("BreakerTripped")

@@ -52,7 +52,8 @@ def test_the_terminal_shows_every_change(command):
     out = stage.run(*command, "web-crash", answer="n\n").out
     assert all(part in words(out) for part in ("Proposed by alice", "has not checked", "[bold red]", "key59=2"))
     assert out.count("§") == 3000
-    assert [part for part in ("\x1b", "\u202e", "old-private", "fix-proposal", "not identified") if part in out] == []
+    assert [part for part in ("\x1b", "\u202e", "fix-proposal", "not identified") if part in out] == []
+    assert ("old-private" in out) is (command == ["approve"])  # Only it reads the object as the user.
 
 
 def test_a_harmless_change_is_not_called_a_recovery():

@@ -22,11 +22,11 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.redaction.markers import has_marker, list_redacted_fields, redact_content
+from incident_commander.evidence.trim import LAST_APPLIED
 from incident_commander.ports import Object
 
 MAX_JSON_OPERATIONS = 32
 MAX_POINTER_DEPTH = 16
-_LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 _IDENTITY = ("/apiVersion", "/kind", "/metadata/name", "/metadata/namespace", "/metadata/uid")
 
 
@@ -103,7 +103,7 @@ def _apply_operations(live: Object, operations: list[Any]) -> Object:
 
 def _require_no_credential(path: str, obj: Object) -> None:
     hidden = list_redacted_fields(redact_content(PATCHABLE_KINDS[obj["kind"]], obj))
-    hidden += [pointer("metadata", "annotations", _LAST_APPLIED)] * (_LAST_APPLIED in _get_annotations(obj))
+    hidden += [pointer("metadata", "annotations", LAST_APPLIED)] * (LAST_APPLIED in _get_annotations(obj))
     if any(is_within(path, secret) or is_within(secret, path) for secret in hidden):
         raise refuse_credential(path)
 
@@ -147,7 +147,7 @@ def _apply_manifest(live: Object, manifest: Object) -> Object:
     if version in meta:
         return manifest
     try:
-        applied = get_content(PATCHABLE_KINDS[live["kind"]], json.loads(_get_annotations(live)[_LAST_APPLIED]))
+        applied = get_content(PATCHABLE_KINDS[live["kind"]], json.loads(_get_annotations(live)[LAST_APPLIED]))
     except (KeyError, ValueError, AttributeError):
         applied = {}
     # Deployment tools add their own labels and annotations, which a manifest in a repository lacks.

@@ -15,6 +15,7 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 
+_COUNTS = ("spec.replicas", "spec.minReplicas", "spec.maxReplicas")
 _AMOUNT = re.compile(r"spec\..*\]\.resources\.(limits|requests)\.(cpu|memory)")
 
 
@@ -23,7 +24,7 @@ def require_bounds(request: StepRequest, before: Object, after: Object) -> None:
     old, new = (dict(iter_leaves(obj, "")) for obj in (before, after))
     for label in sorted(label for label in {*old, *new} if old.get(label) != new.get(label)):
         where, value = f"{label} of {reference(request.situation.target)}", new.get(label)
-        if label in ("spec.replicas", "spec.minReplicas", "spec.maxReplicas"):
+        if label in _COUNTS:
             if type(value) is not int or value < 0:
                 raise refuse_patch(f"{where} must be a whole number")
             if value > max(old.get(label, 0), request.bounds.max_replicas):
@@ -40,6 +41,18 @@ def require_bounds(request: StepRequest, before: Object, after: Object) -> None:
                 raise _refuse_excess(where, "unlimited", limit, setting)
             if amount > max(_parse_amount(limit, f"the policy's {setting}"), _parse_amount(old.get(label), where)):
                 raise _refuse_excess(where, value, limit, setting)
+
+
+def list_reductions(before: Object, after: Object) -> list[str]:
+    """Return the replica counts, requests and limits that a change lowers. A new limit lowers an unlimited amount."""
+    old, new = (dict(iter_leaves(obj, "")) for obj in (before, after))
+    return [
+        label
+        for label in sorted({*old, *new})
+        if label in _COUNTS or _AMOUNT.fullmatch(label)
+        if (".limits." in label and label not in old)
+        or _parse_amount(new.get(label), label) < _parse_amount(old.get(label), label)
+    ]
 
 
 def _require_healthy_floor(request: StepRequest, where: str, maximum: int, previous: int) -> None:

@@ -21,6 +21,8 @@ FIX_PROPOSAL = Kind(GROUP, VERSION, "fixproposals", "FixProposal")
 """It is not in ``kinds.ALL``, because it is never evidence or a target."""
 LABEL_FIX_PROPOSAL = f"{GROUP}/fix-proposal"
 """On an Incident that was opened for a FixProposal: the UID of that FixProposal."""
+UNDO_REFUSED = "UndoRefused"
+"""The reason in the status of a withdrawn fix that stays applied."""
 MAX_PROPOSED_STEPS = 4
 MAX_PATCH_LENGTH = 32 * 1024
 

@@ -18,8 +18,8 @@ from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.files import read_documents
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.decisions._fix_proposals.request import FixRequest
-from incident_commander.decisions._fix_proposals.screening import LAST_APPLIED
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.trim import LAST_APPLIED
 from incident_commander.ports import Object
 
 _CHECK = re.compile(r"(?P<query>.*\S)\s*(?P<operator>[<>=!]=|[<>])\s*(?P<threshold>-?[0-9.]+)", re.DOTALL)

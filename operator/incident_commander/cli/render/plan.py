@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from rich.console import Group, RenderableType
 from rich.padding import Padding
@@ -17,9 +17,9 @@ MAX_CHANGES = 40
 _STYLE = {"": "bold", "-": "red", "+": "green"}
 
 
-def render_plan_diff(plan: Plan) -> RenderableType:
+def render_plan_diff(plan: Plan, live: Mapping[str, object] | None = None) -> RenderableType:
     """Render the Runbook, risk and digest, then each step as a diff. A proposed fix is never shortened."""
-    view = build_plan_view(plan)
+    view = build_plan_view(plan, live)
     problem = f"alert {plan.symptom.alert}" if plan.symptom and plan.is_symptom_only else view.cause
     fix = view.fix_proposal
     origin = f"Proposed by {fix.author}" if fix else f"{view.runbook} for {problem}"

@@ -15,6 +15,7 @@ from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import (
     FIX_PROPOSAL,
     LABEL_FIX_PROPOSAL,
+    UNDO_REFUSED,
     FixPhase,
     FixProposal,
     FixProposalStatus,
@@ -24,7 +25,7 @@ from incident_commander.api.incident import FixRun, Incident
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._fix_proposals import limits
-from incident_commander.coordinator._fix_proposals.result import UNDO_REFUSED, finish_status, mirror_status
+from incident_commander.coordinator._fix_proposals.result import finish_status, mirror_status
 from incident_commander.coordinator._fix_proposals.transitions import cancel_fix, start_fix, withdraw_fix
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.coordinator.transition import Transition

@@ -6,10 +6,15 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL, FixPhase, FixProposal, FixVerdict
+from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import Incident, Phase, StepOutcome
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_commander.coordinator.failures import get_planning_reason
 from incident_commander.coordinator.phases.again import has_recurred, is_harm_fading
 from incident_commander.errors import Refusal
 
+GUARD_HOLDS = (Reason.HELD_UP, Reason.FREEZE_WINDOW)
 MAX_WAIT_MINUTES = 15
 MAX_PER_HOUR = 30
 """For one author in one namespace."""
@@ -61,11 +66,13 @@ def explain_wait(proposal: FixProposal, peers: Sequence[FixProposal], incident: 
         return f"FixProposal {first.metadata.name} was submitted first"
     if (status.failure and status.failure.suspected) or (has_recurred(incident) and not is_harm_fading(incident, now)):
         return f"{name} has new symptoms to diagnose"
-    for last in status.execution.attempts[-1:]:
+    for last in incident.undo_attempts[-1:]:
         is_undo_due = last.is_left_applied and incident.undo_asked(last)
         if is_undo_due or last.needs_follow_up or last.outcome in (StepOutcome.INTENDED, StepOutcome.UNDOING):
             return f"the previous fix of {name} is still being applied, merged or undone"
     if status.phase.terminal or (status.phase is Phase.AWAITING_APPROVAL and _may_displace_plan(incident, now)):
+        return ""
+    if _may_interrupt_hold(proposal, incident, now):
         return ""
     return f"{name} is in phase {status.phase}: {status.message}".removesuffix(": ")
 
@@ -88,6 +95,19 @@ def _may_displace_plan(incident: Incident, now: datetime) -> bool:
     if approval is not None and approval.plan_digest == consensus.plan_digest:
         return False
     return run is None or run.verdict is FixVerdict.UNDONE or now - (consensus.opened_at or now) >= _MIN_APPROVAL_TIME
+
+
+def _may_interrupt_hold(proposal: FixProposal, incident: Incident, now: datetime) -> bool:
+    """Return True if the Incident waits for another Incident or a guard. A held automatic fix gets a head start."""
+    status = incident.status
+    if status.phase is not Phase.PLANNING:
+        resolved = find_condition(status.conditions, ConditionType.RESOLVED)
+        return status.phase is Phase.PENDING and resolved is not None and resolved.reason == Reason.EFFECT
+    vote = find_condition(status.conditions, ConditionType.CONSENSUS_REACHED)
+    if vote is None or vote.reason not in GUARD_HOLDS or status.plan is None:
+        return get_planning_reason(incident) == Reason.SHARED_CAUSE_GROUPED
+    is_automatic = status.mode == Mode.AUTO and not status.plan.approval_reason
+    return not is_automatic or now - (proposal.metadata.creation_timestamp or now) >= _MIN_APPROVAL_TIME
 
 
 def _filter_by_author(proposal: FixProposal, others: Sequence[FixProposal]) -> list[FixProposal]:

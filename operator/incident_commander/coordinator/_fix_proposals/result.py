@@ -6,14 +6,13 @@ from collections import Counter
 from datetime import datetime
 from typing import Any
 
-from incident_commander.api._fix_proposal import FixPhase, FixProposal, FixProposalStatus, FixVerdict
+from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProposal, FixProposalStatus, FixVerdict
 from incident_commander.api.incident import Attempt, CheckResult, FixRun, IncidentStatus, Outcome, Phase, StepOutcome
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
 from incident_commander.api.stored_text import strip_check_names
 from incident_commander.guards.past_attempts import may_have_written
 
-UNDO_REFUSED = "UndoRefused"
 _PHASES = {
     Phase.AWAITING_APPROVAL: FixPhase.AWAITING_APPROVAL,
     Phase.AWAITING_MERGE: FixPhase.AWAITING_MERGE,

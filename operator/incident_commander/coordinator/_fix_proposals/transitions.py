@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL, FixProposal, FixVerdict
+from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL, UNDO_REFUSED, FixProposal, FixVerdict
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import FixRun, Incident, IncidentStatus, Outcome, Phase, StepOutcome, TimelineEntry
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._failure.identity import list_firing
-from incident_commander.coordinator._fix_proposals.result import UNDO_REFUSED, find_written_attempt, judge_run
+from incident_commander.coordinator._fix_proposals.limits import GUARD_HOLDS
+from incident_commander.coordinator._fix_proposals.result import find_written_attempt, judge_run
 from incident_commander.coordinator.phases.execution import (
     current_attempt,
     describe_lost_pods,
@@ -128,6 +129,8 @@ def follow_fix(view: View, transition: Transition) -> Transition:
         is_quiet = run.interrupted and after.phase in (Phase.PLANNING, Phase.VOTING)
         return _keep_page(before, transition) if is_quiet else transition
     run, attempt = judge_run(after, run), find_written_attempt(after, run)
+    if all(entry.reason != Reason.PROPOSER_REPLACED for entry in after.timeline):
+        after = after.model_copy(update={"proposer": None})  # The standby only gave a second opinion.
     transition = replace(transition, status=after.model_copy(update={"fix_proposal": None, "fix_run": run}))
     if attempt is None:
         resumes = after.phase is not Phase.DIAGNOSING and after.timeline[-1].reason not in _KEPT_ENDS
@@ -163,7 +166,9 @@ def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
     is_round_closed = current_attempt(incident) or any(past.round == consensus.round for past in consensus.history)
     if consensus.round > run.after_round and not is_round_closed:
         draft.set(consensus=discard_round(view, message), approval=None)
-    if earlier is not None and earlier.phase is Phase.AWAITING_APPROVAL:
+    was_held = earlier is not None and earlier.phase is Phase.PLANNING and earlier.reason in GUARD_HOLDS
+    if was_held or (earlier is not None and earlier.phase is Phase.AWAITING_APPROVAL):
+        draft.condition(ConditionType.CONSENSUS_REACHED, False, reason, message)  # Ends the proposed fix's own hold.
         return request_plans(view, draft.record(reason, message, warning=True), reason, message)
     if LABEL_FIX_PROPOSAL in incident.metadata.labels and not list_firing(incident) and not _is_escalation(earlier):
         unwritten = Outcome.REJECTED if reason is Reason.REJECTED else Outcome.INCONCLUSIVE

@@ -24,7 +24,11 @@ from incident_commander.coordinator.phases.common_cause import continue_correlat
 from incident_commander.coordinator.phases.gitops import await_change, recommend_proposal
 from incident_commander.coordinator.phases.hold import defer_vote
 from incident_commander.coordinator.phases.outcome import escalate, escalate_as_planned, is_acceptable
-from incident_commander.coordinator.phases.proposer import quarantine_forger, replace_failed_proposer
+from incident_commander.coordinator.phases.proposer import (
+    quarantine_forger,
+    replace_failed_proposer,
+    request_second_opinion,
+)
 from incident_commander.coordinator.phases.vote import open_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
@@ -225,7 +229,7 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
                 else f"{planned.message}; {message}"
             )
         draft.condition(ConditionType.PLANNED, False, Reason.NO_PLAN, message)
-        return escalate(draft, Reason.NO_PLAN, message)
+        return request_second_opinion(view) or escalate(draft, Reason.NO_PLAN, message)
     plan = plans[0]
     if obstacle := explain_no_further_fix(incident):
         message = f"no fix is applied because {obstacle}. Recommended: {plan.summary or plan.steps[0].summary}"

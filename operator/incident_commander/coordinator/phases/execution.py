@@ -222,7 +222,7 @@ def follow_undo(view: View) -> Transition:
     """Wait for the executor's undo, then confirm that the target has its previous values."""
     incident = view.incident
     draft = Draft(incident, view.now, actor="executor")
-    attempts = incident.status.execution.attempts
+    attempts = incident.undo_attempts
     if not attempts:
         message = "there is no recorded attempt to undo"
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).build()
@@ -340,7 +340,7 @@ def _is_undoing_verified_fix(incident: Incident) -> bool:
 
 def is_undo_requested(view: View) -> bool:
     """Return True if a user has requested the undo of a change that is still applied."""
-    attempts = view.incident.status.execution.attempts
+    attempts = view.incident.undo_attempts
     return (
         bool(attempts)
         and attempts[-1].is_left_applied

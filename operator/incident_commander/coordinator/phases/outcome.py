@@ -35,9 +35,13 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
     consensus = draft.fields.get("consensus", status.consensus)
     if has_pending_request(view.incident):
         return escalate(draft, reason, message)
+    successor = find_next_proposer(view) if outvoted else None
     if status.fix_proposal is not None and status.fix_run is not None:
         has_rounds = consensus.round < min(status.fix_run.after_round + _MAX_FIX_ROUNDS, MAX_PROPOSAL_ROUND)
-        if has_rounds and reason in (Reason.PLAN_STALE, Reason.QUORUM_NOT_REACHED):
+        can_retry = reason in (Reason.PLAN_STALE, Reason.QUORUM_NOT_REACHED)
+        if has_rounds and (can_retry or (successor and consensus.round == status.fix_run.after_round + 1)):
+            if successor is not None:
+                replace_proposer(draft, successor, "was outvoted")
             return request_plans(view, draft, reason, message)
         return escalate(draft, reason, message)
     if used := _describe_exhausted_limits(view, draft):
@@ -49,7 +53,6 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
     can_retry = reason in (Reason.PLAN_STALE, Reason.RELEASED) or (
         reason is Reason.QUORUM_NOT_REACHED and runbook not in tried
     )
-    successor = find_next_proposer(view) if outvoted else None
     if successor and not can_retry and not any(p.retriable and p.runbook == runbook for p in consensus.history):
         # Otherwise a faulty proposer could rule out the right Runbook by naming it in a false plan.
         history = [*consensus.history[:-1], consensus.history[-1].model_copy(update={"retriable": True})]

@@ -57,6 +57,14 @@ def replace_failed_proposer(view: View, *, timed_out: bool) -> Transition | None
     return draft.set(deadline=view.after(seconds)).build(float(seconds))
 
 
+def request_second_opinion(view: View) -> Transition | None:
+    """Let the standby plan a FixProposal that the first proposer refused, so that one agent cannot block it."""
+    status, seconds = view.incident.status, view.settings.planning_seconds
+    if status.fix_proposal is None or status.proposer is not None or (successor := find_next_proposer(view)) is None:
+        return None
+    return Draft(view.incident, view.now).set(proposer=successor, deadline=view.after(seconds)).build(float(seconds))
+
+
 def _has_tried_all_proposers(view: View) -> bool:
     """Return True if each proposer has had a turn, or two after a failed round, which can replace an honest one."""
     status = view.incident.status

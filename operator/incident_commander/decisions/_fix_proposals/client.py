@@ -17,7 +17,7 @@ from typing import NamedTuple
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal, FixProposalSpec, FixVerdict
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, UNDO_REFUSED, FixProposal, FixProposalSpec, FixVerdict
 from incident_commander.api._fix_proposal.preview import FixPreview
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.names import GROUP
@@ -30,7 +30,6 @@ from incident_commander.ports import Clock, Cluster, Object, PatchType
 
 PROPOSER_ROLE = "incident-proposer"
 APPLIED_VERDICTS = (FixVerdict.REMEDIATED, FixVerdict.NO_HARM, FixVerdict.UNVERIFIED)
-UNDO_REFUSED = "UndoRefused"
 RETRY_WINDOW = timedelta(minutes=5)
 """For this long after its verdict, submitting the same fix is taken for a retry."""
 _CONTENT_LABEL = f"{GROUP}/fix-content"

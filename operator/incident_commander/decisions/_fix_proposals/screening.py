@@ -12,9 +12,8 @@ from incident_commander.decisions.errors import InvalidRequest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.evidence.trim import LAST_APPLIED
 from incident_commander.ports import Cluster, Object
-
-LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 
 async def screen_fix(cluster: Cluster, namespace: str, spec: FixProposalSpec) -> FixProposalSpec:

@@ -174,6 +174,17 @@ def mask_field(path: Sequence[str], value: Any, replace: Callable[[str, str], An
     return value if masked == value else replace(value, masked)
 
 
+def mask_readable_field(path: Sequence[str], value: Any) -> Any:
+    """Mask only what may be a credential, for a user who is allowed to read the field."""
+
+    def reveal(text: str, masked: str) -> str:
+        # In a list or an object, the name that makes a value sensitive is not part of the path.
+        is_hidden = _MARKER.search(masked.replace(HIDDEN_VALUE, "")) or _SENSITIVE_NAME.search(str(value))
+        return masked if is_hidden else mask_credentials(path[-2] if path[-1] == "value" else path[-1], text)
+
+    return mask_field(path, value, reveal)
+
+
 def _mask_string(path: Sequence[str], text: str) -> str:
     """Mask a string by the rule for its field path: env value, ConfigMap data, argument, annotation or other."""
     grandparent, parent, key = ["", "", "", *path][-3:]

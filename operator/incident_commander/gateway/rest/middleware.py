@@ -9,7 +9,7 @@ from starlette.datastructures import MutableHeaders
 from starlette.requests import ClientDisconnect, Request
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from incident_commander.gateway.rest.limits import ApiLimits
+from incident_commander.gateway.rest.limits import MAX_FIX_BODY_BYTES, ApiLimits
 from incident_commander.gateway.rest.problems import ApiError, build_problem_response
 
 _log = structlog.get_logger(__name__)
@@ -110,7 +110,8 @@ class RequestGuard:
 
     async def _buffer_body(self, request: Request) -> Receive:
         """Read a bounded body and return a channel that replays it."""
-        body, limit = b"", self._limits.max_body_bytes
+        is_fix = request.scope["path"].endswith(("/fixproposals", "/fixproposals/preview"))
+        body, limit = b"", MAX_FIX_BODY_BYTES if is_fix else self._limits.max_body_bytes
         async for chunk in request.stream():
             body += chunk
             if len(body) > limit:

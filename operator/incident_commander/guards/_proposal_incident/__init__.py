@@ -19,7 +19,6 @@ from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, find_dependants
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.selectors import matches_selector
-from incident_commander.guards.claim import describe_claim
 from incident_commander.guards.gather import read_policy
 from incident_commander.intake.known import summarise_incident
 from incident_commander.intake.naming import incident_names, target_hash
@@ -36,23 +35,36 @@ _TOP_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLL
 async def choose_incident(cluster: Cluster, proposal: FixProposal, now: datetime) -> Incident:
     """Return the named Incident, else an ongoing one that the steps affect, else a new one without a UID.
 
+    A fix for the named Incident's root runs there, so that two Incidents do not act on one workload.
     Raises ``Refusal`` if that Incident cannot take a proposed fix, and ``ClusterError``.
     """
     namespace = proposal.metadata.namespace
-    if name := proposal.spec.incident:
-        try:
-            incident = Incident.model_validate(await cluster.get(kinds.INCIDENT, namespace, name))
-        except (NotFound, ValidationError) as error:
-            message = f"namespace {namespace} has no Incident {name}; see kubectl incident list"
-            raise Refusal("IncidentNotFound", message) from error
-    else:
-        targets = [step.target for step in proposal.spec.steps]
+    targets = [step.target for step in proposal.spec.steps]
+    incident = await _read_named(cluster, namespace, proposal.spec.incident) if proposal.spec.incident else None
+    if incident is None or incident.status.cascade or incident.status.root_uid:
         workloads = [obj for target in targets for obj in await _read_workloads(cluster, namespace, target)]
         affected = [f"{t.kind}/{t.name}" for t in targets] + [f"{obj['kind']}/{fields.name(obj)}" for obj in workloads]
-        incident = await _find_ongoing(cluster, namespace, affected) or _build_incident(proposal, workloads, now)
+        ongoing = await _find_ongoing(cluster, namespace, affected)
+        if incident is None or (ongoing is not None and _is_root_of(ongoing, incident)):
+            incident = ongoing or _build_incident(proposal, workloads, now)
     require_available(incident)
     await _require_acting_policy(cluster, incident)
     return incident
+
+
+async def _read_named(cluster: Cluster, namespace: str | None, name: str) -> Incident:
+    try:
+        incident = Incident.model_validate(await cluster.get(kinds.INCIDENT, namespace, name))
+    except (NotFound, ValidationError) as error:
+        message = f"namespace {namespace} has no Incident {name}; see kubectl incident list"
+        raise Refusal("IncidentNotFound", message) from error
+    require_available(incident)
+    return incident
+
+
+def _is_root_of(root: Incident, effect: Incident) -> bool:
+    cascade = effect.status.cascade
+    return effect.status.root_uid == root.metadata.uid or (cascade is not None and cascade.incident == root.key)
 
 
 def require_available(incident: Incident) -> None:
@@ -63,10 +75,11 @@ def require_available(incident: Incident) -> None:
     if spec.is_forecast_only or spec.target_ref is None:
         raise Refusal("NoFailingTarget", f"{name} has no failing target; propose the change without an Incident")
     if spec.claim is not None:
-        raise Refusal(Reason.CLAIMED, f"{describe_claim(spec.claim)}; propose the fix once {name} is released")
-    if status.phase is Phase.PENDING and status.cascade is not None:
         raise Refusal(
-            Reason.EFFECT, f"{name} is an effect of Incident {status.cascade.incident}; propose the fix there"
+            Reason.CLAIMED,
+            f"{spec.claim.by} has claimed {name}, which pauses proposed fixes too. As {spec.claim.by}, run `kubectl "
+            f"incident claim {incident.metadata.name} -n {incident.metadata.namespace} --release`, then propose the "
+            "fix again. Releasing also lets the operator's own plan continue, if it has one",
         )
     if status.consensus.round >= MAX_PROPOSAL_ROUND:
         raise Refusal("RoundsExhausted", f"{name} has used {status.consensus.round} voting rounds; fix it manually")

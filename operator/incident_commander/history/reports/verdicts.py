@@ -48,7 +48,7 @@ def get_verdict(incident: Incident) -> tuple[str, Tone]:
     if is_mitigated(incident):
         return "Mitigated, but manual action is still required", Tone.BAD
     if outcome is Outcome.ROLLED_BACK and (undo := get_user_undo(incident)) is not None:
-        template, tone = _USER_UNDO_VERDICTS[get_verification_result(incident, incident.status.execution.attempts[-1])]
+        template, tone = _USER_UNDO_VERDICTS[get_verification_result(incident, incident.undo_attempts[-1])]
         return template.format(undo.requester), tone
     changed = has_changes(incident)
     if outcome is Outcome.INCONCLUSIVE and not changed:
@@ -132,7 +132,7 @@ def has_shared_fix(incident: Incident) -> bool:
 
 def get_user_undo(incident: Incident) -> UndoRequest | None:
     """Return the user's undo request if it caused the last attempt to be undone."""
-    attempts = incident.status.execution.attempts
+    attempts = incident.undo_attempts
     return incident.spec.undo if attempts and is_undone_by_user(incident, attempts[-1]) else None
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from difflib import SequenceMatcher
 from itertools import accumulate, zip_longest
@@ -12,7 +12,8 @@ from typing import Any
 
 from incident_commander.actions import withheld
 from incident_commander.api.plan import FieldValue, Op, Operation
-from incident_commander.evidence.redaction.settings import mask_field, split_path
+from incident_commander.errors import Refusal
+from incident_commander.evidence.redaction.settings import mask_field, mask_readable_field, split_path
 
 _NAME = "/name"
 """A plan's pre-image records the name of each list entry that its paths pass through."""
@@ -41,16 +42,28 @@ def list_changes(operations: Sequence[Operation], pre_image: Sequence[FieldValue
 
 
 def list_line_changes(
-    operations: Sequence[Operation], pre_image: Sequence[FieldValue], *, masks_new_values: bool
+    operations: Sequence[Operation], pre_image: Sequence[FieldValue], *, masks_new_values: bool, live: object = None
 ) -> list[Change]:
-    """Return the changed fields, and of a multi-line value only the changed lines. Old values are always masked."""
+    """Return the changed fields, and of a multi-line value only the changed lines.
+
+    Old values are masked. Pass the ``live`` object only if the reader may get it: then only its credentials are.
+    """
     changes = []
     for field in _list_unmasked_changes(operations, pre_image):
         for line in _diff_lines(field):
             after = _to_json(withheld.mask_references(parse_recorded_value(line.after)))
             after = _mask_value(line.path, after) if masks_new_values else after
-            changes.append(Change(line.path, _mask_value(line.path, line.before), after))
+            before = _reveal_old_value(line, live) if live else _mask_value(line.path, line.before)
+            changes.append(Change(line.path, before, after))
     return changes
+
+
+def _reveal_old_value(change: Change, live: object) -> str | None:
+    try:
+        value = withheld.resolve(parse_recorded_value(change.before), live)
+    except Refusal:
+        return _mask_value(change.path, change.before)
+    return _mask_value(change.path, _to_json(value), mask_readable_field)
 
 
 def _diff_lines(change: Change) -> Iterator[Change]:
@@ -90,11 +103,11 @@ def _list_unmasked_changes(operations: Sequence[Operation], pre_image: Sequence[
     return diff
 
 
-def _mask_value(path: str, value: str | None) -> str | None:
+def _mask_value(path: str, value: str | None, mask: Callable[[Sequence[str], Any], Any] = mask_field) -> str | None:
     """Mask JSON text. A value that is hidden completely becomes a bare marker."""
     if value is None:
         return None
-    masked = mask_field(split_path(path), withheld.mask_references(parse_recorded_value(value)))
+    masked = mask(split_path(path), withheld.mask_references(parse_recorded_value(value)))
     return masked if isinstance(masked, str) and re.fullmatch(r"\[REDACTED:[a-z-]+\]", masked) else _to_json(masked)
 
 

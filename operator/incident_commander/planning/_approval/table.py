@@ -15,7 +15,7 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.planning._approval import callers, harmful_changes, intent, onset, permissions, proof, revisions
-from incident_commander.planning._approval.proposers import explain_untrusted_proposer
+from incident_commander.planning._approval.proposers import explain_reduced_capacity, explain_untrusted_proposer
 from incident_commander.planning._approval.replacement import list_shortfalls
 from incident_commander.planning._approval.writes import Write, list_writes
 from incident_commander.planning._custom_fixes import explain_custom_fix
@@ -78,6 +78,11 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "ProposedFix",
         "The plan comes from a low-risk FixProposal whose author is not listed in `autoProposers`.",
         lambda w: explain_untrusted_proposer(w.plan, w.policy),
+    ),
+    WriteRule(
+        "ReducedCapacity",
+        "A FixProposal or a standing Runbook lowers replicas, HPA bounds, requests or limits.",
+        explain_reduced_capacity,
     ),
     PlanRule(
         "Unproven",

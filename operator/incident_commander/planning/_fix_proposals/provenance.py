@@ -11,6 +11,8 @@ from incident_commander.api.incident import Incident, StepOutcome
 from incident_commander.api.plan import ActionName, FixProposalRef, Plan, Step
 from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.errors import Refusal
+from incident_commander.evidence.kube import fields
+from incident_commander.planning._approval.writes import Write
 from incident_commander.planning._fix_proposals.steps import (
     MAX_PROPOSAL_AGE,
     POD_REPLACEMENTS,
@@ -35,7 +37,7 @@ def require_pending(incident: Incident, proposal: FixProposal, ref: FixProposalR
         reason, problem = "Withdrawn", "was withdrawn or deleted"
     elif spec.preview_key is not None:
         reason, problem = "OnlyPreview", "is only a preview"
-    elif spec.incident and spec.incident != incident.metadata.name:
+    elif spec.incident and incident.metadata.name not in (spec.incident, proposal.status.incident):
         reason, problem = "OtherIncident", f"is for Incident {spec.incident}"
     elif meta.creation_timestamp is None or now - meta.creation_timestamp > MAX_PROPOSAL_AGE:
         reason, problem = "FixProposalExpired", "is more than a day old; submit a new one"
@@ -53,6 +55,15 @@ def require_reversible(plan: Plan) -> None:
     for step in plan.steps:
         if not step.undo.possible and step.action not in POD_REPLACEMENTS:
             raise Refusal(VoteReason.NOT_UNDOABLE, f"the change to {step.target} has no undo: {step.undo.reason}")
+
+
+def require_volumes_kept(writes: Sequence[Write]) -> None:
+    """Raise ``Refusal`` if scaling a StatefulSet down, in the fix or in its undo, would delete volumes."""
+    for write in writes:
+        retention = fields.text(write.before, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled")
+        if retention == "Delete" and any(operation.path == "/spec/replicas" for operation in write.step.operations):
+            problem = f"scaling {write.step.target}, or undoing that, would delete volumes (whenScaled: Delete)"
+            raise Refusal(VoteReason.NOT_UNDOABLE, f"{problem}; scale it with kubectl")
 
 
 def require_proposed(incident: Incident, plan: Plan, fix: ProposedFix, patches: Sequence[Step]) -> None:

@@ -24,8 +24,10 @@ from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.guards.chain import BEFORE_APPROVAL
 from incident_commander.history.words.plans import describe_verification
 from incident_commander.planning._approval.permissions import list_required_permissions
-from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
+from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, Object
 from incident_commander.settings import Settings
+from incident_commander.verification._service.served import USERS_SERVED
+from incident_commander.verification.observation import CHANGE_IN_PLACE
 from incident_commander.views._proposed_fix import build_whole_diff
 
 
@@ -86,20 +88,23 @@ def _build_preview(incident: Incident, plan: Plan, rulebook: Rulebook, ballot: B
     return FixPreview(
         refusals=[PreviewRefusal(reason=ballot.reason, message=ballot.message)] if is_refused else [],
         incident=incident.metadata.name if incident.metadata.uid else None,
-        steps=[_build_step(step) for step in plan.steps],
+        steps=[_build_step(step, rulebook.situations[str(step.target)].target) for step in plan.steps],
         blast_radius=_confine_radius(plan.blast_radius, incident.metadata.namespace) if plan.blast_radius else None,
         passed_guards=[name for name, _ in BEFORE_APPROVAL if all(denial.guard != name for denial in denials)],
-        checks=[f"{describe_verification(verification)}, for {verification.window_seconds} s"],
+        checks=[
+            f"{describe_verification(verification)}, for {verification.window_seconds} s",
+            f"whether users are served ({USERS_SERVED}) and the change stays in place ({CHANGE_IN_PLACE})",
+        ],
         approval=_describe_approval(plan, rulebook.mode),
         notes=[] if is_refused else notes,
     )
 
 
-def _build_step(step: Step) -> PreviewedStep:
+def _build_step(step: Step, live: Object) -> PreviewedStep:
     return PreviewedStep(
         target=str(step.target),
         summary=step.summary,
-        diff="".join(f"{mark:1} {text}\n" for hunk in build_whole_diff(step) for mark, text in hunk),
+        diff="".join(f"{mark:1} {text}\n" for hunk in build_whole_diff(step, live=live) for mark, text in hunk),
         undo="the previous state is restored" if step.undo.possible else f"not possible: {step.undo.reason}",
     )
 

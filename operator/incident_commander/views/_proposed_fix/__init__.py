@@ -41,15 +41,15 @@ def build_fix_view(plan: Plan) -> ProposedFixView | None:
     )
 
 
-def build_whole_diff(step: Step, *, is_shared: bool = False) -> list[list[Marked]]:
+def build_whole_diff(step: Step, *, is_shared: bool = False, live: object = None) -> list[list[Marked]]:
     """Return every change of a step as printable text.
 
     The values that the author wrote are not masked like other configuration, unless the diff ``is_shared`` with a
-    third party. Recognisable credentials are always redacted.
+    third party. Recognisable credentials are always redacted. Old values are shown if the reader may get ``live``.
     """
     if step.verb is Verb.PATCH or step.action is ActionName.GITOPS_PROPOSAL:
         restores = step.restores_revision or bool(_RESTORING_ACTIONS & {step.action, step.parameters.get("action")})
-        changes = list_line_changes(step.operations, step.pre_image, masks_new_values=is_shared or restores)
+        changes = list_line_changes(step.operations, step.pre_image, masks_new_values=is_shared or restores, live=live)
         hunks = [build_hunk(change) for change in changes]
     else:
         hunks = build_step_diff(step)

@@ -135,12 +135,11 @@ def _check_rates(
 ) -> Iterator[Violation]:
     """Check a write against ``cooldownSeconds``, ``maxAttempts``, ``maxPerHour`` and ``maxConcurrent``.
 
-    Proposed fixes do not use up the Runbooks' limits, and a retry after an undo need not wait if either is proposed.
+    Attempts are counted by author, and a retry after an undo need not wait if either is proposed.
     """
     write, author = scope.write, _get_author(scope.write.attempt)
     retried = {other.attempt_key for other in others if other.is_undo and (author or other.attempt.fix_proposal)}
     same_target = [other for other in same_target if other.attempt_key not in retried]
-    others = [other for other in others if author or not other.attempt.fix_proposal]
     if same_target and (write.at + write.tolerance - same_target[-1].at).total_seconds() < limits.cooldown_seconds:
         yield write.violate("cooldown", f"the object was last written at {same_target[-1].at:%H:%M:%S}")
     if list(map(_get_author, write.incident.status.execution.attempts)).count(author) > limits.max_attempts:

@@ -33,11 +33,14 @@ async def test_bad_requests_are_problems() -> None:
             yield b" " * 1024
 
     client, claim = connect(Identity(FakeCluster(), is_ready=False)), f"{PATH}/claim"
+    fixes = "/api/v1/namespaces/shop/fixproposals"
     for request, status in (
         (client.build_request("POST", claim, content="{}"), 415),
         (client.build_request("POST", "/api/v1/demo/reset", headers={"Origin": "http://localhost"}), 415),
         (client.build_request("POST", "/api/v1/me"), 405),
         (client.build_request("POST", claim, content=stream_body(), headers=JSON), 413),
+        (client.build_request("POST", fixes, content="{" + " " * 2**17, headers=JSON), 422),
+        (client.build_request("POST", fixes, content="{" + " " * 2**19, headers=JSON), 413),
         (client.build_request("POST", claim, content="{", headers=JSON), 422),
         (client.build_request("GET", "/api/v1/incidents?limit=501"), 422),
         (client.build_request("GET", "/api/v1/incidents?namespaec=shop"), 422),
