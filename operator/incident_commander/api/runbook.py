@@ -9,10 +9,9 @@ from pydantic import Field
 
 from incident_commander.api._fix_proposal import MAX_PATCH_LENGTH
 from incident_commander.api.causes import Cause
-from incident_commander.api.conditions import Condition
 from incident_commander.api.kinds import find_kind
 from incident_commander.api.markers import Key, Rule
-from incident_commander.api.meta import LongText, Model, ObjectMeta, Percent, ShortText, Text
+from incident_commander.api.meta import Condition, LongText, Model, ObjectMeta, Percent, ShortText, Text
 from incident_commander.api.names import API_VERSION
 from incident_commander.api.plan import ActionName, PromQLCheck, VerificationPlan
 from incident_commander.api.statement import MIN_CONFIDENCE

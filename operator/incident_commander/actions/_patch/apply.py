@@ -32,7 +32,8 @@ _IDENTITY = ("/apiVersion", "/kind", "/metadata/name", "/metadata/namespace", "/
 
 def apply_patch(live: Object, patch: Any, patch_type: PatchType) -> Object:
     """Return the patched object, before defaulting. Raises ``Refusal``."""
-    if not isinstance(patch, list if patch_type is PatchType.JSON else dict):
+    expected: Any = list if patch_type is PatchType.JSON else dict
+    if not isinstance(patch, expected):
         raise refuse_patch("type json takes a list of operations, and the other types take an object")
     if patch_type is PatchType.MANIFEST:
         return _apply_manifest(live, patch)

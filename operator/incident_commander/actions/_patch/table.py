@@ -119,7 +119,7 @@ def iter_violations(rule: Rule, old: Any, new: Any, path: str = "", pods: tuple[
     """Describe each difference that the rule does not allow. ``pods`` are the enclosing pod specs."""
     if rule is None or old == new:
         return
-    expected = dict if isinstance(rule, Mapping | Keys) else list
+    expected: Any = dict if isinstance(rule, Mapping | Keys) else list
     old, new = (expected() if side is None else side for side in (old, new))
     if type(new) is not expected or (expected is list and not all(isinstance(item, dict) for item in new)):
         yield f"{path} to anything but {'an object' if expected is dict else 'a list of objects'}"

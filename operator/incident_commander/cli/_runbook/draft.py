@@ -17,8 +17,8 @@ _HEADER = """\
 """
 
 
-async def print_draft(ctx: CommandContext, name: str) -> int:
-    """Print the manifest, and return the exit code."""
+async def print_draft(ctx: CommandContext, name: str) -> None:
+    """Print the manifest."""
     _, incident = await ctx.incident(name)
     ctx.set_operation(f"draft a Runbook from Incident {incident.key}", ctx.namespace)
     try:
@@ -32,4 +32,3 @@ async def print_draft(ctx: CommandContext, name: str) -> int:
     except Refusal as refusal:
         raise ctx.build_error(str(refusal), f"to write a Runbook, see `{ctx.program} docs runbooks`") from None
     typer.echo(_HEADER + yaml.safe_dump(manifest, sort_keys=False, width=1024), nl=False)
-    return 0

@@ -43,10 +43,10 @@ def add_proposed_fix(notice: Notice, incident: Incident, plan: Plan, now: dateti
         problem = "has values that are not sent in notifications"
     else:
         return replace(notice, changes=lines)
-    review = f"Review it in the console or with kubectl incident show by {format_deadline(notice.act_by, now)}"
+    expiry = f" by {format_deadline(notice.act_by, now)}, or the plan expires" if notice.act_by else ""
     return replace(
         notice,
-        wanted=f"The diff {problem}. {review}, or the plan expires.",
+        wanted=f"The diff {problem}. Review it in the console or with kubectl incident show{expiry}.",
         decisions=tuple(decision for decision in notice.decisions if decision != "Approve"),
         diff_omitted=True,
     )

@@ -90,7 +90,7 @@ def _draft_step(proposed: ProposedStep, step: Step) -> Object:
     # A manifest or a change's ID belongs to one version of the object, so only its effect is repeated.
     if has_withheld_values(step):
         raise Refusal("NotRepeatable", f"the plan does not store the values of step {step.name}")
-    writes = [
+    writes: list[tuple[str, str, str | None]] = [
         ("test", old.path, old.value) for old in step.pre_image if old.value and re.search(r"/\d+/name$", old.path)
     ]
     writes += [(operation.op.value, operation.path, operation.value) for operation in step.operations]
