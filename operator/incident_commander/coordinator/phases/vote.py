@@ -39,7 +39,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import InvalidStatement
 from incident_commander.guards.chain import TEMPORARY_REASONS
-from incident_commander.planning._approval.permissions import list_required_permissions
+from incident_commander.planning._approval.permissions import explain_unchecked_permission, list_required_permissions
 from incident_commander.planning._symptoms import apply_plan_target
 from incident_commander.planning.policy import needs_approval
 
@@ -337,6 +337,10 @@ def await_approval(view: View) -> Transition:
         message = f"{approval.approver} rejected the plan{comment}"
         draft.condition(ConditionType.APPROVED, False, Reason.REJECTED, message)
         return draft.end(Phase.CLOSED, Outcome.REJECTED, Reason.REJECTED, message, resolved=False).build()
+    if status.plan and status.plan.fix_proposal and (omission := explain_unchecked_permission(status.plan, approval)):
+        # The executor would refuse it too, but that uses up one of the author's attempts.
+        draft.condition(ConditionType.APPROVED, False, Reason.NOT_APPROVED, omission)
+        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.NOT_APPROVED, omission, resolved=False).build()
     return execute(view, draft, Reason.APPROVED, f"{approval.approver} approved the plan{comment}")
 
 
