@@ -64,6 +64,7 @@ from incident_commander.planning.planner import (
 from incident_commander.planning.stuck_pods import list_stuck_pods
 from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object
 from incident_commander.ports.freshness import may_reuse, stamp_new_reads
+from incident_commander.verification._service.warm_up import require_warmed_up
 
 HISTORY_TTL = timedelta(seconds=5)
 """How long the listed attempts of all Incidents are cached."""
@@ -243,6 +244,8 @@ class RulebookReader:
             fix = await self.translate_fix(incident, proposal)
             reverted = [ref for ref, step in zip(fix.targets, proposal.spec.steps, strict=True) if step.revert]
             derived, rulebook = await self._derive(incident, [fix], [fix.runbook], (), now, issued_at, reverted)
+            if self._metrics and any(step.changes_pod_template for plan in derived.plans for step in plan.steps):
+                await require_warmed_up(self._metrics, incident, now)
             return replace(derived, plans=tuple(map(rulebook.apply_step_policies, derived.plans))), rulebook
         except Refusal as refusal:
             return Candidates((), (Declined(RUNBOOK_NAME, refusal.reason, str(refusal)),)), Rulebook(now, incident, {})

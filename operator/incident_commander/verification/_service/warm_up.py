@@ -1,0 +1,40 @@
+"""Refuse to replace pods while the service warms up. No undo repairs that harm, because it replaces them again."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from datetime import datetime
+from itertools import pairwise
+
+from incident_commander.api.incident import AlertStatus, Incident
+from incident_commander.errors import MetricsUnavailable, Refusal
+from incident_commander.evidence._symptoms.gather import measure_symptoms
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.evidence._symptoms.tenancy import Tenant
+from incident_commander.ports import Metrics
+
+_SLOWNESS = (Quantity.LATENCY, Quantity.SLOW_RATIO, Quantity.PER_REQUEST)
+_MIN_FALLING_MINUTES, _MIN_FALL_PER_MINUTE = 3, 0.05
+
+
+async def require_warmed_up(metrics: Metrics, incident: Incident, now: datetime) -> None:
+    """Raise ``Refusal`` if every firing alert is about slowness that is fading without a fix."""
+    alerts = [alert for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING]
+    with suppress(MetricsUnavailable):
+        tenant = Tenant.of(incident.metadata.namespace or "", [], [])
+        symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
+        fading = {symptom.fingerprint for symptom in symptoms if is_warming_up(symptom, now)}
+        if alerts and all(alert.fingerprint in fading for alert in alerts):
+            raise Refusal(
+                "WarmingUp",
+                f"the latency behind {alerts[0].name} is already falling, as after a cold start, and new pods could "
+                "start cold again. Propose the fix again if it stops falling",
+            )
+
+
+def is_warming_up(symptom: Symptom, now: datetime) -> bool:
+    """Return True if slowness has fallen in each of the last minutes. One drop, as after an undo, is not enough."""
+    times = (now.timestamp() - 60 * age for age in range(_MIN_FALLING_MINUTES + 1))
+    levels = [next((value for at, value in reversed(symptom.points) if at <= time), 0.0) for time in times]
+    is_falling = all(later < (1 - _MIN_FALL_PER_MINUTE) * earlier for later, earlier in pairwise(levels))
+    return symptom.quantity in _SLOWNESS and symptom.sign > 0 and is_falling
