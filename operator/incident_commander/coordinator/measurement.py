@@ -42,7 +42,7 @@ from incident_commander.evidence.runway import read_runway
 from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
-from incident_commander.verification._new_outage import has_lasting_outage
+from incident_commander.verification._new_outage import has_lasting_outage, is_page_due
 from incident_commander.verification._service.served import USERS_SERVED, ServedReason
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
@@ -97,6 +97,8 @@ async def observe(
             members = list_pods(workload, evidence.objects) if workload else []
             if has_lasting_outage(incident.spec.alerts, members, since, clock.now()):
                 observation = replace(observation, failed_permanently=True)
+            must_page = is_page_due(incident.spec.alerts, members, since, clock.now())
+            observation = replace(observation, is_page_due=must_page)
     if (
         attempt is not None
         and since is not None

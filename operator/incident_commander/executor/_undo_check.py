@@ -95,11 +95,12 @@ def _adapt_to_proposed_fix(
     needs_pods = served != ServedReason.NOT_SERVED and (
         is_overloaded or (any(s.changes_pod_template for s in plan.steps) and not may_roll_out)
     )
+    is_effect_known = verification.after or USERS_SERVED in observation.failing or observation.awaits_job
     return replace(
         change,
         failed_state="",
         disruption=change.disruption if needs_pods else "",
-        missing_data="" if verification.after or USERS_SERVED in observation.failing else change.missing_data,
+        missing_data="" if is_effect_known else change.missing_data,
     )
 
 

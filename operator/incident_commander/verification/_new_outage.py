@@ -1,4 +1,4 @@
-"""End a verification early when its window would hide an outage from on-call. Pure."""
+"""Detect an outage that the verification window would hide from on-call. Pure."""
 
 from __future__ import annotations
 
@@ -17,6 +17,29 @@ _MAX_WAIT = timedelta(minutes=4)
 def has_lasting_outage(alerts: Sequence[Alert], members: Sequence[Object], since: datetime, now: datetime) -> bool:
     """Return True if an alert since the fix has fired for four minutes, pods are unready and none is starting."""
     is_overdue = any(a.status is AlertStatus.FIRING and since < a.starts_at <= now - _MAX_WAIT for a in alerts)
+    return is_overdue and bool(_list_stuck_pods(members))
+
+
+def is_page_due(alerts: Sequence[Alert], members: Sequence[Object], since: datetime, now: datetime) -> bool:
+    """Return True if alerts have covered four minutes of an outage that began after the fix and has its own alert.
+
+    The first fault's alert may linger into that outage. That is reason enough to page, but not to fail the fix.
+    """
+    onsets = (
+        fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime") or fields.created(pod) or now
+        for pod in _list_stuck_pods(members)
+    )
+    onset = min(onsets, default=since)
+    starts = [a.starts_at for a in alerts if a.status is AlertStatus.FIRING and a.starts_at > onset]
+    if onset <= since or not starts:
+        return False
+    ends = (now if a.status is AlertStatus.FIRING else a.ends_at or onset for a in alerts if a.starts_at <= onset)
+    quiet_time = max(min(starts) - max([onset, *ends]), timedelta())
+    return now - onset - quiet_time >= _MAX_WAIT
+
+
+def _list_stuck_pods(members: Sequence[Object]) -> list[Object]:
+    """Return the unready pods, or none while one of them is still starting."""
     unready = [pod for pod in members if not (pods.is_ready(pod) or pods.is_terminating(pod) or pods.is_finished(pod))]
     is_starting = any(fields.text(pod, "spec", "nodeName") and not may_have_served(pod) for pod in unready)
-    return is_overdue and bool(unready) and not is_starting
+    return [] if is_starting else unready

@@ -64,6 +64,8 @@ class Observation:
     new_failure: NewFailure | None = None
     is_starting: bool = False
     """Whether the workload waits for its first Ready pod, which has not failed."""
+    is_page_due: bool = False
+    """Whether pods that failed after the fix must page before verification ends."""
 
     def result(self, name: str) -> CheckResult | None:
         """Return the result of the named check, or None if it did not run."""
@@ -79,6 +81,11 @@ class Observation:
         return (
             self.result(WORKLOAD_HEALTHY) is CheckResult.FAIL and self.result(CHANGE_IN_PLACE) is not CheckResult.FAIL
         )
+
+    @property
+    def awaits_job(self) -> bool:
+        """Whether the target is a CronJob that has finished no Job since the write."""
+        return self.reason(WORKLOAD_HEALTHY) == "NoFinishedJob"
 
     @property
     def failing(self) -> set[str]:

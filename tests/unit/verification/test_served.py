@@ -5,12 +5,15 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.api.incident import Attempt, StepOutcome
+from incident_commander.api.incident import Alert, AlertStatus, Attempt, StepOutcome
+from incident_commander.coordinator._served import weakens_probes
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.verification._new_outage import is_page_due
 from incident_commander.verification._service.baseline import UndonePeriods
 from incident_commander.verification._service.harm import Change
 from incident_commander.verification._service.served import Signals, check_served
+from incident_commander.verification._service.warm_up import is_warming_up
 from incident_commander.verification._symptom import FixTimes, judge_thresholds
 from tests.unit.verification.test_service import SOURCE, WRITE, build_pods, serve, step
 
@@ -105,3 +108,47 @@ def test_after_a_long_outage_the_threshold_replaces_the_baseline(after, course):
     symptom = Symptom("burn", "errors", "errors", Quantity.ERROR_RATIO, 1, 0.03, 30, 60, points)
     verdict = judge_thresholds(None, [symptom], FixTimes(WRITE, WRITE, WRITE), WRITE + timedelta(minutes=5))
     assert (verdict.check.reason, "burn" in verdict.outdated_alerts) == (course, not after)
+
+
+@pytest.mark.parametrize(
+    ("change", "expected"),
+    [
+        ({"httpGet": {"path": "/"}}, [True, False]),
+        ({"failureThreshold": 100}, [True, False]),
+        ({"timeoutSeconds": 30}, [True, False]),
+        ({"periodSeconds": 5, "failureThreshold": 3}, [False, False]),
+        (None, [True, True]),
+    ],
+)
+def test_a_probe_of_the_same_type_can_be_weaker_unless_the_old_one_was_wrong(change, expected):
+    probe = {"httpGet": {"path": "/ready"}}
+    before, after = (
+        {"spec": {"template": {"spec": {"containers": [{"name": "api", "readinessProbe": value}]}}}}
+        for value in (probe, change and probe | change)
+    )
+    assert [weakens_probes(before, after, may_be_wrong=is_wrong) for is_wrong in (False, True)] == expected
+
+
+@pytest.mark.parametrize(
+    ("levels", "expected"), [((8, 7, 6, 5), True), ((8, 8, 6, 4), False), ((8, 7, 6, 6), False), ((6, 5), False)]
+)
+def test_only_steadily_falling_latency_is_a_warm_up(levels, expected):
+    points = [(WRITE.timestamp() - 60 * (len(levels) - n), level) for n, level in enumerate(levels, 1)]
+    symptom = Symptom("slow", "latency", "latency", Quantity.LATENCY, 1, 1, 30, 60, points)
+    assert is_warming_up(symptom, WRITE) is expected
+    assert not is_warming_up(replace(symptom, quantity=Quantity.ERROR_RATIO), WRITE)
+
+
+@pytest.mark.parametrize(
+    ("onset", "lingers_until", "due"), [(60, 30, 440), (60, 140, 360), (60, 250, 300), (-9, 250, None)]
+)
+def test_a_lingering_alert_counts_towards_the_page_for_a_second_fault(onset, lingers_until, due):
+    def at(seconds):
+        return WRITE + timedelta(seconds=seconds)
+
+    alerts = [
+        Alert.model_construct(status=AlertStatus.RESOLVED, starts_at=at(-100), ends_at=at(lingers_until)),
+        Alert.model_construct(status=AlertStatus.FIRING, starts_at=at(200)),
+    ]
+    pod = {"metadata": {"creationTimestamp": at(onset).isoformat()}, "status": {"phase": "Pending"}}
+    assert next((t for t in range(250, 600, 10) if is_page_due(alerts, [pod], WRITE, at(t))), None) == due

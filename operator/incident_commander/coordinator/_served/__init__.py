@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Attempt, Check, CheckResult, Incident
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.errors import NotFound
@@ -39,7 +40,9 @@ _MAX_ALERTS = 4
 _MAX_LOSS_DELAY = timedelta(minutes=2)
 """How long after a rollout the series of its old pods may last."""
 _PROBE_STRENGTHS = {"tcpSocket": 1, "exec": 2, "httpGet": 3, "grpc": 3}
-_WEAKER_PROBE = "the fix removes or weakens a readiness probe"
+_PROBE_TOLERANCES = {"failureThreshold": 3, "periodSeconds": 10, "timeoutSeconds": 1}
+"""The fields that make a probe more lenient when raised, with their defaults."""
+_WEAKER_PROBE = "the fix replaces, removes or weakens a readiness probe"
 
 
 async def read_undone_periods(cluster: Cluster, incident: Incident, attempt: Attempt) -> UndonePeriods:
@@ -81,8 +84,7 @@ async def read_signals(
         for alert, name in zip(alerts, lost, strict=True)
         if name and not all(map(is_low_risk, plan.steps))
     ]
-    opened_at = incident.metadata.creation_timestamp or at
-    doubts = [await _find_readiness_doubt(cluster, step, opened_at, at, bool(alerts)) for step in plan.steps]
+    doubts = [await _find_readiness_doubt(cluster, step, incident, at, bool(alerts)) for step in plan.steps]
     unmeasured = "" if alerts else await _find_unmeasured_alert(metrics, tenant, history, now)
     return Signals(
         subjects={plan.object.short_ref},
@@ -151,10 +153,11 @@ def _is_draining(symptom: Symptom, since: datetime) -> bool:
 
 
 async def _find_readiness_doubt(
-    cluster: Cluster, step: Step, opened_at: datetime, written_at: datetime, was_alerting: bool
+    cluster: Cluster, step: Step, incident: Incident, written_at: datetime, was_alerting: bool
 ) -> str:
     """Return how the step lets pods be Ready without serving. A revision from before the Incident is trusted."""
     name, paths = step.target.short_ref, [operation.path for operation in step.operations]
+    opened_at = incident.metadata.creation_timestamp or written_at
     relabels = any(path.startswith("/spec/template/metadata/labels") for path in paths)
     is_patch = step.action is ActionName.PATCH_OBJECT
     if step.action is ActionName.LIMIT_TRAFFIC or (is_patch and relabels) or (_is_rerouting(step) and not was_alerting):
@@ -169,16 +172,32 @@ async def _find_readiness_doubt(
                 if is_earlier and _list_readiness_inputs(revision.template) == current:
                     return ""
             undo = step.model_copy(update={"operations": step.undo.operations})
-            if _rate_probes(situation.target) < _rate_probes(predict_workload([undo], situation.target)):
+            is_suspect = any(h.cause is Cause.PROBE_MISCONFIGURED for h in incident.status.hypotheses)
+            if weakens_probes(predict_workload([undo], situation.target), situation.target, may_be_wrong=is_suspect):
                 return _WEAKER_PROBE
         return f"the fix changes the probe or the process that makes the pods of {name} Ready"
     return ""
 
 
-def _rate_probes(workload: Object) -> int:
-    """Rate how much the readiness probes show about the application."""
+def weakens_probes(before: Object, after: Object, *, may_be_wrong: bool) -> bool:
+    """Return True if a workload's readiness probe got a weaker type, another endpoint or more tolerance.
+
+    If the old probe ``may_be_wrong``, the last two can be a correction, whose undo would bring the outage back.
+    """
+    probes = _map_probes(after)
+    for name, old in _map_probes(before).items():
+        new = probes.get(name, {})
+        old_strength, strength = (sum(_PROBE_STRENGTHS.get(key, 0) for key in probe) for probe in (old, new))
+        is_redirected = any(old.get(key) != new.get(key) for key in _PROBE_STRENGTHS)
+        is_lenient = any(new.get(key, usual) > old.get(key, usual) for key, usual in _PROBE_TOLERANCES.items())
+        if strength < old_strength or (strength == old_strength and not may_be_wrong and (is_redirected or is_lenient)):
+            return True
+    return False
+
+
+def _map_probes(workload: Object) -> dict[str, Object]:
     containers = fields.items(workload, "spec", "template", "spec", "containers")
-    return sum(_PROBE_STRENGTHS.get(key, 0) for c in containers for key in fields.mapping(c, "readinessProbe"))
+    return {fields.text(container, "name"): fields.mapping(container, "readinessProbe") for container in containers}
 
 
 def _list_readiness_inputs(template: Object) -> list[object]:

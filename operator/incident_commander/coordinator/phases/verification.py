@@ -17,6 +17,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.guards.claim import describe_claim
+from incident_commander.history.attention import find_waiting_page
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.verification._effect import adds_capacity, assess_effect
@@ -73,6 +74,12 @@ def verify(view: View) -> Transition:
         if view.overdue and not is_cause_check_requested(verification):
             draft.set(deadline=view.now + verdict.remaining)
         _track_recovery(draft, plan, verification, observation)
+        is_muted = view.incident.current_claim or (
+            (snooze := view.incident.current_snooze) is not None and view.now < snooze.until
+        )
+        if observation.is_page_due and not (is_muted or find_waiting_page(view.incident)):
+            health = format_checks(check for check in observation.checks if check.name == WORKLOAD_HEALTHY)
+            draft.page(Reason.FIX_OVERDUE, f"pods began to fail after the fix ({health}). Verification continues")
         settled = view.now >= started + timedelta(seconds=plan.verification.settle_seconds)
         return _record_progress(draft, verification, observation, settled).build(verdict.again_seconds)
     verification = verification.model_copy(update={"after": observation.service if verification.before else None})
@@ -165,6 +172,8 @@ def _explain_useless_fix(view: View, observation: Observation, verdict: Verdict)
     ):
         return ""
     failed = format_checks(check for check in observation.checks if check.result is CheckResult.FAIL)
+    if failed and observation.awaits_job:
+        return f"{failed}, and no Job has finished with the fix; propose it again just before the next run"
     return failed or (verdict.message if is_degraded or observation.new_failure else "")
 
 
@@ -339,6 +348,8 @@ def _escalate_remaining_cause(draft: Draft, cause: Check) -> Transition:
     """Escalate when the change removed the symptom but not the cause. The change remains applied."""
     state = "service is not restored" if cause.name == SERVICE_RESTORED else "the symptom is gone but may return"
     message = f"{state}; the change was left in place. {cause.message}"
+    if (plan := draft.incident.status.plan) and plan.is_proposed_fix:
+        message = message[:800] + _offer_undo(draft.incident)
     draft.condition(ConditionType.VERIFIED, False, Reason.CAUSE_REMAINS, cause.message)
     return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.CAUSE_REMAINS, message, resolved=False).build()
 
