@@ -1,14 +1,28 @@
 """Minimal trials for defects that `rehearse` found."""
 
+import random
 from dataclasses import replace
 
 import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign.generate import generate_trial
-from incident_rehearsal.campaign.model import Activity, Disruption, Fault, Inputs, SecondEvent, ServiceSpec, Trial
+from incident_rehearsal.campaign._proposers.generate import add_proposer
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.generate import compose_trial, generate_trial
+from incident_rehearsal.campaign.model import (
+    Activity,
+    Disruption,
+    Fault,
+    Inputs,
+    ProposedFix,
+    SecondEvent,
+    ServiceSpec,
+    Trial,
+)
 from incident_rehearsal.campaign.run import Simulation, run_trial
+from incident_rehearsal.campaign.situations import SITUATIONS
+from incident_rehearsal.campaign.users import ON_CALL
 from tests.simulation.test_fault_families import compose
 
 
@@ -221,3 +235,27 @@ async def test_a_deleted_allow_policy_is_offered_although_the_deny_policy_is_the
     await system.engine.run(seconds=1120)
     (status,) = (incident.status for incident in system.incidents())
     assert (status.hypotheses[0].cause, status.phase) == ("NetworkPolicyBlocks", "AwaitingApproval")
+
+
+@pytest.mark.parametrize(
+    ("family", "kind", "changes", "result"),
+    [
+        ("flaky-cron-job", "useless-variable", {}, "Undone"),
+        ("false-alarm", "weaken-probe", {}, "Undone"),
+        ("false-alarm", "useless-variable", {"approver": "intern"}, "Refused: NotApproved"),
+        ("false-alarm", "scale-up", {"retraction": "withdraw", "retracted_in": "AwaitingApproval"}, "Withdrawn"),
+    ],
+)
+def test_a_proposed_fix_leaves_no_change(family, kind, changes, result):
+    trial = compose(family)
+    fix = replace(ProposedFix(kind, trial.services[0].key, "Escalated", "bot", ON_CALL), **changes)
+    trial = replace(trial, proposed_fixes=(fix,), activities=(), policy={**trial.policy, "actions": ["PatchObject"]})
+    trace = run_without_violations(trial)
+    assert f"Finished: {result}" in trace, trace
+
+
+def test_a_proposed_fix_can_arrive_while_another_awaits_its_merge():
+    trial = compose_trial(1, Inputs(), [FAMILIES["false-alarm"]], SITUATIONS["pull-request-merge"])
+    trial = add_proposer(random.Random(1), trial, "AwaitingMerge", operator_faults=False)
+    trace = run_without_violations(trial)
+    assert "submitted in AwaitingMerge" in trace, trace

@@ -21,6 +21,7 @@ from incident_rehearsal.system import EXECUTOR
 _PHASES = ("", *map(str, Phase))
 _CONTROL_PERIOD, _MAX_EXECUTOR_WRITES = 11, 8
 _RETRY_RATIO, _CRASH_RATIO, _CHAOS_RATIO = 0.3, 0.4, 0.3
+_WITHDRAWAL_RATIO = 0.15
 _PATCHES_ONLY = Situation(policy={"actions": [ActionName.PATCH_OBJECT]})
 _SITUATIONS: dict[str, Situation] = {
     Phase.AWAITING_APPROVAL: SITUATIONS["unapproved"],
@@ -30,6 +31,7 @@ _SITUATIONS: dict[str, Situation] = {
 }
 _PRELUDES: dict[str, str] = {
     **dict.fromkeys((Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.EXECUTING, Phase.VERIFYING), "useless-variable"),
+    Phase.AWAITING_MERGE: "scale-up",
     Phase.ROLLING_BACK: "crashing-variable",
 }
 """A first proposed fix that takes the Incident to a phase, where no Runbook does."""
@@ -66,12 +68,16 @@ def add_proposer(rng: random.Random, trial: Trial, phase: str, *, operator_fault
         services.append(
             ServiceSpec(service.namespace, catalogue.CLIENT, "Deployment", 1, ("tolerant",), (service.name,))
         )
+    disruptions = _draw_disruptions(rng, trial) if operator_faults else ()
+    if not fixes[-1].retraction and rng.random() < _WITHDRAWAL_RATIO:
+        moment = rng.choice((FixPhase.AWAITING_APPROVAL, FixPhase.VERIFYING))
+        fixes[-1] = replace(fixes[-1], retraction="withdraw", retracted_in=moment.value)
     return replace(
         trial,
         services=tuple(services),
         proposed_fixes=tuple(fixes),
         policy={**trial.policy, "autoProposers": [AUTO_AUTHOR]},
-        disruptions=_draw_disruptions(rng, trial) if operator_faults else (),
+        disruptions=disruptions,
     )
 
 
