@@ -20,6 +20,7 @@ from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
 from incident_commander.guards.enabled import explain_disabled_action
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
 from incident_commander.planning._approval.proposers import explain_untrusted_proposer
+from incident_commander.planning._fix_proposals.relevance import list_other_objects
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_mode, select_policy
 from incident_commander.ports import Object
@@ -124,6 +125,8 @@ class Rulebook:
                 return mark_unconfirmed(plan, reason)
             if get_mode(policy) is not Mode.AUTO:
                 return mark_unconfirmed(plan, f"the policy of {step.target} requires approval")
+        if plan.is_standing_fix and (others := list_other_objects(plan, self.situations)):
+            return mark_unconfirmed(plan, f"{others[0][0]} does not belong to {plan.object}")
         return plan
 
     def certain(self, plan: Plan) -> GuardVerdict | None:

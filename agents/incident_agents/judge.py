@@ -33,8 +33,11 @@ from incident_agents.resolution.propose import merge_runbooks
 from incident_commander.api.kinds import RUNBOOK
 from incident_commander.api.plan import Plan
 from incident_commander.api.runbook import Runbook
-from incident_commander.api.statement import Diagnosis, Hypothesis
+from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
+from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import Evidence
+from incident_commander.planning._fix_proposals.relevance import list_other_objects
+from incident_commander.planning._symptoms import apply_plan_target
 from incident_commander.planning.runbooks import parse_runbooks
 from incident_commander.planning.tried import tried_runbooks
 from incident_commander.ports import Cluster
@@ -124,7 +127,14 @@ class Judge:
         )
         if relies_on_readers:
             derived = adopt_edit_validity(plan, derived)
-        return Review(compare_with_candidates(case, plan, derived, runbooks, rulebook), read_logs)
+        objection = compare_with_candidates(case, plan, derived, runbooks, rulebook)
+        others = list_other_objects(plan, rulebook.situations) if objection is None and plan.is_standing_fix else []
+        if others and self._fixes:
+            try:
+                await self._fixes.check_relevance(apply_plan_target(incident, plan), plan, others)
+            except Refusal as refusal:
+                objection = Ballot(Decision.REJECT, refusal.reason, str(refusal))
+        return Review(objection, read_logs)
 
 
 class JudgingAgent:

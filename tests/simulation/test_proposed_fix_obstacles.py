@@ -49,6 +49,9 @@ async def test_a_fix_runs_on_an_incident_that_is_held_for_a_shared_cause():
     for name in ("cart", "search"):
         Service(shop.world, "shop", name, shop._run, ("1.0",), 1, env={"MODE": "fast"}).deploy()
     held = await shop.hold(Reason.SHARED_CAUSE_GROUPED)
+    await shop.propose(fix_workload(held.spec.target_ref.name), name="withdrawn")
+    shop.withdraw("withdrawn")
+    assert (await shop.finish("withdrawn")).verdict is FixVerdict.WITHDRAWN
     status = await shop.apply(fix_workload(held.spec.target_ref.name))
     assert (status.verdict, status.incident) == (FixVerdict.REMEDIATED, held.metadata.name), status.message
 

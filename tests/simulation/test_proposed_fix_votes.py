@@ -17,7 +17,9 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.edited import list_edits
 from incident_commander.executor import check
 from incident_commander.history.changes.memory import Memory
+from incident_commander.planning._fix_proposals.draft import draft_runbook
 from incident_commander.planning._fix_proposals.steps import build_reference
+from incident_commander.planning.runbooks import parse_runbook
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.identities import agent_account
 from incident_rehearsal.scenarios.scenario import Service
@@ -119,8 +121,11 @@ async def test_a_recorded_change_is_reverted_by_its_id(shop):
     shop.world.set_config("shop", "web", {"MODE": "slow"})
     await shop.system.engine.run(seconds=30)
     change = list_edits(await shop.history.versions(kinds.CONFIG_MAP, "shop", "web"))[0]
-    plan = await shop.propose(step("ConfigMap/web", revert=change.id), step(action="RestartRollout"))
+    plan = await shop.propose(step("ConfigMap/web", revert=change.id), step(action="RestartRollout"), failing=True)
     assert [operation.path for operation in plan.steps[0].operations] == ["/data/MODE"]
+    proposal = FixProposal.model_validate({"spec": shop.spec})
+    revert, restart = parse_runbook(draft_runbook(shop.case.incident, plan, proposal), "draft").spec.steps
+    assert ([op["value"] for op in json.loads(revert.patch)], restart.action) == (["fast"], "RestartRollout")
     await shop.expect_accepted(plan)
 
 

@@ -14,6 +14,8 @@ from incident_commander.cli.apps import plugin_app
 from incident_commander.errors import InvalidPayload
 from incident_commander.planning._symptoms import list_matching_alerts
 from incident_commander.planning.runbooks import parse_runbook
+from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.scenarios.scenario import Service
 from tests.simulation.test_fix_proposals import Shop, set_mode
 from tests.simulation.test_propose_command import connect
 
@@ -53,6 +55,8 @@ class RecurringShop(Shop):
             runbook["metadata"]["name"],
         ), (status.message, status.rejected_plans)
         assert status.approval.permissions
+        await self.wait(5)
+        assert self.pager.notices[-1].proposed_by == f"Runbook {status.plan.runbook}"
 
 
 async def test_a_saved_patch_and_manifest_fix_the_next_occurrence(monkeypatch, tmp_path):
@@ -62,6 +66,7 @@ async def test_a_saved_patch_and_manifest_fix_the_next_occurrence(monkeypatch, t
     edit = set_mode("safe") | {"patch": manifest, "patchType": "manifest"}
     runbook = await shop.save(monkeypatch, tmp_path / "fix.yaml", config, edit)
     await shop.relapse(runbook)
+    assert shop.pager.notices[-1].diff_omitted
     shop.decide("Approve")
     await shop.until(shop.system.settled)
     assert (shop.incident.status.outcome, shop.mode) == (Outcome.REMEDIATED, "safe"), shop.incident.status.message
@@ -85,3 +90,17 @@ async def test_the_executor_derives_the_patch_from_the_current_runbook(monkeypat
     shop.system.engine.start("executor")
     await shop.wait(10)
     assert (shop.incident.status.execution.attempts[0].reason, shop.mode) == ("PlanStale", "fast")
+
+
+async def test_a_runbook_cannot_change_an_unrelated_workload():
+    shop = Shop(Mode.AUTO)
+    Service(shop.world, "shop", "ledger", lambda _: Behaviour(), ("1",), 2).deploy()
+    check = {"name": "firing", "query": "count(ALERTS)", "operator": ">", "threshold": "0"}
+    alerts = ["KubePodCrashLooping", "KubeDeploymentReplicasMismatch"]
+    spec = {
+        "match": {"targets": ["Deployment/shop/web"], "alerts": alerts, "promql": [check]},
+        "steps": [{"name": "restart", "action": "RestartRollout", "resource": kinds.DEPLOYMENT.body(name="ledger")}],
+    }
+    shop.world.apply(kinds.RUNBOOK, None, {"metadata": {"name": "elsewhere"}, "spec": spec})
+    await shop.escalate()
+    assert "ActsElsewhere" in shop.incident.status.consensus.history[0].message

@@ -17,6 +17,7 @@ from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api._fix_proposal import FixProposal
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import CONFIG_MAP
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import FixProposalRef, Plan
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Proposal
@@ -60,13 +61,20 @@ class FixPlanner:
         others = list_other_objects(plan, rulebook.situations)
         if not others and (proposal.spec.preview_key or incident.status.phase is not Phase.VOTING):
             return plan, rulebook, False  # Only a vote must state whether the logs were read.
+        doubts, has_logs = await self.check_relevance(incident, plan, others)
+        reason = format_approval_reason(*doubts, plan.approval_reason)
+        return with_digest(plan.model_copy(update={"approval_reason": reason})), rulebook, has_logs
+
+    async def check_relevance(
+        self, incident: Incident, plan: Plan, others: list[list[TargetRef]]
+    ) -> tuple[list[str], bool]:
+        """Return why changing other workloads needs approval, and whether logs were read. Raises ``Refusal``."""
         evidence = await self.source.evidence(incident)
         has_logs = self.source.has_read_logs(evidence)
         is_listed = others and has_logs and evidence.was_collected(CONFIG_MAP)
         configs = await self.cluster.list(CONFIG_MAP, incident.metadata.namespace) if is_listed else []
         doubts = [require_related(incident, evidence, plan, refs, configs if has_logs else None) for refs in others]
-        reason = format_approval_reason(*doubts, plan.approval_reason)
-        return with_digest(plan.model_copy(update={"approval_reason": reason})), rulebook, has_logs
+        return doubts, has_logs
 
     async def propose(self, case: Case, ref: FixProposalRef) -> Proposal | None:
         """Return the statement with the fix's plan or refusal, or None if the published one is current."""

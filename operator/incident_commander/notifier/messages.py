@@ -271,7 +271,7 @@ def _describe_next_step(
     if event == RECOVERED:
         return ""
     if entry.phase is Phase.CLOSED and entry.outcome in USER_DECISIONS:
-        return "No further automatic remediation will be attempted. Open pages resolve when the workload recovers."
+        return "The operator will try no further fix of its own. Open pages resolve when the workload recovers."
     claim, plan = incident.current_claim, incident.status.plan
     reminder = f"No response for {format_age(now - entry.at)}. " if event == REMINDER and claim is None else ""
     if claim is not None and (event == Event.CLAIMED or act_by or entry.phase is Phase.ESCALATED):
@@ -293,8 +293,8 @@ def _describe_next_step(
     if entry.phase is Phase.ESCALATED:
         if entry.outcome is not Outcome.EXPIRED or not incident.status.target:
             return (
-                f"{reminder}Manual action required. No further automatic remediation will be "
-                f"attempted.{_describe_block(incident)} {describe_git_follow_up(incident)}"
+                f"{reminder}Manual action required. The operator will try no further fix of its "
+                f"own.{_describe_block(incident)} {describe_git_follow_up(incident)}"
             ).rstrip()
         trigger = f"kubectl incident trigger {incident.status.target} -n {incident.metadata.namespace}"
         return f"{reminder}Apply the plan manually{_format_manual_fix(plan)}, or request a new one with `{trigger}`."

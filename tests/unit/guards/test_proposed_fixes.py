@@ -111,3 +111,12 @@ def test_proposed_fixes_count_towards_the_hourly_budget_and_obey_a_stop():
     for breaker in (Breaker(tripped=True), Breaker(namespaces={"shop": Breaker(tripped=True)})):
         (denial,) = list_denials(replace(propose(scale()), breaker=breaker), [])
         assert denial.endswith("BreakerTripped")
+
+
+def test_a_saved_fix_repeats_a_reverted_change_only_with_approval_and_never_after_an_undo(monkeypatch):
+    monkeypatch.setattr(type(scale().plan), "is_standing_fix", True)
+    approved = replace(scale(), plan=scale().plan.model_copy(update={"approval_reason": "it has no diagnosis"}))
+    (undone,) = record(scale(), 1, StepOutcome.APPLIED, minutes_ago=120, undone_by="ann")
+    reverted = replace(undone, undone_by="")
+    assert list_denials(approved, [reverted]) == []
+    assert list_denials(approved, [undone]) == list_denials(scale(), [reverted]) == ["UndoneByPerson"]

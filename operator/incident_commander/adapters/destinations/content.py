@@ -161,7 +161,7 @@ def list_proposal_facts(notice: Notice) -> tuple[tuple[str, str], ...]:
     if notice.act_by is None:  # A request for approval opens with the author.
         return (("Proposed by", notice.proposed_by),)
     diff = (("Change", line.replace("://", "[:]//")) for line in notice.changes)
-    return (*diff, ("Author's unchecked claim", f"“{notice.proposer_claim}”"))
+    return (*diff, ("Author's unchecked claim", f"“{notice.proposer_claim}”")) if notice.proposer_claim else tuple(diff)
 
 
 def list_commands(notice: Notice) -> list[str]:

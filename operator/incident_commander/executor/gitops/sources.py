@@ -148,7 +148,7 @@ class SourceReader:
 
     async def _prepare_unedited(self, incident: Incident, plan: Plan, problem: str) -> Preparation | None:
         """Prepare a mitigation whose fix a user must commit. Return None if the policy or repository forbids it."""
-        if plan.delivery is not Delivery.MITIGATE or plan.fix_proposal:  # A proposed fix needs a proven edit.
+        if plan.delivery is not Delivery.MITIGATE or plan.is_proposed_fix:  # That needs a proven edit.
             return None
         with suppress(Refusal, Forbidden, ForgeUnavailable):
             source = await locate_plan(self._git, incident.metadata.namespace, plan)

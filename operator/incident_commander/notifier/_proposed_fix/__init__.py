@@ -7,6 +7,7 @@ import re
 from dataclasses import replace
 from datetime import datetime
 
+from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import format_deadline
 from incident_commander.api.plan import Plan
@@ -25,16 +26,17 @@ _FULL_WIDTH_OFFSET = 0xFEE0
 
 def add_proposed_fix(notice: Notice, incident: Incident, plan: Plan, now: datetime) -> Notice:
     """Add the author to a notice about a proposed fix, and the reason and diff to a request for its approval."""
-    if (fix := build_fix_view(plan)) is None:
+    if fix := build_fix_view(plan):
+        author, claim = fix.author, to_printable(_defuse_markup(fix.reason), _MAX_REASON_LENGTH)
+    elif plan.is_standing_fix and any(step.operations and not is_low_risk(step) for step in plan.steps):
+        author, claim = f"Runbook {plan.runbook}", ""
+    else:
         return notice
-    notice = replace(notice, proposed_by=fix.author, changes=())
+    notice = replace(notice, proposed_by=author, changes=())
     if notice.act_by is None:
         return notice
-    notice = replace(
-        notice,
-        message=f"Proposed by {fix.author}. The operator has not confirmed that this change will help.",
-        proposer_claim=to_printable(_defuse_markup(fix.reason), _MAX_REASON_LENGTH),
-    )
+    message = f"Proposed by {author}. The operator has not confirmed that this change will help."
+    notice = replace(notice, message=message, proposer_claim=claim)
     hunks = [(step, hunk) for step in plan.steps for hunk in build_whole_diff(step, is_shared=True)]
     lines = tuple(f"{step.target.short_ref} {_format_hunk(hunk)}" for step, hunk in hunks)
     if len(lines) > _MAX_DIFF_LINES or len(html.escape("".join(lines), quote=False)) > _MAX_DIFF_LENGTH:

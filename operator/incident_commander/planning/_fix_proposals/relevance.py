@@ -10,7 +10,7 @@ from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.incident import AlertStatus, Incident
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import Plan, Step
+from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.api.reasons import VoteReason
 from incident_commander.errors import Refusal
 from incident_commander.evidence.dependants import find_dependants
@@ -26,7 +26,8 @@ def list_other_objects(plan: Plan, situations: Mapping[str, Situation]) -> list[
     """Return each changed object that is not the Incident's workload's own, followed by the workloads that use it."""
     subject = situations.get(str(plan.object))
     own = {str(ref) for ref in (plan.object, *(_list_workloads(subject) if subject else ()))}
-    changed = ([step.target, *_list_affected(plan, step, situations[str(step.target)])] for step in plan.steps)
+    writes = (step for step in plan.steps if step.verb is not Verb.NONE and not step.is_custom_fix)
+    changed = ([step.target, *_list_affected(plan, step, situations[str(step.target)])] for step in writes)
     return [refs for refs in changed if own.isdisjoint(map(str, refs))]
 
 
