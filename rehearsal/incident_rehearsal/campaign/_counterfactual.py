@@ -143,10 +143,11 @@ def list_suspects(site: Site, observer: Observer, transients: Sequence[tuple[flo
     An undo or a resume may also prevent a recovery, so it is suspect whenever pods are missing. A write is not
     responsible for what follows a user's next change, for the ``transients`` in which an external fault made pods
     fail, or for pods that were moved off a faulty node. The time to undo a fix runs only while the operator may act.
+    Only a user can revert a merged fix.
     """
     changes = [at for at, _, _ in observer.user_changes] + [w.at for w in observer.writes if w.is_approved]
     for write in sorted((*observer.writes, *observer.resumes), key=lambda entry: entry.at):
-        is_exempt = write.is_approved and not (write.proposed_fix and write.is_fix)
+        is_exempt = write.is_merged or (write.is_approved and not (write.proposed_fix and write.is_fix))
         for key in () if is_exempt else sorted(write.services - site.faulty_nodes.keys()):
             later = (at for at in (*changes, *(at for at, _ in observer.releases[key])) if at > write.at)
             end = min(write.at + _HORIZON_SECONDS, site.world.clock.elapsed(), *later)

@@ -54,6 +54,8 @@ class Write:
     """False for an undo, the removal of its pods, and the end of a GitOps pause."""
     proposed_fix: str = ""
     """The name of the FixProposal that the write applies or undoes."""
+    is_merged: bool = False
+    """Whether a GitOps controller made the write, after a user merged the fix."""
 
     @property
     def new_image(self) -> str:
@@ -147,7 +149,7 @@ class Observer(HealthHistory):
         digests = (dig(source, "status", "execution", "attempts", -1, "planDigest") for source in sources)
         proposed_fix = next(filter(None, map(self._proposed_fixes.get, digests)), "")
         self.writes.append(
-            Write(self._world.clock.elapsed(), event, services, plans, is_approved, is_fix, proposed_fix)
+            Write(self._world.clock.elapsed(), event, services, plans, is_approved, is_fix, proposed_fix, is_merged)
         )
 
     def _record_release(self, event: WatchEvent) -> None:

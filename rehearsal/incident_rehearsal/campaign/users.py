@@ -92,6 +92,8 @@ def decide(site: Site, workload: Workload, decision: str, seen: Object, approver
         )
         if permissions := [step["undoPermission"] for step in steps if "undoPermission" in step]:
             change["undo"]["permissions"] = permissions
+    elif dig(incident, "spec", "approval", "planDigest") == digest:
+        return  # Every client refuses a second decision on a plan.
     else:
         change = {"approval": {"planDigest": digest, "decision": decision.title(), "approver": approver}}
         if decision == "approve" and (permissions := dig(seen, "status", "approval", "permissions")):
