@@ -40,6 +40,7 @@ from incident_commander.verification._symptom import (
     FixTimes,
     SymptomVerdict,
     build_check,
+    discount_earlier_recoveries,
     find_new_failure,
     judge_symptoms,
     judge_thresholds,
@@ -168,7 +169,10 @@ async def observe_symptoms(
         symptoms = list(map((await read_undone_periods(cluster, incident, attempt)).cut_symptom, symptoms))
         new_failure = find_new_failure(symptoms, alerts, times, now)
         verdict = judge_symptoms(symptoms, plan.verification, times, now)
-        if verdict := judge_thresholds(verdict, symptoms, times, now) if plan.is_proposed_fix else verdict:
+        if plan.is_proposed_fix:
+            verdict = discount_earlier_recoveries(verdict, symptoms, plan.verification, times, now)
+            verdict = judge_thresholds(verdict, symptoms, times, now)
+        if verdict:
             return verdict, new_failure
     proven = (h for h in incident.status.hypotheses if h.cause is plan.cause and h.facts.get(MEASURED_HARM))
     if any(LAST_WORKING_STATE not in h.facts or any(c.path == SYMPTOM_QUERY for c in h.evidence) for h in proven):

@@ -97,6 +97,23 @@ def judge_symptoms(
     )
 
 
+def discount_earlier_recoveries(
+    verdict: SymptomVerdict | None, symptoms: Sequence[Symptom], plan: VerificationPlan, times: FixTimes, now: datetime
+) -> SymptomVerdict | None:
+    """Judge a partial improvement again without the symptoms that had already ended at the write."""
+    if verdict is None or verdict.check.reason != Course.BETTER:
+        return verdict
+    stricter = judge_symptoms([s for s in symptoms if not _had_ended(s, times.written_at)], plan, times, now)
+    is_useless = stricter is not None and stricter.check.result is CheckResult.FAIL
+    return replace(stricter, outdated_alerts=verdict.outdated_alerts) if stricter and is_useless else verdict
+
+
+def _had_ended(symptom: Symptom, at: datetime) -> bool:
+    values = [value for time, value in symptom.points if 0 <= at.timestamp() - time <= _EARLY_SECONDS]
+    limit = symptom.threshold
+    return bool(values) and limit is not None and all(symptom.sign * (value - limit) < 0 for value in values)
+
+
 def judge_thresholds(
     verdict: SymptomVerdict | None, symptoms: Sequence[Symptom], times: FixTimes, now: datetime
 ) -> SymptomVerdict | None:

@@ -6,6 +6,7 @@ from datetime import timedelta
 import pytest
 
 from incident_commander.api.incident import Alert, AlertStatus, Attempt, StepOutcome
+from incident_commander.api.plan import VerificationPlan
 from incident_commander.coordinator._served import weakens_probes
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
@@ -14,7 +15,12 @@ from incident_commander.verification._service.baseline import UndonePeriods
 from incident_commander.verification._service.harm import Change
 from incident_commander.verification._service.served import Signals, check_served
 from incident_commander.verification._service.warm_up import is_warming_up
-from incident_commander.verification._symptom import FixTimes, judge_thresholds
+from incident_commander.verification._symptom import (
+    FixTimes,
+    discount_earlier_recoveries,
+    judge_symptoms,
+    judge_thresholds,
+)
 from tests.unit.verification.test_service import SOURCE, WRITE, build_pods, serve, step
 
 UNREADY, UNMEASURED = build_pods(serving=0, failure="NotReady"), WorkloadHistory(build_pods())
@@ -152,3 +158,18 @@ def test_a_lingering_alert_counts_towards_the_page_for_a_second_fault(onset, lin
     ]
     pod = {"metadata": {"creationTimestamp": at(onset).isoformat()}, "status": {"phase": "Pending"}}
     assert next((t for t in range(250, 600, 10) if is_page_due(alerts, [pod], WRITE, at(t))), None) == due
+
+
+@pytest.mark.parametrize(("ended", "course"), [(-240, "Unchanged"), (15, "Better")])
+def test_a_fix_gets_no_credit_for_a_symptom_that_ended_before_it(ended, course):
+    def build_symptom(name, end):
+        points = [(WRITE.timestamp() + at, 0.5 * (-600 < at < end)) for at in range(-1800, 301, 15)]
+        return Symptom(name, name, name, Quantity.ERROR_RATIO, 1, 0.03, 30, 60, points)
+
+    symptoms, plan = (
+        [build_symptom("old", ended), build_symptom("new", 999)],
+        VerificationPlan.model_construct(window_seconds=300),
+    )
+    inputs = symptoms, plan, FixTimes(WRITE, WRITE, WRITE), WRITE + timedelta(minutes=5)
+    verdict = judge_symptoms(*inputs)
+    assert (verdict.check.reason, discount_earlier_recoveries(verdict, *inputs).check.reason) == ("Better", course)
