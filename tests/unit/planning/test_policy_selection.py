@@ -138,6 +138,7 @@ EVERY_FIELD = RemediationPolicySpec(
         kinds=["Deployment"],
     ),
     actions=[ActionName.RESTART_ROLLOUT],
+    auto_proposers=["system:serviceaccount:shop:ci"],
     auto_runbooks=["defragment-etcd@" + "0" * 32],
     min_confidence=80,
     prevention=Mode.APPROVE,

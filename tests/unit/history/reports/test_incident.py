@@ -98,7 +98,7 @@ def test_text_of_others_is_markup_nowhere() -> None:
 @pytest.mark.parametrize("outcome", list(Outcome))
 def test_each_end_has_a_verdict_and_only_a_good_one_is_green(outcome: Outcome) -> None:
     document = told(ended(outcome))
-    good = outcome in (Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED)
+    good = outcome in (Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED, Outcome.NO_HARM)
     assert (document.tone is Tone.GOOD) == good
     assert document.verdict in render_page(document)
 
