@@ -9,7 +9,7 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 
 from e2e.harness import examination, report
-from e2e.harness.cluster import bring_up, take_down
+from e2e.harness.cluster import BASE_ADDONS, bring_up, take_down
 from e2e.harness.manifests import OUT, ROOT
 from e2e.harness.monitoring import Monitoring
 from e2e.harness.result import Result, exit_code
@@ -38,7 +38,8 @@ async def run(
     say = Teller()
     results: list[Result] = []
     async with AsyncExitStack() as stack:
-        cluster = await bring_up(say)
+        extra_addons = sorted({addon for scenario in scenarios for addon in scenario.addons})
+        cluster = await bring_up(say, *extra_addons, addons=BASE_ADDONS)
         stack.push_async_callback(take_down, cluster, say)
         if not cluster.local and (skipped := [scenario.name for scenario in scenarios if scenario.local]):
             say(f"skipped (local cluster only): {', '.join(skipped)}")

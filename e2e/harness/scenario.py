@@ -20,7 +20,7 @@ class Scenario:
     ``letter`` labels it in reports. ``core`` scenarios run in CI. ``alone`` scenarios disturb others and run last.
     ``messages`` enables notifications. ``outage_image`` requires the image with PostgreSQL and Python. ``local``
     requires the local cluster's fake nodes, loop devices or node processes. ``about_nodes`` Incidents target fake nodes
-    and are therefore in the operator's namespace.
+    and are therefore in the operator's namespace. ``addons`` are extra add-ons for the local cluster.
     """
 
     name: str
@@ -33,6 +33,7 @@ class Scenario:
     outage_image: bool
     messages: bool
     folder: Path
+    addons: tuple[str, ...] = ()
 
 
 def find(names: list[str], *, everything: bool = False) -> list[Scenario]:
@@ -62,4 +63,5 @@ def _load(name: str, folder: Path) -> Scenario:
     outage, messages = getattr(module, "OUTAGE_IMAGE", False), getattr(module, "MESSAGES", False)
     about_nodes = getattr(module, "ABOUT_NODES", False)
     local = about_nodes or getattr(module, "LOCAL", False)
-    return Scenario(name, module.LETTER, title, alone, core, local, about_nodes, outage, messages, folder)
+    addons = getattr(module, "ADDONS", ())
+    return Scenario(name, module.LETTER, title, alone, core, local, about_nodes, outage, messages, folder, addons)

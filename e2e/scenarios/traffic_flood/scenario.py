@@ -5,6 +5,7 @@ from __future__ import annotations
 from e2e.harness.stage import Stage
 
 LETTER = "2"
+ADDONS = ("metrics-server",)
 OUTAGE_IMAGE = True
 ALONE = True  # Needs all of the machine's CPU.
 
