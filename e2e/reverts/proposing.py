@@ -29,6 +29,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.cli.work.failure import ExitCode
 
 POLL_SECONDS = 5
+_ACCOUNT = "proposer"
 _WINDOW_SECONDS = 180
 """Longer than the two minutes over which the applications' alerts average, plus a scrape."""
 _RESOURCES = {
@@ -108,21 +109,24 @@ class Proposer(Responder):
         policy["limits"] |= {"maxAttempts": 3, "maxConcurrent": 100}
         policy["verification"] = {"windowSeconds": _WINDOW_SECONDS}
 
-    @asynccontextmanager
-    async def open_outage(self, app: Application, folder: Path) -> AsyncIterator[Outage]:
-        """Grant the proposer's and approvers' permissions, and wait for an Incident. Saves the FixProposals on exit."""
+    async def grant_access(self, app: Application) -> None:
         api, namespace = app.stack.api, app.namespace
-        account = {"name": "proposer", "namespace": namespace}
+        account = {"name": _ACCOUNT, "namespace": namespace}
         await grant(api, [namespace])
         await api.apply([{"apiVersion": "v1", "kind": "ServiceAccount", "metadata": account}])
         await api.apply(
             [build_binding(namespace, role, [{"kind": "ServiceAccount", **account}]) for role in self.roles]
         )
         await api.apply([build_binding(namespace, "edit", [{"kind": "User", "name": self.users.approver_name}])])
+
+    @asynccontextmanager
+    async def open_outage(self, app: Application, folder: Path) -> AsyncIterator[Outage]:
+        """Create the proposer's kubeconfig, and wait for an Incident. Saves the FixProposals on exit."""
+        namespace = app.namespace
         await asyncio.to_thread(folder.mkdir, parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(prefix="proposer-") as home:
             identities = replace(app.stack.identities, folder=Path(home))
-            kubeconfig = await identities.service_account(namespace, account["name"])
+            kubeconfig = await identities.service_account(namespace, _ACCOUNT)
             await run(
                 "kubectl",
                 f"--kubeconfig={kubeconfig}",

@@ -72,6 +72,9 @@ class Responder:
     async def prepare(self, stack: Stack, policy: Json) -> None:
         """Create what all trials share, and adjust the RemediationPolicy's spec."""
 
+    async def grant_access(self, app: Application) -> None:
+        """Create RoleBindings before the deployment, so that they are not changes near the fault."""
+
     async def respond(self, app: Application, seen: Record, folder: Path) -> None:
         """Return when the trial is finished. The call is cancelled at the deadline. ``folder`` receives logs."""
         async with meanwhile(_accept_first_offer(app, seen)):
@@ -95,6 +98,7 @@ async def run_trial(
     seen, injected_at = Record(), time.time() + timing.baseline
     alerted_at = app.stack.relay.first_alert_at
     try:
+        await responder.grant_access(app)
         await app.deploy()
         await app.wait_until_healthy()
         async with meanwhile(app.send_traffic()):
