@@ -74,37 +74,54 @@ class _ActionTraits:
     """The instruction that ends a temporary fix."""
     is_liftable: bool = False
     """Whether the step's undo operations carry out ``follow_up``."""
+    is_proposable: bool = False
+    """Whether a FixProposal may name it. Others leave the namespace, drop traffic, lack an undo or need a Runbook."""
+    may_stop_work: bool = False
+    """Whether it can silence a symptom by stopping the work that fails."""
 
 
 _UNCORDON, _RESUME = "uncordon {} once it is repaired", "resume {} once it is fixed"
 
 ACTION_TRAITS = {
     ActionName.RESTART_ROLLOUT: _ActionTraits(
-        "restart", "restarted", subcommand="rollout restart", undo="the previous pods cannot be restored"
+        "restart",
+        "restarted",
+        subcommand="rollout restart",
+        undo="the previous pods cannot be restored",
+        is_proposable=True,
     ),
-    ActionName.ROLLBACK_ROLLOUT: _ActionTraits("roll", "rolled", "{} back", subcommand="rollout undo"),
-    ActionName.SCALE_WORKLOAD: _ActionTraits("scale", "scaled", is_sizing=True),
-    ActionName.SET_RESOURCES: _ActionTraits("resize", "resized", is_sizing=True),
-    ActionName.PATCH_HPA: _ActionTraits("change", "changed", is_sizing=True),
+    ActionName.ROLLBACK_ROLLOUT: _ActionTraits(
+        "roll", "rolled", "{} back", subcommand="rollout undo", is_proposable=True
+    ),
+    ActionName.SCALE_WORKLOAD: _ActionTraits("scale", "scaled", is_sizing=True, is_proposable=True),
+    ActionName.SET_RESOURCES: _ActionTraits("resize", "resized", is_sizing=True, is_proposable=True),
+    ActionName.PATCH_HPA: _ActionTraits("change", "changed", is_sizing=True, is_proposable=True),
     ActionName.EXPAND_VOLUME: _ActionTraits("expand", "expanded", is_sizing=True),
-    ActionName.DELETE_POD: _ActionTraits("delete", "deleted", subcommand="delete"),
+    ActionName.DELETE_POD: _ActionTraits("delete", "deleted", subcommand="delete", is_proposable=True),
     ActionName.DELETE_JOB: _ActionTraits("delete", "deleted", subcommand="delete"),
     ActionName.CORDON_NODE: _ActionTraits(
         "cordon", "cordoned", subcommand="cordon", follow_up=_UNCORDON, is_liftable=True
     ),
     ActionName.UNCORDON_NODE: _ActionTraits("uncordon", "uncordoned", subcommand="uncordon"),
     ActionName.DRAIN_NODE: _ActionTraits("drain", "drained", subcommand="drain", follow_up=_UNCORDON, is_liftable=True),
-    ActionName.SUSPEND_CRON_JOB: _ActionTraits("suspend", "suspended", follow_up=_RESUME, is_liftable=True),
-    ActionName.SUSPEND_JOB: _ActionTraits("suspend", "suspended", follow_up=_RESUME, is_liftable=True),
+    ActionName.SUSPEND_CRON_JOB: _ActionTraits(
+        "suspend", "suspended", follow_up=_RESUME, is_liftable=True, is_proposable=True, may_stop_work=True
+    ),
+    ActionName.SUSPEND_JOB: _ActionTraits(
+        "suspend", "suspended", follow_up=_RESUME, is_liftable=True, is_proposable=True, may_stop_work=True
+    ),
     ActionName.ABORT_ROLLOUT: _ActionTraits(
         "abort",
         "aborted",
         "the canary of {}",
         follow_up="revert or fix the release of {}, which stays Degraded until then",
+        is_proposable=True,
     ),
-    ActionName.EVICT_POD: _ActionTraits("evict", "evicted"),
+    ActionName.EVICT_POD: _ActionTraits("evict", "evicted", is_proposable=True),
     ActionName.ISOLATE_POD: _ActionTraits("isolate", "isolated", follow_up="delete {} after debugging it"),
-    ActionName.SET_ENV: _ActionTraits("set", "set", "environment variables in {}"),
+    ActionName.SET_ENV: _ActionTraits(
+        "set", "set", "environment variables in {}", is_proposable=True, may_stop_work=True
+    ),
     ActionName.RUN_JOB: _ActionTraits("run", "ran", "a Job from {}"),
     ActionName.LIMIT_TRAFFIC: _ActionTraits(
         "block",
@@ -115,7 +132,7 @@ ACTION_TRAITS = {
     ),
     ActionName.REVERT_CHANGE: _ActionTraits("revert", "reverted", "an edit to {}"),
     ActionName.SET_FIELD: _ActionTraits("set", "set", "a field of {}"),
-    ActionName.PATCH_OBJECT: _ActionTraits("patch", "patched"),
+    ActionName.PATCH_OBJECT: _ActionTraits("patch", "patched", may_stop_work=True),
     ActionName.GITOPS_PROPOSAL: _ActionTraits("change", "changed", "{} in git"),
     ActionName.ESCALATE: _ActionTraits("escalate", "escalated"),
 }

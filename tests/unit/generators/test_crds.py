@@ -14,6 +14,7 @@ from generators.crds.files import FOLDER, files
 from generators.crds.resources import RESOURCES, Resource
 from incident_commander.api import kinds, names
 from incident_commander.api._change_query import CHANGE_QUERY
+from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api.agent import Agent
 from incident_commander.api.policy import RemediationPolicy
 
@@ -30,7 +31,7 @@ def test_a_file_is_what_the_model_says(file: Path) -> None:
 
 def test_each_kind_of_the_group_has_a_file_and_there_is_no_other() -> None:
     ours = [kind for kind in kinds.ALL if kind.group == names.GROUP]
-    assert {resource.kind for resource in RESOURCES} == {*ours, CHANGE_QUERY}
+    assert {resource.kind for resource in RESOURCES} == {*ours, CHANGE_QUERY, FIX_PROPOSAL}
     assert set(FOLDER.glob("*")) == made().keys()
 
 

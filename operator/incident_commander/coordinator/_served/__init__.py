@@ -10,7 +10,7 @@ from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Attempt, Check, CheckResult, Incident
-from incident_commander.api.plan import ActionName, Plan, Step
+from incident_commander.api.plan import ACTION_TRAITS, ActionName, Plan, Step
 from incident_commander.errors import NotFound
 from incident_commander.evidence import queries
 from incident_commander.evidence._service.history import ServiceHistory
@@ -35,7 +35,7 @@ from incident_commander.verification._service.served import (
 )
 
 _ROUTING_KINDS = ("Service", "Ingress", "HTTPRoute", "NetworkPolicy")
-_MAY_STOP_WORK = (ActionName.PATCH_OBJECT, ActionName.SET_ENV, ActionName.SUSPEND_CRON_JOB, ActionName.SUSPEND_JOB)
+_MAY_STOP_WORK = {name for name, traits in ACTION_TRAITS.items() if traits.may_stop_work}
 _MAX_ALERTS = 4
 _MAX_LOSS_DELAY = timedelta(minutes=2)
 """How long after a rollout the series of its old pods may last."""

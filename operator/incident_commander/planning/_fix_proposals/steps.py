@@ -13,7 +13,7 @@ from incident_commander.api._fix_proposal import FixProposal, ProposedStep
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import ObjectMeta, TargetRef
-from incident_commander.api.plan import ActionName, FixProposalRef, PromQLCheck, VerificationPlan
+from incident_commander.api.plan import ACTION_TRAITS, ActionName, FixProposalRef, PromQLCheck, VerificationPlan
 from incident_commander.api.runbook import Runbook, RunbookMatch, RunbookSpec, RunbookStep
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
@@ -27,17 +27,7 @@ RUNBOOK_NAME = "fix-proposal"
 MAX_PROPOSAL_AGE = timedelta(days=1)
 """Shorter than the retention of attempts, which prevents a second execution."""
 POD_REPLACEMENTS = frozenset({ActionName.RESTART_ROLLOUT, ActionName.DELETE_POD, ActionName.EVICT_POD})
-PROPOSABLE_ACTIONS = POD_REPLACEMENTS | {
-    ActionName.ROLLBACK_ROLLOUT,
-    ActionName.ABORT_ROLLOUT,
-    ActionName.SCALE_WORKLOAD,
-    ActionName.SET_RESOURCES,
-    ActionName.PATCH_HPA,
-    ActionName.SET_ENV,
-    ActionName.SUSPEND_CRON_JOB,
-    ActionName.SUSPEND_JOB,
-}
-"""The others reach beyond the namespace, drop traffic, have no undo, or are offered to one Runbook only."""
+PROPOSABLE_ACTIONS = frozenset(name for name, traits in ACTION_TRAITS.items() if traits.is_proposable)
 _NAME = re.compile(r"[a-z0-9]([a-z0-9.-]*[a-z0-9])?")
 
 
