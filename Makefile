@@ -211,7 +211,7 @@ e2e-all: $(STAMP) ## run all scenarios
 e2e-reference: $(STAMP) ## inject faults into real software on a stock monitoring stack (STOCK_RULES=DIR; ARGS=--help)
 	@$(BIN)/python -m e2e.reference $(ARGS)
 
-e2e-reference-fast: $(STAMP) ## run the three reference faults that CI runs
+e2e-reference-fast: $(STAMP) ## run three quick reference faults
 	@$(BIN)/python -m e2e.reference --fast --baseline 90 --window 180 django-hung-replica django-nginx-typo django-service-port
 
 e2e-reverts: $(STAMP) ## make harmful and harmless changes, and accept the first offer (STOCK_RULES=DIR; ARGS=--help)

@@ -52,7 +52,6 @@ def test_ci_runs_each_target_once(tmp_path: Path) -> None:
     targets = [line.split()[1] for line in run_ci(tmp_path).stdout.splitlines() if line.startswith("MAKE")]
     assert sorted(targets) == [
         "console-lint",
-        "e2e-reference-fast",
         "lint",
         "lint-workflows",
         "test",
