@@ -25,6 +25,7 @@ from incident_commander.settings import PREFIX, Settings
 from tests.chart.test_console import read_env
 from tests.controlplane import ApiError, ControlPlane
 from tests.functional.installed import APPLY_PATCH, MERGE_PATCH, Installed, install, wait
+from tests.unit.consensus import council
 
 CLUSTER = kinds.Kind("postgresql.cnpg.io", "v1", "clusters", "Cluster")
 VARIABLE, OFFER = f"{PREFIX}CUSTOM_RESOURCE_FIELDS", "incidentcommander.io/offer"
@@ -175,7 +176,9 @@ async def test_the_executor_writes_recognises_and_undoes_a_step(cluster, name, p
         assert (await write(client, step, situation.target, dry_run=False)).warning == ""
         assert (await already_written(client, step))["reason"] == "Applied"
         if not step.is_trigger:
-            undo = build_undo_request(_build_intent(step, now), await client.get(CLUSTER, "default", name))
+            undo = build_undo_request(
+                _build_intent(council.plan(steps=[step]), step, now), await client.get(CLUSTER, "default", name)
+            )
             after = await send(client, undo, dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR)
             assert (after["spec"], after["metadata"]["annotations"]) == (SPEC, before["metadata"]["annotations"])
     finally:

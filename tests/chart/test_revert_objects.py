@@ -33,6 +33,7 @@ from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane
 from tests.functional.installed import MERGE_PATCH, Installed, install, wait
 from tests.unit.actions.recorded import STORIES, History, get_settings, service, workload
+from tests.unit.consensus import council
 from tests.unit.gitops.test_rendered_change import URL, RenderedSite
 
 VARIABLE = f"{PREFIX}REVERT_OBJECTS"
@@ -178,7 +179,10 @@ async def restore_and_undo(admin, executor, verifier, kind, states, name):
     assert await already_written(executor, step) is None, ref
     assert (await attempt(lambda live: write(executor, step, live, dry_run=False, history=history))).warning == ""
     assert (await already_written(executor, step))["outcome"] == "Applied", ref
-    fixed, record = await fetch_object(admin, get_address(ref)), _build_intent(step, clock.now())
+    fixed, record = (
+        await fetch_object(admin, get_address(ref)),
+        _build_intent(council.plan(steps=[step]), step, clock.now()),
+    )
     if states[0]:
         assert get_settings(fixed) == get_settings(history.recorded[-1].content), ref
     await attempt(lambda live: send(executor, build_undo_request(record, live), dry_run=False, **options))
