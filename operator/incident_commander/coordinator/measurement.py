@@ -15,6 +15,7 @@ from incident_commander.api.gitops import Delivery, PullRequestState
 from incident_commander.api.incident import Alert, Attempt, Check, CheckResult, Incident, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import PromQLCheck, Verb, VerificationPlan
+from incident_commander.coordinator._fix_proposals.siblings import confirm_served
 from incident_commander.coordinator._symptom_check import observe_service, observe_symptoms
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
@@ -151,6 +152,10 @@ async def _add_measurements(
         checks, has_failed = (symptom.check, *checks), has_failed or symptom.is_decisive
         outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
         alerts = [alert for alert in alerts if alert.name not in outdated]
+    served = next((check for check in checks if check.name == USERS_SERVED), None)
+    if served and plan and plan.fix_proposal and not (observation.failing or Observation(checks).failing):
+        confirmed = await confirm_served(cluster, metrics, incident, attempt, served, now)
+        checks = tuple(confirmed if check is served else check for check in checks)
     measured = replace(observation, service_before=service.service_before, service=service.service, is_complete=True)
     return replace(measured, checks=(*checks, *observation.checks), failed_permanently=has_failed), alerts
 

@@ -34,6 +34,12 @@ def is_cause_check_requested(verification: Verification | None) -> bool:
     return verification is not None and any(check.name == CAUSE_GONE for check in verification.checks)
 
 
+def drop_unexplained_anomalies(diagnosis: Diagnosis) -> Diagnosis:
+    """Drop the hypotheses that name no cause, except ongoing errors. Their metrics still cover the past outage."""
+    hypotheses = [h for h in diagnosis.hypotheses if h.cause is not Cause.UNKNOWN or h.analyser == ONGOING_ERRORS]
+    return diagnosis.model_copy(update={"hypotheses": hypotheses})
+
+
 def cause_check(plan: Plan, seen: Diagnosis | None, min_confidence: int) -> Check:
     """Fail if the plan's cause is still diagnosed on the same object, with a confidence of ``min_confidence`` or more.
 

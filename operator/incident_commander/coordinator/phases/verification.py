@@ -30,6 +30,7 @@ from incident_commander.verification.cause import (
     SERVICE_RESTORED,
     cause_check,
     check_service_restored,
+    drop_unexplained_anomalies,
     find_remaining_cause,
     is_cause_check_requested,
 )
@@ -134,6 +135,8 @@ def _conclude(view: View, verification: Verification, plan: Plan, verdict: Verdi
         diagnosis = _find_follow_up_diagnosis(view, verification.check_id)
         if diagnosis is None and not view.overdue:
             return draft.build(view.until_deadline(_POLL_SECONDS))
+        if diagnosis is not None and plan.fix_proposal and not relapse:
+            diagnosis = drop_unexplained_anomalies(diagnosis)
         cause = cause_check(
             plan, diagnosis, MIN_ACTION_CONFIDENCE
         )  # The confidence needed to act is also enough to fail the check.

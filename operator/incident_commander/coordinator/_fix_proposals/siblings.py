@@ -1,0 +1,84 @@
+"""Check a FixProposal against the other Incidents of its outage, whose alerts may show a failure that it only hides."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Attempt, Check, CheckResult, Incident
+from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.coordinator._symptom_check import observe_symptoms
+from incident_commander.coordinator.alerts import check_alerts_resolved
+from incident_commander.coordinator.cascades import read_unresolved
+from incident_commander.errors import MetricsUnavailable
+from incident_commander.evidence import queries
+from incident_commander.ports import Cluster, Metrics
+from incident_commander.verification._service.served import ServedReason, build_served_check
+
+_MAX_ONSET_GAP, _MAX_UNDO_ONSET_GAP = timedelta(minutes=15), timedelta(minutes=2)
+
+
+async def confirm_served(
+    cluster: Cluster, metrics: Metrics | None, incident: Incident, attempt: Attempt, served: Check, now: datetime
+) -> Check:
+    """Return the UsersServed check, which no longer passes if a sibling still fails. Raises ``ClusterError``."""
+    if served.result is not CheckResult.PASS or served.reason == ServedReason.NOTHING_FAILED:
+        return served
+    others = await read_unresolved(cluster, incident.metadata.namespace or "")
+    if metrics and (message := await _find_unreported_failure(metrics, incident, others, now)):
+        served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
+    for other in others:
+        gap = abs(_get_onset(other, now) - _get_onset(incident, now))
+        if other.key == incident.key or not _may_share_outage(incident, other, gap):
+            continue
+        spec = incident.spec.model_copy(update={"alerts": other.spec.alerts, "target_ref": other.spec.target_ref})
+        symptom, _ = await observe_symptoms(
+            cluster, metrics, incident.model_copy(update={"spec": spec}), attempt, now, is_overtaken=False
+        )
+        outdated = {alert.name for alert in spec.alerts if symptom and alert.fingerprint in symptom.outdated_alerts}
+        alerts = [alert for alert in spec.alerts if alert.name not in outdated]
+        resolved = await check_alerts_resolved(metrics, alerts, spec.target_ref, now)
+        if resolved.result is CheckResult.PASS:
+            continue
+        message = f"Incident {other.metadata.name} appears to be the same outage: {resolved.message}"
+        if symptom and symptom.is_decisive and gap <= _MAX_UNDO_ONSET_GAP:
+            return build_served_check(CheckResult.FAIL, ServedReason.NOT_SERVED, f"{message}; {symptom.check.message}")
+        served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
+    return served
+
+
+async def _find_unreported_failure(metrics: Metrics, incident: Incident, others: list[Incident], now: datetime) -> str:
+    """Describe a new failing probe or alert that no Incident has. Alertmanager's grouping delays alerts by minutes."""
+    scope = queries.equals("namespace", incident.metadata.namespace or "")
+    known = [alert.labels.items() for owner in (incident, *others) for alert in owner.spec.alerts]
+    for promql in (f'ALERTS{{{scope},alertstate="firing",severity!~"info|none"}}', f"probe_success{{{scope}}} == 0"):
+        query = queries.expression("failing_signals", promql)
+        try:
+            current = await metrics.query(query, now)
+            chronic = await metrics.query(query, _get_onset(incident, now) - _MAX_ONSET_GAP) if current else []
+        except MetricsUnavailable as error:
+            return f"the namespace's other alerts and probes could not be read: {error}"
+        for series in current:
+            labels = {key: value for key, value in series.labels.items() if key not in ("__name__", "alertstate")}
+            if any(old.labels == series.labels for old in chronic) or any(labels.items() <= items for items in known):
+                continue
+            name = labels.get("alertname")
+            return (
+                f"alert {name} is firing in the namespace" if name else f"the probe of {labels.get('instance')} fails"
+            )
+    return ""
+
+
+def _get_onset(incident: Incident, now: datetime) -> datetime:
+    return min((alert.starts_at for alert in incident.spec.alerts), default=incident.status.started_at or now)
+
+
+def _may_share_outage(incident: Incident, other: Incident, onset_gap: timedelta) -> bool:
+    """Return True if the other Incident waits for this one, or began with it and has no separate cause."""
+    if other.status.cascade is not None and other.status.cascade.incident == incident.key:
+        return True
+    suspects = {str(incident.spec.target_ref), *(str(h.object) for h in incident.status.hypotheses)}
+    return onset_gap <= _MAX_ONSET_GAP and not any(
+        h.cause is not Cause.UNKNOWN and h.confidence >= MIN_CONFIDENCE and str(h.object) not in suspects
+        for h in other.status.hypotheses[:1]
+    )
