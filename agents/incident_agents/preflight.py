@@ -19,6 +19,7 @@ from weakref import WeakValueDictionary
 
 import structlog
 
+from incident_agents._proposed.warm_up import require_warmed_up
 from incident_agents._rulebook import Rulebook
 from incident_agents._symptom_matches import match_symptoms
 from incident_commander.actions._restore.span import VERSIONS
@@ -64,7 +65,6 @@ from incident_commander.planning.planner import (
 from incident_commander.planning.stuck_pods import list_stuck_pods
 from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object
 from incident_commander.ports.freshness import may_reuse, stamp_new_reads
-from incident_commander.verification._service.warm_up import require_warmed_up
 
 HISTORY_TTL = timedelta(seconds=5)
 """How long the listed attempts of all Incidents are cached."""

@@ -5,6 +5,7 @@ from datetime import timedelta
 
 import pytest
 
+from incident_agents._proposed.warm_up import is_warming_up
 from incident_commander.api.incident import Alert, AlertStatus, Attempt, StepOutcome
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.coordinator._served import weakens_probes
@@ -14,7 +15,6 @@ from incident_commander.verification._new_outage import is_page_due
 from incident_commander.verification._service.baseline import UndonePeriods
 from incident_commander.verification._service.harm import Change
 from incident_commander.verification._service.served import Signals, check_served
-from incident_commander.verification._service.warm_up import is_warming_up
 from incident_commander.verification._symptom import (
     FixTimes,
     discount_earlier_recoveries,

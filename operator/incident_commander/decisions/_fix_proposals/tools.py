@@ -9,7 +9,7 @@ from typing import Annotated, Any
 from pydantic import Field
 
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixPhase, FixProposal, FixVerdict
+from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProposal, FixVerdict
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.decisions._fix_proposals import client
 from incident_commander.decisions._fix_proposals.request import After, Checks, FixRequest, IncidentName, Reason, Steps
@@ -160,8 +160,4 @@ class FixTools:
 
 def is_refusal(result: Json) -> bool:
     """Return True if a tool's result reports that the operator refused the request."""
-    return (
-        "refusals" in result
-        or result.get("verdict") == FixVerdict.REFUSED
-        or result.get("reason") == client.UNDO_REFUSED
-    )
+    return "refusals" in result or result.get("verdict") == FixVerdict.REFUSED or result.get("reason") == UNDO_REFUSED
