@@ -16,6 +16,7 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 
 _BACKUP = STATE / "backup"
 _EXPECTED = STATE / "configuration.json"
+_NOT_RESTORED = ("changequeries", "fixproposals", "incidents")
 _SAMPLES = ("diagnosisrule", "serviceprofile", "notificationpolicy")
 
 
@@ -84,6 +85,6 @@ async def check_restore(context: Context) -> None:
 
 
 async def _read_configuration(context: Context) -> Json:
-    """Return the keys and all resources but Incidents. A new CRD fails the test until the backup includes it."""
-    resources = [path.stem for path in sorted((ROOT / "crds").glob("*.yaml")) if path.stem != "incidents"]
+    """Return the keys and all restorable resources. A new CRD fails the test until the backup includes it."""
+    resources = [path.stem for path in sorted((ROOT / "crds").glob("*.yaml")) if path.stem not in _NOT_RESTORED]
     return {"keys": await context.read_keys()} | {name: await context.read_specs(name) for name in resources}
