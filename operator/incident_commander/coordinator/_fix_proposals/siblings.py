@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
+from incident_commander.api._failure import OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, Check, CheckResult, Incident
 from incident_commander.api.statement import MIN_CONFIDENCE
@@ -77,6 +78,9 @@ def _may_share_outage(incident: Incident, other: Incident, onset_gap: timedelta)
     """Return True if the other Incident waits for this one, or began with it and has no separate cause."""
     if other.status.cascade is not None and other.status.cascade.incident == incident.key:
         return True
+    failure, is_elsewhere = other.status.failure, str(other.spec.target_ref) != str(incident.spec.target_ref)
+    if is_elsewhere and failure is not None and failure.identity.mode is not OutageMode.ALERT_ONLY:
+        return False  # Its alerts are about its own failing pods, so they do not measure this workload.
     suspects = {str(incident.spec.target_ref), *(str(h.object) for h in incident.status.hypotheses)}
     return onset_gap <= _MAX_ONSET_GAP and not any(
         h.cause is not Cause.UNKNOWN and h.confidence >= MIN_CONFIDENCE and str(h.object) not in suspects
