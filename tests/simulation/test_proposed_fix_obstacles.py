@@ -56,8 +56,9 @@ async def test_a_fix_runs_on_an_incident_that_is_held_for_a_shared_cause():
     assert (status.verdict, status.incident) == (FixVerdict.REMEDIATED, held.metadata.name), status.message
 
 
-@pytest.mark.parametrize("fixed", ["web", "edge"])
-async def test_a_fix_that_names_a_callers_incident_runs_on_its_workloads_incident(fixed):
+@pytest.mark.parametrize(("fixed", "verdict"), [("web", FixVerdict.REMEDIATED), ("edge", FixVerdict.UNVERIFIED)])
+async def test_a_fix_that_names_a_callers_incident_runs_on_its_workloads_incident(fixed, verdict):
+    """After the fix to edge, web keeps crashing in a linked Incident, so the outage has not ended."""
     shop, refused = Mall(), Exit(1, ("dial tcp web:80: connect: connection refused",))
 
     def call(context):
@@ -71,7 +72,7 @@ async def test_a_fix_that_names_a_callers_incident_runs_on_its_workloads_inciden
     await shop.until(lambda: shop.status().phase is FixPhase.AWAITING_APPROVAL or shop.status().verdict)
     assert (shop.status().verdict, shop.incident.spec.target_ref.name) == (None, fixed), shop.status().message
     shop.decide("Approve")
-    assert (await shop.finish()).verdict is FixVerdict.REMEDIATED, shop.status().message
+    assert (await shop.finish()).verdict is verdict, shop.status().message
 
 
 async def test_a_plan_that_a_guard_holds_yields_to_a_fix_and_returns():
