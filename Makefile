@@ -144,6 +144,8 @@ node: $(STAMP)
 $(NPM_STAMP): console/package-lock.json | node
 	@$(NPM) ci --ignore-scripts
 
+console-packages: $(NPM_STAMP)
+
 browser: $(STAMP) $(NPM_STAMP)
 	@command -v "$${CHROMIUM:-chromium}" > /dev/null || \
 	$(BIN)/python -c 'from tests.controlplane import debian; debian.install(["chromium"])'
@@ -304,7 +306,7 @@ release-notes: $(STAMP) ## write release notes from the commits since the last t
 .PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
 .PHONY: test-request-metrics try try-open try-down e2e-kind
 .PHONY: test-simulation test-integration e2e-failed bench-reliability
-.PHONY: console console-pages console-lint test-browser test-login node browser
+.PHONY: console console-packages console-pages console-lint test-browser test-login node browser
 .PHONY: bench-releases bench-recovery e2e-churn e2e-custom-fixes test-jaeger bench-investigation test-log-store test-opensearch test-victoriametrics
 .PHONY: test-properties bench-scale bench-mutation docs test-api generate dashboards picture
 .PHONY: image manifests e2e-proposals e2e-reverts e2e-reference e2e-reference-fast e2e-chart e2e-console e2e-lifecycle

@@ -52,6 +52,7 @@ def test_ci_runs_each_target_once(tmp_path: Path) -> None:
     targets = [line.split()[1] for line in run_ci(tmp_path).stdout.splitlines() if line.startswith("MAKE")]
     assert sorted(targets) == [
         "console-lint",
+        "console-packages",
         "lint",
         "lint-workflows",
         "test",
@@ -68,6 +69,12 @@ def test_ci_fails_if_any_target_fails(tmp_path: Path, target: str) -> None:
     result = run_ci(tmp_path, failing=target)
     assert result.returncode == 1
     assert f"    {target} FAILED" in result.stdout
+
+
+@pytest.mark.parametrize(("failure", "tries", "code"), [("! mkdir tried", 2, 0), ("false", 3, 1)])
+def test_ci_retries_downloads(tmp_path: Path, failure: str, tries: int, code: int) -> None:
+    result = run_ci(tmp_path, failing="console-packages", failure=failure)
+    assert ((tmp_path / "out/ci/npm.log").read_text().count("MAKE"), result.returncode) == (tries, code)
 
 
 def test_ci_ends_with_every_failed_test(tmp_path: Path) -> None:
