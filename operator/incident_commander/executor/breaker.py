@@ -18,9 +18,9 @@ from incident_commander.guards._stops import StopRecord, encode_stop, parse_stop
 from incident_commander.guards.breaker import scope_key
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.guards.guard import Breaker, PastAttempt
+from incident_commander.guards.past_attempts import FAILURE_OUTCOMES, has_failed
 from incident_commander.ports import Cluster, PatchType
 
-_FAILURE_OUTCOMES = frozenset({StepOutcome.FAILED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
 _MAX_CONFLICT_RETRIES = 4
 _SUCCESS_OUTCOMES = frozenset({StepOutcome.APPLIED})
 
@@ -53,8 +53,8 @@ def select_recent_attempts(
         (p for p in history if p.attempt.finished_at is not None and p.attempt.finished_at > since),
         key=lambda p: p.attempt.finished_at or now,
     )
-    last = [p for p in finished if p.attempt.outcome in _FAILURE_OUTCOMES | _SUCCESS_OUTCOMES][-rule.attempts :]
-    return RecentAttempts(last, list(filter(_has_failed, last)))
+    last = [p for p in finished if p.attempt.outcome in FAILURE_OUTCOMES | _SUCCESS_OUTCOMES][-rule.attempts :]
+    return RecentAttempts(last, list(filter(has_failed, last)))
 
 
 def should_trip(
@@ -80,8 +80,8 @@ def select_attempts(
     history = [past for past in history if not past.attempt.fix_proposal]
     attempts = sorted(filter(is_after_reset, history), key=lambda past: past.attempt.finished_at or now)
     if scope is None:
-        failures = {_get_namespace(past): past for past in attempts if _has_failed(past)}
-        attempts = [*(past for past in attempts if not _has_failed(past)), *failures.values()]
+        failures = {_get_namespace(past): past for past in attempts if has_failed(past)}
+        attempts = [*(past for past in attempts if not has_failed(past)), *failures.values()]
     else:
         attempts = [past for past in attempts if _get_namespace(past) == scope]
     return select_recent_attempts(attempts, now=now, reset_at=state.reset_at, rule=rule)
@@ -92,7 +92,7 @@ def find_trips(
 ) -> dict[str | None, str]:
     """Return the reason for each breaker that must trip, by namespace. The cluster's key is None."""
     recent = [past for past in history if now - (past.attempt.finished_at or now) < rule.window]
-    failing = sorted({_get_namespace(past) for past in recent if _has_failed(past)})
+    failing = sorted({_get_namespace(past) for past in recent if has_failed(past)})
     breakers: dict[str | None, Breaker] = {name: state.namespaces.get(name, Breaker()) for name in failing}
     breakers[None] = state
     return {
@@ -106,12 +106,6 @@ def find_trips(
 def is_tripped_by_failures(breaker: Breaker) -> bool:
     """Return True if the breaker is tripped other than by emergency stops, which must not hide failed fixes."""
     return any(not stop.by for stop in breaker.stops) if breaker.stops else breaker.tripped
-
-
-def _has_failed(past: PastAttempt) -> bool:
-    """Return True if the fix failed, whether or not it could be undone."""
-    attempt = past.attempt
-    return (attempt.outcome in _FAILURE_OUTCOMES and not attempt.is_lifted) or attempt.reason == Reason.NOT_TAKEN_BACK
 
 
 def _get_namespace(past: PastAttempt) -> str:

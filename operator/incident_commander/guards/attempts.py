@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from incident_commander.api.incident import Attempt, StepOutcome
+from incident_commander.api.incident import Attempt
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Limits
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
 from incident_commander.guards.past_attempts import (
+    FAILURE_OUTCOMES,
     is_of_earlier_revision,
     list_incident_attempts,
     list_other_attempts,
@@ -18,21 +19,23 @@ from incident_commander.guards.past_attempts import (
 from incident_commander.guards.permission import is_allowed_again
 
 _FAILURE_WINDOW = timedelta(days=1)
-_FAILURES = frozenset({StepOutcome.FAILED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
 
 
 def check_max_attempts(inputs: GuardInput) -> GuardVerdict:
     """Allow ``spec.limits.maxAttempts`` attempts: this Incident's, plus the last day's failures on this revision.
 
-    The Runbooks and each author of FixProposals have their own count.
+    The Runbooks and each author of FixProposals have their own count. Without approval, all authors share one.
     """
     limit = (inputs.policy.spec.limits if inputs.policy is not None else Limits()).max_attempts
     earlier = [past.attempt for past in list_other_attempts(inputs) if _is_carried_over(inputs, past)]
-    made = sum(_get_author(a) == _get_author(inputs.plan) for a in (*list_incident_attempts(inputs), *earlier))
+    author, authors = _get_author(inputs.plan), list(map(_get_author, (*list_incident_attempts(inputs), *earlier)))
+    is_shared = author is not None and not inputs.is_reviewed_proposal
+    made = sum(map(bool, authors)) if is_shared else authors.count(author)
     if made < limit:
         return allow("AttemptsLeft", f"attempt {made + 1} of {limit}")
-    if author := _get_author(inputs.plan):
-        message = f"{author} has made {made} of {limit} attempts on this outage (spec.limits.maxAttempts)"
+    if author:
+        subject = "proposers have" if is_shared else f"{author} has"
+        message = f"{subject} made {made} of {limit} attempts on this outage (spec.limits.maxAttempts)"
         return deny("AttemptsExhausted", f"{message}; raise the limit, or hand the outage over to another user")
     return deny(
         "AttemptsExhausted",
@@ -48,7 +51,7 @@ def _is_carried_over(inputs: GuardInput, past: PastAttempt) -> bool:
     """Return True if another Incident recently failed to fix the same revision of the target."""
     return (
         past.incident_uid != inputs.incident.metadata.uid
-        and past.attempt.outcome in _FAILURES
+        and past.attempt.outcome in FAILURE_OUTCOMES
         and not past.attempt.is_lifted
         and inputs.now - past.attempt.started_at < _FAILURE_WINDOW
         and touches(past.attempt, target_uids(inputs))

@@ -20,7 +20,7 @@ from incident_commander.guards.past_attempts import (
 def check_cooldown(inputs: GuardInput) -> GuardVerdict:
     """Require ``spec.limits.cooldownSeconds`` to have passed since any Incident last wrote to the object.
 
-    No cooldown follows an undone proposed fix, and a proposed fix need not wait after any completed undo.
+    No cooldown follows an undone proposed fix, and an approved one need not wait after any completed undo.
     """
     limits = inputs.policy.spec.limits if inputs.policy is not None else Limits()
     uids = target_uids(inputs)
@@ -29,7 +29,7 @@ def check_cooldown(inputs: GuardInput) -> GuardVerdict:
         for p in list_other_attempts(inputs)
         if touches(p.attempt, uids)
         and may_have_written(p.attempt)
-        and not (p.attempt.outcome is StepOutcome.UNDONE and (p.attempt.fix_proposal or inputs.plan.fix_proposal))
+        and not (p.attempt.outcome is StepOutcome.UNDONE and (p.attempt.fix_proposal or inputs.is_reviewed_proposal))
     ]
     if not times:
         return allow("NoEarlierAction")

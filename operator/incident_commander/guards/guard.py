@@ -10,7 +10,7 @@ from incident_commander.actions.action import Situation
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.incident import Attempt, Claim, GuardResult, Incident
 from incident_commander.api.plan import ActionName, Plan, Step
-from incident_commander.api.policy import RemediationPolicy
+from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.evidence.kube import fields
 from incident_commander.guards._stops import StopRecord
 from incident_commander.planning.blast_radius import StepImpact
@@ -96,6 +96,12 @@ class GuardInput:
     """The chart value ``executor.revertObjects``."""
     situation: Situation | None = None
     """Everything that was read about the target, so that the approval rules see what the planner saw."""
+
+    @property
+    def is_reviewed_proposal(self) -> bool:
+        """Whether the plan is a proposed fix that runs only with a user's approval."""
+        is_auto = self.policy is not None and self.policy.spec.mode is Mode.AUTO and not self.plan.approval_reason
+        return self.plan.fix_proposal is not None and not is_auto
 
     def policy_for(self, obj: Object) -> RemediationPolicy | None:
         """Return the effective policy of another object in the blast radius."""

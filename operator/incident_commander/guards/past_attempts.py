@@ -11,12 +11,14 @@ from incident_commander.api._custom_fields import PATCH_RESULT_UNKNOWN
 from incident_commander.api._jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.incident import Attempt, StepOutcome
 from incident_commander.api.plan import ActionName, Verb
+from incident_commander.api.reasons import Reason
 from incident_commander.evidence.kube import fields
 from incident_commander.guards.guard import GuardInput, PastAttempt
 from incident_commander.intake.revision import revision_digest
 from incident_commander.ports import Object
 
 _BEING_WRITTEN = frozenset({StepOutcome.INTENDED, StepOutcome.UNDOING})
+FAILURE_OUTCOMES = frozenset({StepOutcome.FAILED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
 NOT_WRITTEN = frozenset({StepOutcome.REFUSED, StepOutcome.NO_OP})
 WRITE_NOT_FOUND = "NotWritten"
 """The reason of an interrupted attempt whose change was not in the cluster when the executor returned."""
@@ -49,6 +51,12 @@ def is_in_progress(past: PastAttempt) -> bool:
         past.attempt.outcome is StepOutcome.FAILED and any(s.outcome is StepOutcome.APPLIED for s in past.attempt.steps)
     )
     return is_being_written(past) or (applied and not past.terminal)
+
+
+def has_failed(past: PastAttempt) -> bool:
+    """Return True if the fix failed, whether or not it could be undone."""
+    attempt = past.attempt
+    return (attempt.outcome in FAILURE_OUTCOMES and not attempt.is_lifted) or attempt.reason == Reason.NOT_TAKEN_BACK
 
 
 def has_unknown_job_result(past: PastAttempt) -> bool:

@@ -1,4 +1,4 @@
-"""A rejection belongs to the target: later Incidents may change it only with a new approval. Pure."""
+"""A rejected change to the target, or a proposer's repeated failures, make later plans need approval. Pure."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from datetime import datetime
 
 from incident_commander.actions.action import Situation
 from incident_commander.api._approval_reason import format_approval_reason
+from incident_commander.api.incident import StepOutcome
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.consensus.digest import with_digest
@@ -14,16 +15,18 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import list_revisions, list_skipped_revisions
 from incident_commander.guards.guard import PastAttempt
 from incident_commander.guards.loop import WINDOW
-from incident_commander.guards.past_attempts import is_of_earlier_revision
+from incident_commander.guards.past_attempts import has_failed, is_of_earlier_revision
 from incident_commander.guards.permission import covers, same_object
 from incident_commander.planning.replacement.order import find_restored_revision
 from incident_commander.ports import Object
+
+_MIN_FAILURES, _RECENT_FIXES = 3, 5
 
 
 def explain_rejection(
     plan: Plan, step: Step, situation: Situation, history: Sequence[PastAttempt], now: datetime
 ) -> str | None:
-    """Describe a rejection that still applies to the step, or return None.
+    """Describe a rejection that still applies to the step, or its proposer's failures, or return None.
 
     It covers every action, because a user who rejects a restart does not expect a resize or a pod deletion instead.
     It ends with a new release, except for a rollback past the revision that the user chose to keep. It also ends
@@ -46,7 +49,24 @@ def explain_rejection(
                     f"{past.rejected_by} rejected a change to {rejected.target} in Incident {past.incident} "
                     f"at {rejected_at:%Y-%m-%d %H:%M} UTC"
                 )
+    if plan.fix_proposal and not plan.approval_reason:
+        return _explain_failing_proposer(plan.fix_proposal.author, history, now)
     return None
+
+
+def _explain_failing_proposer(author: str, history: Sequence[PastAttempt], now: datetime) -> str | None:
+    """Describe an author's repeated failures. This is a proposer's circuit breaker, which leaves Runbooks running."""
+    results = sorted(
+        (past.attempt.started_at, has_failed(past))
+        for past in history
+        if past.attempt.fix_proposal
+        and past.attempt.fix_proposal.author == author
+        and now - past.attempt.started_at < WINDOW
+        and (has_failed(past) or past.attempt.outcome is StepOutcome.APPLIED)
+    )
+    if sum(is_failed for _, is_failed in results[-_RECENT_FIXES:]) < _MIN_FAILURES:
+        return None
+    return f"at least {_MIN_FAILURES} recent fixes by {author} failed or were undone"
 
 
 def apply_rejections(

@@ -33,9 +33,9 @@ def check_user_undo(inputs: GuardInput) -> GuardVerdict:
     """Deny changes to an object whose earlier fix a user undid or reverted manually.
 
     This still applies after the Incident is deleted or the object is recreated. The annotation
-    ``incidentcommander.io/allowed-since``, which no action can write, lifts the block. After a proposed fix, only
-    its fields are blocked, and an approver can still accept another proposed fix for them, or a standing
-    Runbook's fix unless a user requested the undo.
+    ``incidentcommander.io/allowed-since``, which no action can write, lifts the block. After a proposed fix, Runbooks
+    are blocked only from its fields. An approver can still accept another proposed fix, or a standing Runbook's fix
+    unless a user requested the undo.
     """
     refs = [r for r in (inputs.step.target, inputs.plan.object, inputs.incident.spec.target_ref) if r is not None]
     names, uids = {ref.name for ref in refs}, {ref.uid for ref in refs}
@@ -113,7 +113,7 @@ def _find_user_revert(inputs: GuardInput, past: PastAttempt) -> tuple[str, datet
         compute_pre_image_digests([inputs.step.to_json(), _with_literal_pre_image(inputs.step, inputs.target)])
     )
     restored = set(past.before) & current
-    if past.attempt.fix_proposal and (not restored or (inputs.plan.fix_proposal and inputs.plan.approval_reason)):
+    if past.attempt.fix_proposal and (inputs.is_reviewed_proposal or not (restored or inputs.plan.fix_proposal)):
         return None
     if past.undone_by:
         return f"{past.undone_by} undid the fix of Incident {past.incident} at {at:%Y-%m-%d %H:%M} UTC", at

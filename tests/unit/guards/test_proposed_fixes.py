@@ -76,18 +76,35 @@ def test_the_cooldown_follows_only_a_fix_that_is_still_applied():
     assert list_denials(propose(scale(6)), record(scale(), 1, StepOutcome.APPLIED)) == ["Cooldown"]
 
 
+def test_only_an_approved_fix_skips_the_cooldown_after_a_runbooks_undo():
+    history = [replace(p, attempt=p.attempt.model_copy(update={"fix_proposal": None})) for p in record(scale(), 1)]
+    assert list_denials(propose(scale(6)), history) == ["Cooldown"]
+    assert list_denials(propose(scale(6), approval_reason="proposed"), history) == []
+
+
+@pytest.mark.parametrize(
+    ("author", "failures", "successes", "runs"),
+    [("bot", 2, 0, True), ("bot", 3, 0, False), ("ann", 3, 0, True), ("bot", 3, 2, False), ("bot", 3, 3, True)],
+)
+def test_an_author_who_keeps_failing_needs_approval(author, failures, successes, runs):
+    history = record(scale(), successes, StepOutcome.APPLIED) + record(scale(), failures, minutes_ago=600)
+    inputs = replace(propose(scale(), author), policy=policy(autoProposers=[author]), history=history)
+    assert check_approval(inputs).allowed is runs
+
+
 def test_attempts_are_counted_by_author_and_loops_by_write():
     failures = record(scale(), 2)
     assert list_denials(propose(scale(6)), failures) == ["AttemptsExhausted"]
-    assert list_denials(propose(scale(6), "ann"), failures) == []
-    assert list_denials(propose(scale(), "ann"), failures) == ["LoopDetected"]
+    assert list_denials(propose(scale(6), "ann"), failures) == ["AttemptsExhausted"]
+    assert list_denials(propose(scale(6), "ann", approval_reason="proposed"), failures) == []
+    assert list_denials(propose(scale(), "ann", approval_reason="proposed"), failures) == ["LoopDetected"]
 
 
 def test_failed_proposals_do_not_stop_runbooks():
     failures = record(scale(), 5)
     assert list_denials(scale(), failures) == []
     assert find_trips(failures, Breaker(), now=NOW, rule=BreakerRule()) == {}
-    assert list_denials(propose(scale(6), "ann"), failures) == ["HourlyBudgetSpent"]
+    assert list_denials(propose(scale(6), "ann", approval_reason="proposed"), failures) == ["HourlyBudgetSpent"]
 
 
 @pytest.mark.parametrize(("alerts", "denials"), [((), []), (("f1",), ["LoopDetected"])])
@@ -103,6 +120,7 @@ def test_a_proposal_is_not_replayed_in_another_incident():
 def test_a_users_undo_blocks_the_same_fields_unless_a_user_approves():
     undone = record(scale(), 1, undone_by="ann")
     assert list_denials(scale(6), undone) == list_denials(propose(scale(6)), undone) == ["UndoneByPerson"]
+    assert list_denials(propose(scene()), undone) == ["UndoneByPerson"]
     assert list_denials(scene(), undone) == list_denials(propose(scale(6), approval_reason="proposed"), undone) == []
 
 
