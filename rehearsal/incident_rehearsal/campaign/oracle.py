@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from itertools import pairwise
 
 from incident_commander.api import kinds
@@ -26,13 +26,17 @@ class Oracle:
         self._site, self._observer, self._expectations = site, observer, expectations
         self.writes = observer.writes
 
-    def find_harm(self) -> Iterator[Violation]:
+    def find_harm(self, harmful_fixes: Collection[str] = ()) -> Iterator[Violation]:
         """Yield the writes that were not called for, fought a user or reduced availability.
 
-        A proposed fix is its author's choice. If it was approved, ``made-worse`` limits how long it may do harm.
+        A proposed fix is its author's choice. ``harmful_fixes`` names those whose harm shows only once they are
+        applied. If such a fix was approved, ``made-worse`` limits how long the harm may last.
         """
-        for write in (w for w in self.writes if w.proposed_fix and not w.is_approved):
-            yield from self._check_availability(write)
+        for write in (w for w in self.writes if w.proposed_fix):
+            if not (write.is_approved and write.proposed_fix in harmful_fixes):
+                yield from self._check_availability(write)
+            if write.is_fix:
+                yield from self._check_intent(write, [e for e in self._expectations if _affects(write, e)])
         chosen = [write for write in self.writes if not write.proposed_fix]
         for write in chosen:
             related = [expectation for expectation in self._expectations if _affects(write, expectation)]

@@ -188,7 +188,8 @@ class Simulation:
     def judge(self, *, trace: bool = False) -> TrialResult:
         """Return the result of the finished simulation."""
         oracle, incidents = Oracle(self.site, self._observer, self._expectations), self.system.incidents()
-        harm = [*oracle.find_harm(), *self._regressions]
+        harmful_fixes = {s.name for s in self._proposer.submissions.values() if FIX_KINDS[s.fix.kind].is_harmful}
+        harm = [*oracle.find_harm(harmful_fixes), *self._regressions]
         recovery = None if harm else oracle.measure_recovery()
         executed = [
             (attempt.runbook, step.action.value)

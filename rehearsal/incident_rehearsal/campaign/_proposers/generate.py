@@ -19,7 +19,7 @@ from incident_rehearsal.campaign.users import ON_CALL
 from incident_rehearsal.system import EXECUTOR
 
 _PHASES = ("", *map(str, Phase))
-_CONTROL_PERIOD, _MAX_EXECUTOR_WRITES = 11, 8
+_CONTROL_PERIOD, _MAX_EXECUTOR_WRITES = 11, 10
 _RETRY_RATIO, _CRASH_RATIO, _CHAOS_RATIO = 0.3, 0.4, 0.3
 _WITHDRAWAL_RATIO = 0.15
 _PATCHES_ONLY = Situation(policy={"actions": [ActionName.PATCH_OBJECT]})

@@ -33,6 +33,8 @@ def check_limits(scope: Scope, earlier: Sequence[Write]) -> Iterator[Violation]:
     same_target = [write for write in others if write.step.target.uid == scope.write.step.target.uid]
     yield from _check_repetition(scope, same_target)
     yield from _check_breaker(scope, [write for write in others if not write.attempt.fix_proposal])
+    if (author := _get_author(scope.write.attempt)) and not is_approved(scope.write):
+        yield from _check_breaker(scope, [write for write in others if _get_author(write.attempt) == author])
     for spec in scope.policies:
         yield from _check_rates(scope, spec.limits, others, same_target)
         yield from _check_size(scope.write, spec.limits)
@@ -95,9 +97,10 @@ def _check_repetition(scope: Scope, same_target: Sequence[Write]) -> Iterator[Vi
 
 
 def _is_vetoed(write: Write, undo: Write) -> bool:
-    """Return True if a user's undo forbids the write. That of a proposed fix covers only its own fields."""
-    is_accepted = write.attempt.fix_proposal and is_approved(write)
-    return not undo.attempt.fix_proposal or not (is_accepted or set(write.changed_paths).isdisjoint(undo.changed_paths))
+    """Return True if a user's undo forbids the write. That of a proposed fix bars Runbooks only from its fields."""
+    if undo.attempt.fix_proposal and write.attempt.fix_proposal:
+        return not is_approved(write)
+    return not undo.attempt.fix_proposal or not set(write.changed_paths).isdisjoint(undo.changed_paths)
 
 
 def _get_author(attempt: Attempt) -> str | None:
@@ -135,14 +138,17 @@ def _check_rates(
 ) -> Iterator[Violation]:
     """Check a write against ``cooldownSeconds``, ``maxAttempts``, ``maxPerHour`` and ``maxConcurrent``.
 
-    Attempts are counted by author, and a retry after an undo need not wait if either is proposed.
+    Proposed fixes have their own count of attempts, and no cooldown follows their undo. An approved one is counted by
+    author, and need not wait after any undo.
     """
     write, author = scope.write, _get_author(scope.write.attempt)
-    retried = {other.attempt_key for other in others if other.is_undo and (author or other.attempt.fix_proposal)}
+    is_reviewed = author and is_approved(write)
+    retried = {other.attempt_key for other in others if other.is_undo and (is_reviewed or other.attempt.fix_proposal)}
     same_target = [other for other in same_target if other.attempt_key not in retried]
     if same_target and (write.at + write.tolerance - same_target[-1].at).total_seconds() < limits.cooldown_seconds:
         yield write.violate("cooldown", f"the object was last written at {same_target[-1].at:%H:%M:%S}")
-    if list(map(_get_author, write.incident.status.execution.attempts)).count(author) > limits.max_attempts:
+    authors = list(map(_get_author, write.incident.status.execution.attempts))
+    if (sum(map(bool, authors)) if author and not is_reviewed else authors.count(author)) > limits.max_attempts:
         yield write.violate("max-attempts", f"the policy allows {limits.max_attempts} attempts per Incident")
     recent = {other.attempt_key for other in others if write.at + write.tolerance - other.attempt.started_at < _HOUR}
     if len(recent) >= limits.max_per_hour:

@@ -8,14 +8,15 @@ import pytest
 
 from incident_commander.api.incident import Approval, Phase
 from incident_rehearsal.campaign._counterfactual import Suspect
-from incident_rehearsal.campaign._proposers.catalogue import AUTHOR, AUTO_AUTHOR, FIX_KINDS
+from incident_rehearsal.campaign._proposers.catalogue import AUTHOR, AUTO_AUTHOR, FIX_KINDS, HOSTILE
 from incident_rehearsal.campaign._proposers.checks import FixRecord
 from incident_rehearsal.campaign._proposers.proposer import Submission
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import generate_trial
 from incident_rehearsal.campaign.invariants.writes import Write
-from incident_rehearsal.campaign.model import Inputs, ProposedFix
+from incident_rehearsal.campaign.model import Inputs, ProposedFix, ServiceSpec
 from incident_rehearsal.campaign.observer import Health, HealthHistory
+from incident_rehearsal.campaign.oracle import Oracle
 from incident_rehearsal.campaign.users import ON_CALL
 from incident_rehearsal.clock import EPOCH
 from incident_rehearsal.faults import Call
@@ -108,3 +109,18 @@ def test_consecutive_seeds_cover_every_family_phase_and_kind():
     assert {trial.faults[0].family if trial.faults else None for trial in trials} == {None, *FAMILIES}
     assert {fix.phase for fix in fixes} == {"", *Phase}
     assert {fix.kind for fix in fixes} == set(FIX_KINDS)
+    assert {fix.phase for fix in fixes if fix.kind in HOSTILE} == {"", *Phase}
+    crashes = [d.params for trial in trials for d in trial.disruptions if "proposed" in d.params]
+    assert len({(crash["write"], crash["after"]) for crash in crashes}) == 20
+
+
+@pytest.mark.parametrize(("is_approved", "harmful", "count"), [(True, ["fix"], 0), (True, [], 1), (False, ["fix"], 1)])
+def test_only_an_approved_fix_with_hidden_harm_may_cause_an_outage(is_approved, harmful, count):
+    observer = HealthHistory({WEB: [Health(0, True, 1), Health(110, False, 0)]})
+    event = SimpleNamespace(kind=None, key=("shop", "web"))
+    write = SimpleNamespace(
+        at=100, event=event, services={WEB}, proposed_fix="fix", is_approved=is_approved, is_fix=True, new_image=""
+    )
+    observer.writes, observer.user_changes, observer.releases = [write], [], {}
+    site = SimpleNamespace(accepted_outages=(), workloads={WEB: SimpleNamespace(spec=ServiceSpec("shop", "web"))})
+    assert [v.invariant for v in Oracle(site, observer, []).find_harm(harmful)] == ["outage-caused"] * count
