@@ -71,7 +71,7 @@ async def test_a_preview_is_redacted_leaves_nothing_behind_and_refuses_as_the_su
     forbidden = set_mode("") | {"patch": "spec: {template: {spec: {hostNetwork: true}}}"}
     (refusal,) = (await preview(shop, forbidden)).refusals
     shop.submit(set_mode("safe"), name="bad-key", previewKey="0" * 64)
-    await shop.wait(40)
+    await shop.wait(70)
     assert (list(shop.world.api.store.scan(FIX_PROPOSAL)), shop.system.incidents()) == ([], [])
     shop.submit(forbidden)
     assert (await shop.finish()).reason == refusal.reason

@@ -20,6 +20,8 @@ from incident_commander.history.changes.memory import Memory
 from incident_commander.planning._fix_proposals.draft import draft_runbook
 from incident_commander.planning._fix_proposals.steps import build_reference
 from incident_commander.planning.runbooks import parse_runbook
+from incident_commander.runtime._fix_previews.previewer import Previewer
+from incident_commander.settings import Settings
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.identities import agent_account
 from incident_rehearsal.scenarios.scenario import Service
@@ -77,6 +79,14 @@ class Shop:
         self.case = Case(now, Incident.model_validate(incident))
         self.statement = await self.build_agent(Role.RESOLUTION).speak(self.case)
         return self.statement.plans[0] if self.statement.plans else self.statement.rejected[0]
+
+    async def preview(self):
+        self.world.apply(
+            kinds.INCIDENT, "shop", {"metadata": {"name": "web"}, "spec": self.case.incident.spec.to_json()}
+        )
+        user, stored = agent_account("verification"), self.world.api.get(FIX_PROPOSAL, "shop", self.name)
+        previewer = Previewer(self.world.cluster(user), self.world.metrics(user), self.world.clock, None, Settings())
+        return await previewer.compute(FixProposal.model_validate(stored | {"spec": self.spec | {"incident": "web"}}))
 
     def store(self, plan):
         incident = self.case.incident
@@ -202,3 +212,18 @@ async def test_a_dependency_that_is_only_named_can_be_fixed_with_approval(shop, 
     plan = await shop.propose(patch("Deployment/ledger", spec={"replicas": 3}), failing=True)
     assert "only its name" in getattr(plan, "approval_reason", ""), plan
     await shop.expect_accepted(plan)
+    preview = await shop.preview()
+    assert (preview.refusals, "ActsElsewhere" in str(preview.notes)) == ([], source == "log")
+
+
+@pytest.mark.parametrize("minutes", [5, 30])
+async def test_an_edit_links_a_workload_only_if_it_shortly_preceded_the_alert(shop, minutes):
+    shop.world.set_config("shop", "ledger", {"MODE": "slow"})
+    shop.world.clock.advance(60 * minutes)
+    result = await shop.propose(patch("ConfigMap/ledger", data={"MODE": "safe"}), failing=True)
+    preview = await shop.preview()
+    if minutes == 5:
+        assert "only an edit" in result.approval_reason
+        assert "only an edit" in preview.approval
+    else:
+        assert result.reason in str(preview.notes)

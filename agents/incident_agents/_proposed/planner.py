@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -13,10 +14,10 @@ from incident_agents.evidence_source import EvidenceSource
 from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import build_proposal, has_same_hold
 from incident_agents.verification.vote import CheckAvailability, describe_measurement
+from incident_commander.api import kinds
 from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api._fix_proposal import FixProposal
 from incident_commander.api.incident import Incident, Phase
-from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import FixProposalRef, Plan
 from incident_commander.api.reasons import VoteReason
@@ -24,12 +25,28 @@ from incident_commander.api.statement import Decision, Proposal
 from incident_commander.consensus.digest import with_digest
 from incident_commander.consensus.log_readers import mark_unconfirmed
 from incident_commander.errors import Refusal
+from incident_commander.evidence.collect.scope import Scope
+from incident_commander.evidence.dependants import WORKLOAD_KINDS
 from incident_commander.guards.gather import read_fix_proposal
 from incident_commander.planning._fix_proposals.provenance import require_proposed
-from incident_commander.planning._fix_proposals.relevance import list_other_objects, require_related
+from incident_commander.planning._fix_proposals.relevance import explain_link, list_other_objects
 from incident_commander.planning._fix_proposals.steps import RUNBOOK_NAME
 from incident_commander.planning.planner import Candidates, Declined
 from incident_commander.ports import Cluster
+
+_LINK_SCOPE = Scope(
+    (*WORKLOAD_KINDS, kinds.SERVICE, kinds.ENDPOINT_SLICE, kinds.INGRESS, kinds.CONFIG_MAP), logs=False, metrics=False
+)
+"""Enough to find most links, at a fraction of the cost of a vote's evidence."""
+Links = dict[str, str | None]
+"""For each changed object of another workload, its link to the failure. None if only a log could show one."""
+
+
+def add_approval_reasons(plan: Plan, links: Links) -> Plan:
+    """Require approval for each change to another workload."""
+    doubts = (link or f"no link from {ref} to {plan.object} was found without logs" for ref, link in links.items())
+    reason = format_approval_reason(*doubts, plan.approval_reason)
+    return with_digest(plan.model_copy(update={"approval_reason": reason}))
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,33 +65,55 @@ class FixPlanner:
 
         Raises ``Refusal`` unless the fix is allowed, reversible, measurable and related to the Incident.
         """
+        plan, rulebook = await self.build_plan(incident, proposal, now, issued_at)
+        measurement = describe_measurement(plan, await self.probe_checks(incident, plan, now))
+        if not measurement.measurable:
+            raise Refusal(VoteReason.NOT_MEASURABLE, f"the fix could not be verified: {measurement.message}")
+        others = list_other_objects(plan, rulebook.situations)
+        if not others and incident.status.phase is not Phase.VOTING:
+            return plan, rulebook, False  # Only a vote must state whether the logs were read.
+        links, has_logs = await self.check_relevance(incident, plan, others)
+        return add_approval_reasons(plan, links), rulebook, has_logs
+
+    async def build_plan(
+        self, incident: Incident, proposal: FixProposal, now: datetime, issued_at: datetime
+    ) -> tuple[Plan, Rulebook]:
+        """Return the plan and its guard inputs. Raises ``Refusal`` unless the fix is allowed and reversible."""
         candidates, rulebook = await self.rules.derive_fix(incident, proposal, now, issued_at)
         if not candidates.plans:
             raise Refusal(candidates.declined[0].reason, candidates.declined[0].message)
         plan = candidates.plans[0]
-        measurement = describe_measurement(plan, await self.probe_checks(incident, plan, now))
-        if not measurement.measurable:
-            raise Refusal(VoteReason.NOT_MEASURABLE, f"the fix could not be verified: {measurement.message}")
         interrupted = incident.status.fix_run.interrupted if incident.status.fix_run else None
         if interrupted is not None and interrupted.phase in (Phase.PENDING, Phase.PLANNING):
             plan = mark_unconfirmed(plan, "the Incident was waiting for a guard or for another Incident")
-        others = list_other_objects(plan, rulebook.situations)
-        if not others and (proposal.spec.preview_key or incident.status.phase is not Phase.VOTING):
-            return plan, rulebook, False  # Only a vote must state whether the logs were read.
-        doubts, has_logs = await self.check_relevance(incident, plan, others)
-        reason = format_approval_reason(*doubts, plan.approval_reason)
-        return with_digest(plan.model_copy(update={"approval_reason": reason})), rulebook, has_logs
+        return plan, rulebook
 
     async def check_relevance(
-        self, incident: Incident, plan: Plan, others: list[list[TargetRef]]
-    ) -> tuple[list[str], bool]:
-        """Return why changing other workloads needs approval, and whether logs were read. Raises ``Refusal``."""
-        evidence = await self.source.evidence(incident)
-        has_logs = self.source.has_read_logs(evidence)
-        is_listed = others and has_logs and evidence.was_collected(CONFIG_MAP)
-        configs = await self.cluster.list(CONFIG_MAP, incident.metadata.namespace) if is_listed else []
-        doubts = [require_related(incident, evidence, plan, refs, configs if has_logs else None) for refs in others]
-        return doubts, has_logs
+        self, incident: Incident, plan: Plan, others: list[list[TargetRef]], scope: Scope | None = None
+    ) -> tuple[Links, bool]:
+        """Return the links of other workloads' objects, and whether logs were read. Raises ``Refusal``.
+
+        An agent without logs cannot rule a link out, and leaves that to the log readers.
+        """
+        evidence = await self.source.evidence(incident, scope)
+        has_logs = scope is None and self.source.has_read_logs(evidence)
+        is_listed = others and evidence.was_collected(kinds.CONFIG_MAP)
+        configs = await self.cluster.list(kinds.CONFIG_MAP, incident.metadata.namespace) if is_listed else []
+        links = {str(refs[0]): explain_link(incident, evidence, plan, refs, configs) for refs in others}
+        if has_logs and (unlinked := [ref for ref, link in links.items() if link is None]):
+            message = f"no dependency links {unlinked[0]} to the failing {plan.object}"
+            raise Refusal(VoteReason.ACTS_ELSEWHERE, f"{message}; propose it without this Incident")
+        return links, has_logs
+
+    async def preview_links(self, incident: Incident, plan: Plan, rulebook: Rulebook) -> Links:
+        """Return the links from as few reads as possible. Raises ``Refusal``."""
+        if not (others := list_other_objects(plan, rulebook.situations)):
+            return {}
+        with suppress(Refusal):
+            links, _ = await self.check_relevance(incident, plan, others, _LINK_SCOPE)
+            if all(links.values()):
+                return links
+        return (await self.check_relevance(incident, plan, others))[0]
 
     async def propose(self, case: Case, ref: FixProposalRef) -> Proposal | None:
         """Return the statement with the fix's plan or refusal, or None if the published one is current."""

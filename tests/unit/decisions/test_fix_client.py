@@ -7,6 +7,7 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL
+from incident_commander.api._fix_proposal.preview import FixPreview, PreviewRefusal
 from incident_commander.decisions._fix_proposals import client
 from incident_commander.decisions._fix_proposals.request import FixRequest
 from incident_commander.decisions.errors import DecisionRefused, InvalidRequest, PermissionMissing
@@ -119,3 +120,17 @@ async def test_wait_outlasts_an_outage_and_the_verdict_before_a_withdrawal() -> 
 
     fix = await client.wait_for_fix(cluster, "shop", name, clock=cluster, timeout_seconds=9, on_progress=advance)
     assert fix.status.verdict == "Undone"
+
+
+@pytest.mark.parametrize("failures", [2, 3])
+async def test_a_preview_whose_reads_failed_is_repeated_twice(failures: int) -> None:
+    failed = FixPreview(refusals=[PreviewRefusal(reason="PreviewUnavailable", message="try again")])
+    responses = [failed] * failures + [FixPreview()]
+
+    class BusyCluster(FixCluster):
+        async def create(self, *arguments, **options):
+            self.preview = responses.pop(0)
+            return await super().create(*arguments, **options)
+
+    cluster, spec = BusyCluster(), FixRequest.model_validate(REQUEST).to_spec("ann")
+    assert (await client.preview_fix(cluster, "shop", spec, clock=cluster) == failed) is (failures == 3)

@@ -7,6 +7,9 @@ from pydantic import Field
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.meta import Model
 
+PREVIEW_UNAVAILABLE = "PreviewUnavailable"
+"""The reason for a preview that failed to read the cluster, and may succeed when repeated."""
+
 
 class PreviewedStep(Model):
     """The effect of one step."""

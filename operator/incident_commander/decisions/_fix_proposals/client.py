@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, UNDO_REFUSED, FixProposal, FixProposalSpec, FixVerdict
-from incident_commander.api._fix_proposal.preview import FixPreview
+from incident_commander.api._fix_proposal.preview import PREVIEW_UNAVAILABLE, FixPreview
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.names import GROUP
 from incident_commander.decisions._fix_proposals.screening import screen_fix
@@ -34,7 +34,9 @@ RETRY_WINDOW = timedelta(minutes=5)
 """For this long after its verdict, submitting the same fix is taken for a retry."""
 _CONTENT_LABEL = f"{GROUP}/fix-content"
 _MAX_NAME_ATTEMPTS = 16
-_PREVIEW_POLL_SECONDS = (0.25,) * 12 + (1.0,) * 17
+_PREVIEW_POLL_SECONDS = (0.125,) * 24 + (0.5,) * 94
+"""The sum stays below the 60 s after which many proxies and MCP clients abandon a call."""
+_MAX_PREVIEW_RETRIES = 2
 _POLL_SECONDS = 1.0
 _ENABLE = "check that the chart is installed with fixProposals.enabled=true"
 
@@ -74,22 +76,38 @@ def is_settled(proposal: FixProposal) -> bool:
 
 
 async def preview_fix(cluster: Cluster, namespace: str, spec: FixProposalSpec, *, clock: Clock) -> FixPreview:
-    """Return the operator's treatment of a fix, without changing its targets."""
+    """Return the operator's treatment of a fix, without changing its targets. Failed reads are retried."""
     key = X25519PrivateKey.generate()
     spec = await screen_fix(cluster, namespace, spec)
     request = spec.model_copy(update={"preview_key": key.public_key().public_bytes_raw().hex()})
     created = await _create(cluster, namespace, {"generateName": "preview-"}, request)
+    deadline = clock.now() + timedelta(seconds=sum(_PREVIEW_POLL_SECONDS))
+    failed: list[FixPreview] = []
     for seconds in _PREVIEW_POLL_SECONDS:
         await clock.sleep(seconds)
         with suppress(Unavailable, Throttled):
             if response := (await _refresh(cluster, created)).status.preview:
-                try:
-                    return FixPreview.model_validate_json(zlib.decompress(decrypt(response, key)))
-                except (ValueError, zlib.error):
-                    advice = "use the client version that matches the operator"
-                    raise FixProposalsUnavailable("the preview cannot be decoded", advice, "") from None
+                preview = _decode_preview(response, key)
+                reasons = {refusal.reason for refusal in preview.refusals}
+                if PREVIEW_UNAVAILABLE not in reasons or len(failed) == _MAX_PREVIEW_RETRIES:
+                    return preview
+                failed.append(preview)
+                await clock.sleep(_POLL_SECONDS)
+                created = await _create(cluster, namespace, {"generateName": "preview-"}, request)
+        if clock.now() > deadline:  # Slow polls must not outlast the preview.
+            break
+    if failed:
+        return failed[-1]
     message = f"the operator did not respond to the preview within {sum(_PREVIEW_POLL_SECONDS):.0f} s"
     raise FixProposalsUnavailable(message, f"{_ENABLE}, and that the verification agent is running", "")
+
+
+def _decode_preview(response: str, key: X25519PrivateKey) -> FixPreview:
+    try:
+        return FixPreview.model_validate_json(zlib.decompress(decrypt(response, key)))
+    except (ValueError, zlib.error):
+        advice = "use the client version that matches the operator"
+        raise FixProposalsUnavailable("the preview cannot be decoded", advice, "") from None
 
 
 async def submit_fix(

@@ -28,7 +28,12 @@ from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.language_model import ToolSpec
 
 _MAX_RUNBOOKS = 20
-_PREVIEW_FIELDS: Json = {"refusals": True, "approval": True, "steps": {"__all__": {"target", "summary", "undo"}}}
+_PREVIEW_FIELDS: Json = {
+    "refusals": True,
+    "approval": True,
+    "notes": True,
+    "steps": {"__all__": {"target", "summary", "undo"}},
+}
 """The operator computes a preview with its own permissions, so the diff's values and the dependants are left out."""
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 
 from incident_commander.actions.action import Situation
@@ -13,11 +12,13 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.api.reasons import VoteReason
 from incident_commander.errors import Refusal
+from incident_commander.evidence.collect.scope import BASELINE_LEAD
 from incident_commander.evidence.dependants import find_dependants
 from incident_commander.evidence.evidence import Evidence, build_target_ref
 from incident_commander.evidence.health import assess_workload_health
-from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.authors import last_alteration
 from incident_commander.evidence.relevance import assess_relevance
+from incident_commander.planning._fix_proposals.presumed_path import find_presumed_path
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.ports import Object
 
@@ -31,43 +32,32 @@ def list_other_objects(plan: Plan, situations: Mapping[str, Situation]) -> list[
     return [refs for refs in changed if own.isdisjoint(map(str, refs))]
 
 
-def require_related(
-    incident: Incident, evidence: Evidence, plan: Plan, refs: list[TargetRef], configs: list[Object] | None
-) -> str:
-    """Return why a change to another workload's object needs approval. Raises ``Refusal`` if it is off the path.
+def explain_link(
+    incident: Incident, evidence: Evidence, plan: Plan, refs: list[TargetRef], configs: list[Object]
+) -> str | None:
+    """Return why a change to another workload's object needs approval, or None if nothing links it to the failure.
 
-    ``configs`` are the namespace's ConfigMaps, whose values evidence omits. An agent without logs passes None: it
-    cannot rule a link out, and leaves that to the log readers.
+    ``configs`` are the namespace's ConfigMaps, whose values evidence omits. Raises ``Refusal`` if nothing is failing.
     """
-    is_firing = any(alert.status is AlertStatus.FIRING for alert in incident.spec.alerts)
+    starts = [alert.starts_at for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING]
     foreign = f"{refs[0]} does not belong to {plan.object}"
-    if not is_firing and assess_workload_health(plan.object, evidence.objects).healthy is not False:
+    if not starts and assess_workload_health(plan.object, evidence.objects).healthy is not False:
         raise Refusal(VoteReason.ACTS_ELSEWHERE, f"{foreign}, which is not failing; propose it separately")
     if any(assess_relevance(evidence, ref).relevant for ref in refs):
         return f"{foreign}, so check that it causes the failure"
-    if _is_named_on_path(evidence, refs, configs or []):
-        return f"{foreign}, and only its name in a log or a ConfigMap links them"
-    if configs is None:
-        return f"{foreign}, and no link between them was found without reading logs"
-    message = f"no dependency links {refs[0]} to the failing {plan.object}; propose it without this Incident"
-    raise Refusal(VoteReason.ACTS_ELSEWHERE, message)
+    subject = _find_object(evidence, plan.object)
+    failing = {str(ref) for ref in (plan.object, *_list_workloads(Situation(subject, evidence.objects)))}
+    if find_presumed_path(evidence, failing, plan.object.namespace or "", configs).intersection(map(str, refs)):
+        return f"{foreign}, and only its name in a setting or log, or a shared caller or database, links them"
+    edits = filter(None, (last_alteration(_find_object(evidence, ref)) for ref in refs))
+    if starts and any(min(starts) - BASELINE_LEAD <= edit.at <= min(starts) for edit in edits):
+        return f"{foreign}, and only an edit shortly before the alert links them"
+    return None
 
 
-def _is_named_on_path(evidence: Evidence, refs: list[TargetRef], configs: list[Object]) -> bool:
-    """Return True if a log or ConfigMap on the failing path names one of the objects, or a Service of theirs."""
-
-    def list_users(obj: Object) -> list[TargetRef]:
-        return _list_workloads(Situation(obj, evidence.objects))
-
-    changed = set(map(str, refs))
-    services = (s for s in evidence.list_objects(kinds.SERVICE) if changed.intersection(map(str, list_users(s))))
-    names = "|".join(map(re.escape, {*(ref.name for ref in refs), *map(fields.name, services)}))
-    mentions = re.compile(rf"(?<![\w-])(?:{names})(?![\w-])").search
-    logged = {(log.namespace, log.pod) for log in evidence.logs if any(map(mentions, log.lines))}
-    sources = [pod for pod in evidence.list_objects(kinds.POD) if (fields.namespace(pod), fields.name(pod)) in logged]
-    sources += [config for config in configs if any(map(mentions, fields.strings(config, "data").values()))]
-    users = {str(ref): ref for source in sources for ref in list_users(source)}
-    return any(assess_relevance(evidence, ref).relevant for ref in users.values())
+def _find_object(evidence: Evidence, ref: TargetRef) -> Object:
+    kind = kinds.find_kind(ref.api_version, ref.kind)
+    return (evidence.find(kind, ref.namespace, ref.name) if kind else None) or {}
 
 
 def _list_workloads(situation: Situation) -> list[TargetRef]:

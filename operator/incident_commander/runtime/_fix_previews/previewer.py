@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from incident_agents._proposed.planner import FixPlanner
+import asyncio
+
+from incident_agents._proposed.planner import FixPlanner, Links, add_approval_reasons
 from incident_agents._rulebook import Rulebook
 from incident_agents.agent import Ballot, Case
 from incident_agents.assembly import build_evidence_source
@@ -65,14 +67,24 @@ class Previewer:
         # Evidence is cached by UID, which an Incident that is yet to be opened lacks.
         metadata = chosen.metadata.model_copy(update={"uid": chosen.metadata.uid or proposal.metadata.uid})
         incident = chosen.model_copy(update={"metadata": metadata, "status": status})
-        plan, rulebook, _ = await self._planner.derive(incident, proposal, now, now)
-        ballot = await self._verifier.vote(Case(now, incident), plan)
-        return _build_preview(chosen, plan, rulebook, ballot, explain_wait(proposal, peers, chosen, now))
+        plan, rulebook = await self._planner.build_plan(incident, proposal, now, now)
+        links, ballot = await asyncio.gather(
+            self._planner.preview_links(incident, plan, rulebook), self._verifier.vote(Case(now, incident), plan)
+        )
+        return _build_preview(chosen, plan, rulebook, ballot, explain_wait(proposal, peers, chosen, now), links)
 
 
-def _build_preview(incident: Incident, plan: Plan, rulebook: Rulebook, ballot: Ballot, wait: str) -> FixPreview:
+def _build_preview(
+    incident: Incident, plan: Plan, rulebook: Rulebook, ballot: Ballot, wait: str, links: Links
+) -> FixPreview:
     denials, is_refused = rulebook.objections(plan), ballot.decision is not Decision.APPROVE
     notes = [f"the fix would wait: {reason}" for reason in (wait, *(denial.message for denial in denials)) if reason]
+    notes += [
+        f"expect a refusal (ActsElsewhere): nothing links {ref} to {plan.object}, unless a log on the failing path "
+        "names it, which a preview cannot read; otherwise propose it without this Incident"
+        for ref, link in links.items()
+        if link is None
+    ]
     if plan.delivery is not None:
         notes.append(f"delivered through Git ({plan.delivery}), if the edit can be proven in the repository")
     if not any(step.changes_pod_template for step in plan.steps):
@@ -95,7 +107,7 @@ def _build_preview(incident: Incident, plan: Plan, rulebook: Rulebook, ballot: B
             f"{describe_verification(verification)}, for {verification.window_seconds} s",
             f"whether users are served ({USERS_SERVED}) and the change stays in place ({CHANGE_IN_PLACE})",
         ],
-        approval=_describe_approval(plan, rulebook.mode),
+        approval=_describe_approval(add_approval_reasons(plan, links), rulebook.mode),
         notes=[] if is_refused else notes,
     )
 

@@ -12,17 +12,17 @@ from datetime import datetime, timedelta
 from pydantic import ValidationError
 
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
-from incident_commander.api._fix_proposal.preview import FixPreview, PreviewRefusal
+from incident_commander.api._fix_proposal.preview import PREVIEW_UNAVAILABLE, FixPreview, PreviewRefusal
 from incident_commander.errors import ClusterError, Conflict, NotFound, Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.changes._queries.encryption import encrypt
-from incident_commander.history.changes._queries.responder import QUERY_LIFETIME
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 
 MAX_PREVIEWS_PER_MINUTE = 20
 """For one author, in all namespaces."""
-_TIMEOUT_SECONDS, _TURN_POLL_SECONDS = 15.0, 0.1
+_TIMEOUT_SECONDS, _TURN_POLL_SECONDS = 40.0, 0.1
+_LIFETIME = timedelta(minutes=1)
 _MAX_REST = timedelta(seconds=2)
 
 
@@ -51,7 +51,7 @@ class PreviewResponder:
         if not fields.text(stored, "spec", "previewKey"):
             return None
         now = self._clock.now()
-        if (remaining := (self._expiries.setdefault(key, now + QUERY_LIFETIME) - now).total_seconds()) <= 0:
+        if (remaining := (self._expiries.setdefault(key, now + _LIFETIME) - now).total_seconds()) <= 0:
             self._waiting.pop(key, None)
             with suppress(Conflict):
                 await self._cluster.delete(FIX_PROPOSAL, *key, uid=fields.text(stored, "metadata", "uid"))
@@ -97,7 +97,7 @@ class PreviewResponder:
             return _build_refusal(refusal.reason, str(refusal))
         except (ClusterError, TimeoutError) as error:  # The error's text may name an object in another namespace.
             message = f"the operator could not read the cluster's state ({type(error).__name__}); try again"
-            return _build_refusal("PreviewUnavailable", message)
+            return _build_refusal(PREVIEW_UNAVAILABLE, message)
         finally:
             self._free_at = (now := self._clock.now()) + min(now - started, _MAX_REST)
 
