@@ -11,9 +11,9 @@ from incident_commander.actions.fields import decode
 from incident_commander.actions.withholding import has_withheld_values
 from incident_commander.actions.write import Address, get_address
 from incident_commander.api import kinds
-from incident_commander.api.plan import FieldValue, Operation, Step
+from incident_commander.api.plan import FieldValue, Operation, Plan, Step
 from incident_commander.consensus.canonical import canonical_text
-from incident_commander.errors import NotFound, Refusal
+from incident_commander.errors import ClusterError, NotFound, Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import list_revisions
 from incident_commander.ports import ChangeHistory, Cluster, Object
@@ -55,6 +55,18 @@ async def restore_step(cluster: Cluster, step: Step) -> Step:
             for name, part in parts.items()
         }
     )
+
+
+async def read_diff_sources(cluster: Cluster, plan: Plan | None) -> dict[str, object]:
+    """Return each target of a proposed fix that the user may get, with its revisions, so that the diff has values."""
+    sources: dict[str, object] = {}
+    for step in plan.steps if plan and plan.is_proposed_fix else ():
+        with suppress(ClusterError, Refusal):
+            at = get_address(step.target)
+            sources[str(step.target)] = await cluster.get(at.kind, at.namespace, at.name)
+            if at.kind in _REVISION_KINDS and has_withheld_values(step):
+                sources[str(step.target)] = await _read_with_revisions(cluster, at)
+    return sources
 
 
 async def _read_cron_jobs(cluster: Cluster, at: Address, job: Object) -> list[Object]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from incident_commander.api._jobs import JobRun
 from incident_commander.api.conditions import ConditionType, find_condition
@@ -118,7 +118,9 @@ class IncidentDetail(Model):
     git: list[GitFact] | None = None
 
 
-def build_detail(incident: Incident, links: Sequence[tuple[str, str]] = ()) -> IncidentDetail:
+def build_detail(
+    incident: Incident, links: Sequence[tuple[str, str]] = (), live: Mapping[str, object] | None = None
+) -> IncidentDetail:
     """Build the redacted detail view of an Incident. ``links`` are the configured labels and URLs."""
     spec, status = incident.spec, incident.status
     detail = IncidentDetail(
@@ -143,7 +145,7 @@ def build_detail(incident: Incident, links: Sequence[tuple[str, str]] = ()) -> I
         hit_rate=status.hit_rate,
         outage=status.outage,
         # Redaction skips fields named "plan", which are usually signed, so this one is redacted separately.
-        plan=redact_for_audience(build_plan_view(status.plan), incident) if status.plan else None,
+        plan=redact_for_audience(build_plan_view(status.plan, live), incident) if status.plan else None,
         rejected_plans=list_rejected_plans(incident),
         votes=build_votes_view(incident),
         guards=status.execution.guards,

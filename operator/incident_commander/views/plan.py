@@ -74,7 +74,7 @@ def build_plan_view(plan: Plan, live: Mapping[str, object] | None = None) -> Pla
             build_step_view(step, is_proposed=plan.is_proposed_fix, live=(live or {}).get(str(step.target)))
             for step in plan.steps
         ],
-        fix_proposal=build_fix_view(plan),
+        fix_proposal=build_fix_view(plan, live),
         blast_radius=describe_blast_radius(plan),
         approval_reason=plan.approval_reason or "",
         proposal_only=plan.proposal_only,

@@ -10,9 +10,11 @@ from incident_commander.api.incident import Outcome, Phase, TimelineEntry
 from incident_commander.api.meta import Condition
 from incident_commander.api.plan import ActionName, FieldValue, FixProposalRef, Operation
 from incident_commander.consensus.digest import plan_digest
+from incident_commander.errors import Forbidden
 from incident_commander.notifier.messages import build_notice
 from incident_commander.views.detail import build_detail
 from tests.unit.cli.stage import HOSTILE, NOW, PLAN, Stage, applied, incident, words
+from tests.unit.gateway.rest.harness import Identity, connect, fetch
 
 RENDERERS = [
     slack.slack_body,
@@ -53,7 +55,26 @@ def test_the_terminal_shows_every_change(command):
     assert all(part in words(out) for part in ("Proposed by alice", "has not checked", "[bold red]", "key59=2"))
     assert out.count("§") == 3000
     assert [part for part in ("\x1b", "\u202e", "fix-proposal", "not identified") if part in out] == []
-    assert ("old-private" in out) is (command == ["approve"])  # Only it reads the object as the user.
+    assert "old-private" in out
+
+
+@pytest.mark.parametrize("may_get", [True, False])
+async def test_the_console_shows_both_sides_of_a_rollback_to_a_reader_of_the_object(may_get):
+    proposed = propose({"RUN": ("old-private", "new-private"), "PASSWORD": ("hunter2secret", "hunter3secret")})
+    steps = proposed.status.plan.steps
+    steps[0] = steps[0].model_copy(update={"action": ActionName.ROLLBACK_ROLLOUT})
+    cluster = Stage.of(proposed).cluster
+    get = cluster.get
+
+    async def get_as_user(kind, *address, **options):
+        if kind.kind == "Deployment" and not may_get:
+            raise Forbidden("no access")
+        return await get(kind, *address, **options)
+
+    cluster.get = get_as_user
+    async with connect(Identity(cluster)) as http:
+        text = str(await fetch(http, "/api/v1/incidents/shop/web-crash"))
+    assert [part in text for part in ("old-private", "new-private", "hunter")] == [may_get, may_get, False]
 
 
 def test_a_harmless_change_is_not_called_a_recovery():

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from rich.console import Group, RenderableType
 from rich.padding import Padding
@@ -49,14 +49,14 @@ _ATTEMPT_STYLES = {
 _Cell = str | Text
 
 
-def iter_details(incident: Incident) -> Iterator[RenderableType]:
+def iter_details(incident: Incident, live: Mapping[str, object] | None = None) -> Iterator[RenderableType]:
     """Yield the sections that ``show -o wide`` adds."""
     status = incident.status
     sections: dict[str, Iterable[RenderableType]] = {"Evidence": _render_evidence(incident)}
     if status.explanation is not None:
         sections["Language model"] = _render_explanation(status.explanation)
     if status.plan is not None:
-        sections["Plan"] = [render_plan_diff(status.plan)]
+        sections["Plan"] = [render_plan_diff(status.plan, live)]
     if status.consensus.round or status.consensus.history:
         sections["Votes"] = _render_votes(status.consensus, list_members(incident))
     if status.execution.attempts or any(not g.allowed for g in status.execution.guards):

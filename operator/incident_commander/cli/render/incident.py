@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -108,11 +108,12 @@ def render_incident_page(
     past: Sequence[Similar] = (),
     program: str = "incident-commander",
     wide: bool = False,
+    live: Mapping[str, object] | None = None,
 ) -> RenderableType:
     """Render an Incident for ``show``.
 
     ``advice`` is the next step, ``effects`` are dependent Incidents, ``changed`` lists preceding changes (newest first)
-    and ``past`` lists similar finished Incidents.
+    and ``past`` lists similar finished Incidents. ``live`` has the plan's targets that the user has read.
     """
     status = incident.status
     severity = incident.spec.severity
@@ -123,7 +124,7 @@ def render_incident_page(
     if message and (wide or not is_redundant):
         parts.append(styled(message, limit=2000 if wide else _MAX_MESSAGE_LENGTH))
     if status.plan is not None and status.plan.fix_proposal and not wide:
-        parts += ["", render_plan_diff(status.plan), ""]
+        parts += ["", render_plan_diff(status.plan, live), ""]
     rows = [
         *(
             ("Marked wrong" if label == "Cause" and describe_correction(incident) else label, text)
@@ -143,7 +144,7 @@ def render_incident_page(
     if advice:
         parts.append(NextStep(advice))
     hint = Text("-o wide shows the evidence, the full diff, the votes and the timeline.", style="dim")
-    return Group(*parts, *(iter_details(incident) if wide else [hint]))
+    return Group(*parts, *(iter_details(incident, live) if wide else [hint]))
 
 
 def build_table(rows: Sequence[Row]) -> Table:

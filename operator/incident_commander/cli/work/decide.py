@@ -5,12 +5,11 @@ from __future__ import annotations
 import asyncio
 import enum
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 
 from rich.text import Text
 
-from incident_commander.actions.send import fetch_object
-from incident_commander.actions.write import written_address
+from incident_commander.actions.value_sources import read_diff_sources
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import Plan
@@ -29,7 +28,7 @@ from incident_commander.decisions.rules import (
     get_pending_plan,
 )
 from incident_commander.decisions.submit import submit_decision
-from incident_commander.errors import ClusterError, Forbidden, Refusal
+from incident_commander.errors import Forbidden
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes, plan_rows
 
@@ -64,7 +63,7 @@ async def decide(
         votes = ("Votes", describe_votes(incident.status.consensus, list_members(incident)))
         warnings = [("Warning", warning) for warning in warn_about_rating(incident)]
         if plan.fix_proposal:
-            ctx.out.print(render_plan_diff(plan, await _read_targets(ctx, plan)), "")
+            ctx.out.print(render_plan_diff(plan, await read_diff_sources(ctx.cluster, plan)), "")
         cause = cause_rows(incident.status.hypotheses, plan=plan if plan.fix_proposal else None)
         ctx.out.print(build_table([*cause, *plan_rows(plan), votes, *warnings]))
         if verdict is Verdict.APPROVE:
@@ -75,15 +74,6 @@ async def decide(
         request = DecisionRequest(Action(verdict), await ctx.username(), plan.digest, reason=reason)
         change = await record_decision(ctx, incident, request)
     ctx.out.print(styled(f"{change.confirmation} Execution is delayed: {delay}" if delay else change.message))
-
-
-async def _read_targets(ctx: CommandContext, plan: Plan) -> dict[str, object]:
-    """Return the plan's objects that the user may get, so that the diff can show their old values."""
-    targets: dict[str, object] = {}
-    for step in plan.steps:
-        with suppress(ClusterError, Refusal):
-            targets[str(step.target)] = await fetch_object(ctx.cluster, written_address(step))
-    return targets
 
 
 async def _verify_certificate(ctx: CommandContext, incident: Incident, plan: Plan) -> None:

@@ -7,7 +7,7 @@ import contextlib
 from collections.abc import Sequence
 from pathlib import Path
 
-from incident_commander.actions.value_sources import restore_step
+from incident_commander.actions.value_sources import read_diff_sources, restore_step
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import LABEL_ARCHIVED, NOT_ARCHIVED, OPERATOR_NAMESPACE
@@ -98,6 +98,7 @@ async def show(ctx: CommandContext, name: str, output: PageOutput, store: Path |
         past=await _find_similar(ctx, incident, HistoryLocation(OPERATOR_NAMESPACE, store)),
         program=ctx.program,
         wide=wide,
+        live=await read_diff_sources(ctx.cluster, incident.status.plan),
     )
     ctx.out.print(page, crop=False)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from difflib import SequenceMatcher
 from itertools import accumulate, zip_longest
@@ -52,18 +53,17 @@ def list_line_changes(
     for field in _list_unmasked_changes(operations, pre_image):
         for line in _diff_lines(field):
             after = _to_json(withheld.mask_references(parse_recorded_value(line.after)))
-            after = _mask_value(line.path, after) if masks_new_values else after
-            before = _reveal_old_value(line, live) if live else _mask_value(line.path, line.before)
-            changes.append(Change(line.path, before, after))
+            after = _reveal_value(line.path, line.after, live) if masks_new_values else after
+            changes.append(Change(line.path, _reveal_value(line.path, line.before, live), after))
     return changes
 
 
-def _reveal_old_value(change: Change, live: object) -> str | None:
-    try:
-        value = withheld.resolve(parse_recorded_value(change.before), live)
-    except Refusal:
-        return _mask_value(change.path, change.before)
-    return _mask_value(change.path, _to_json(value), mask_readable_field)
+def _reveal_value(path: str, recorded: str | None, live: object) -> str | None:
+    if live:
+        with suppress(Refusal):
+            value = withheld.resolve(parse_recorded_value(recorded), live)
+            return _mask_value(path, _to_json(value), mask_readable_field)
+    return _mask_value(path, recorded)
 
 
 def _diff_lines(change: Change) -> Iterator[Change]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from incident_commander.api.meta import Model
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
@@ -25,7 +25,7 @@ class ProposedFixView(Model):
     """Set if the diff hides a new value. Commands are in backticks."""
 
 
-def build_fix_view(plan: Plan) -> ProposedFixView | None:
+def build_fix_view(plan: Plan, live: Mapping[str, object] | None = None) -> ProposedFixView | None:
     """Describe the plan's FixProposal, or return None if it comes from a Runbook."""
     if (fix := plan.fix_proposal) is None:
         return None
@@ -33,11 +33,12 @@ def build_fix_view(plan: Plan) -> ProposedFixView | None:
         "Some new values are redacted in this diff. Read the submitted steps before you approve: "
         f"`kubectl get fixproposal {fix.name} -n {plan.object.namespace} -o yaml`"
     )
+    diffs = (build_whole_diff(step, live=(live or {}).get(str(step.target))) for step in plan.steps)
     return ProposedFixView(
         name=fix.name,
         author=to_printable(fix.author),
         reason=to_printable(" ".join(redact(fix.reason).split())),
-        warning=warning if any(hides_new_values(build_whole_diff(step)) for step in plan.steps) else "",
+        warning=warning if any(map(hides_new_values, diffs)) else "",
     )
 
 
@@ -45,7 +46,7 @@ def build_whole_diff(step: Step, *, is_shared: bool = False, live: object = None
     """Return every change of a step as printable text.
 
     The values that the author wrote are not masked like other configuration, unless the diff ``is_shared`` with a
-    third party. Recognisable credentials are always redacted. Old values are shown if the reader may get ``live``.
+    third party. Recognisable credentials are always redacted. Other values are shown if the reader may get ``live``.
     """
     if step.verb is Verb.PATCH or step.action is ActionName.GITOPS_PROPOSAL:
         restores = step.restores_revision or bool(_RESTORING_ACTIONS & {step.action, step.parameters.get("action")})

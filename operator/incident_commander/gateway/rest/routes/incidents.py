@@ -7,6 +7,7 @@ from typing import Annotated
 
 from fastapi import APIRouter, Path, Query, Response
 
+from incident_commander.actions.value_sources import read_diff_sources
 from incident_commander.gateway.rest.deciding import list_decisions
 from incident_commander.gateway.rest.dependencies import BackendDep, CallerDep, IncidentDep, ReaderDep
 from incident_commander.gateway.rest.downloads import DOWNLOAD_RESPONSES, build_download
@@ -40,7 +41,8 @@ async def list_incidents(
 async def get_incident(incident: IncidentDep, backend: BackendDep, caller: CallerDep) -> IncidentResponse:
     """Return an Incident and the decisions available to the caller."""
     decisions = await list_decisions(backend, caller, incident)
-    detail = build_detail(incident, backend.links(incident) if backend.links else ())
+    live = await read_diff_sources(caller.cluster, incident.status.plan)
+    detail = build_detail(incident, backend.links(incident) if backend.links else (), live)
     return IncidentResponse(**dict(detail), decisions=decisions, now=backend.now())
 
 
