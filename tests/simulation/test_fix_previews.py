@@ -1,15 +1,19 @@
 """Previews of proposed fixes, and the proposers' record afterwards."""
 
+import copy
 import json
 import zlib
 
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 
+from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixVerdict
 from incident_commander.api._fix_proposal.preview import FixPreview
 from incident_commander.api.impact import Impact
+from incident_commander.evidence.edited import list_edits
 from incident_commander.history.audit.event import build_snapshot
 from incident_commander.history.changes._queries.encryption import decrypt
+from incident_commander.history.changes.memory import Memory
 from incident_commander.history.record import record_of
 from incident_commander.history.reports.incident import _build_remediation
 from incident_commander.history.scorecard.gather import ScorecardData
@@ -87,3 +91,16 @@ async def test_the_rate_limit_applies_to_each_author():
     assert (await request(), await request(author="ada")) == ("RateLimited", "IncidentNotFound")
     await shop.wait(60)
     assert await request() == "IncidentNotFound"
+
+
+async def test_a_revert_passes_the_allow_list_in_the_preview_and_in_the_executor():
+    shop = await Shop().wait(60)
+    spec = copy.deepcopy(shop.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"])
+    spec["template"]["spec"]["containers"][0]["env"].append({"name": "GREETING", "value": "good day"})
+    shop.world.edit(kinds.DEPLOYMENT, "shop", "web", spec=spec)
+    await shop.wait(600)
+    history = Memory(shop.world.cluster(), shop.world.clock.now, "incident-commander")
+    change = list_edits(await history.versions(kinds.DEPLOYMENT, "shop", "web"))[0]
+    revert = {"target": {"kind": "Deployment", "name": "web"}, "revert": change.id}
+    assert (await preview(shop, revert)).refusals == []
+    assert (await shop.apply(revert)).verdict is FixVerdict.NO_HARM

@@ -1,5 +1,6 @@
 """Each voter and the executor check a proposed fix against the live FixProposal, whatever the coordinator stores."""
 
+import copy
 import json
 from dataclasses import replace
 from datetime import timedelta
@@ -227,3 +228,27 @@ async def test_an_edit_links_a_workload_only_if_it_shortly_preceded_the_alert(sh
         assert "only an edit" in preview.approval
     else:
         assert result.reason in str(preview.notes)
+
+
+@pytest.mark.parametrize(
+    ("change", "minutes", "failing", "is_allowed"),
+    [
+        ({"automountServiceAccountToken": False}, 5, True, True),
+        ({"automountServiceAccountToken": False}, 5, False, False),
+        ({"automountServiceAccountToken": False}, 65, True, False),
+        ({"terminationGracePeriodSeconds": 7}, 5, False, True),
+    ],
+)
+async def test_only_a_recent_change_is_restored_outside_the_allow_list(shop, change, minutes, failing, is_allowed):
+    spec = copy.deepcopy(shop.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"])
+    spec["template"]["spec"] |= change
+    spec["template"]["metadata"]["annotations"] = {"kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z"}
+    shop.world.edit(kinds.DEPLOYMENT, "shop", "web", spec=spec)
+    shop.world.clock.advance(60 * minutes)
+    await shop.system.engine.run(seconds=30)
+    edit = list_edits(await shop.history.versions(kinds.DEPLOYMENT, "shop", "web"))[0]
+    for restore in (step(action="RollbackRollout"), step(revert=edit.id)):
+        result = await shop.propose(restore, failing=failing)
+        assert getattr(result, "reason", None) == (None if is_allowed else "FieldNotAllowed"), result
+        if is_allowed and failing:
+            await shop.expect_accepted(result)

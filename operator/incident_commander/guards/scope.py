@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+from incident_commander.actions.action import Situation
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api._custom_fields import name_resource
 from incident_commander.api._jobs import TEMPLATE_TARGET_KINDS
 from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
+from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
+from incident_commander.planning._approval.writes import Write
+from incident_commander.planning._fix_proposals.restores import require_restorable
 
 
 def check_scope(inputs: GuardInput) -> GuardVerdict:
     """Require the target to have the planned kind, name and UID, and to be in the Incident's namespace.
 
-    Only Incidents in the operator's namespace may act outside it.
+    Only Incidents in the operator's namespace may act outside it. A proposed revert is limited to allowed fields.
     """
     step, target, incident_namespace = inputs.step, inputs.target, inputs.incident.metadata.namespace
     action = CATALOGUE.get(step.action)
@@ -39,4 +43,10 @@ def check_scope(inputs: GuardInput) -> GuardVerdict:
             f"{reference(target)} is {location}, but Incident {inputs.incident.key} may only act in "
             f"{incident_namespace}; create the Incident in {inputs.operator_namespace} instead",
         )
+    if inputs.plan.is_proposed_fix and not inputs.undoing:
+        situation = inputs.situation or Situation(target, inputs.related, versions=inputs.versions)
+        try:
+            require_restorable(inputs.incident, Write(inputs.plan, step, situation, inputs.now))
+        except Refusal as refusal:
+            return deny(refusal.reason, str(refusal))
     return allow("InScope")

@@ -84,7 +84,10 @@ def _require_plain(value: Any, depth: int) -> None:
             _require_plain(child, depth + 1)
     elif isinstance(value, str):
         if "[REDACTED" in value or withheld.KEY in value:
-            raise refuse_patch("it contains a redaction marker, which would replace the real value; omit that field")
+            raise refuse_patch(
+                "it contains a redaction marker, which would replace the real value; omit that field. If it is a file,"
+                " do not drop the redacted lines: override the setting with a variable or an argument, or use kubectl"
+            )
         if any("\ud800" <= character <= "\udfff" for character in value):
             raise refuse_patch("it contains an unpaired Unicode surrogate")
     elif value is not None and (abs(value) >= 2**53 or math.isnan(value)):
