@@ -178,10 +178,15 @@ async def test_who_has_taken_an_incident_over_is_not_overruled_by_the_next_one()
         incident.metadata.name,
         spec=incident.spec.to_json() | {"claim": claim},
     )
+    # A release during verification would stay in the claimed Incident, so that one has to escalate first.
+    shop.service.roll_out(tag="2")
+    await until(shop.system, Phase.ESCALATED)
+    shop.service.roll_out(tag="1")
     await shop.system.engine.run(seconds=100)
     shop.edit(lambda spec: spec["template"]["spec"]["containers"][0].update(image=f"{shop.service.repository}:none"))
     await shop.system.engine.run(seconds=1200)
-    (other,) = [one for one in shop.system.incidents() if one.spec.claim is None]
+    (other,) = [one for one in shop.system.incidents() if one.status.cause == "ImageNotFound"]
+    assert other.spec.claim is None
     assert not other.status.execution.attempts
     assert "ann has claimed" in other.status.message
 
