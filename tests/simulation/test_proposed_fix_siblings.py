@@ -6,9 +6,11 @@ from types import SimpleNamespace
 
 import pytest
 
+from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FixVerdict
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
+from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Hypothesis
 from incident_commander.coordinator._fix_proposals.siblings import _find_unreported_failure
 from incident_commander.coordinator.phases import verification
@@ -16,7 +18,9 @@ from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.demo.applications import Application
 from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import build_policy
 from tests.simulation.test_fix_proposals import ThrottledShop, set_mode
+from tests.simulation.test_standing_runbooks import Worker
 from tests.unit.coordinator.board import Board, later
 
 
@@ -45,6 +49,23 @@ class TwoAlertShop(ThrottledShop):
         self.world.kubelet.reconsider(self.pages.repository)
 
 
+def report_past_anomaly(monkeypatch):
+    find_diagnosis = verification._find_follow_up_diagnosis
+
+    def add_past_anomaly(view, attempt_id):
+        diagnosis, target = find_diagnosis(view, attempt_id), view.incident.spec.target_ref
+        anomaly = Hypothesis(cause=Cause.UNKNOWN, object=target, confidence=80, summary="error ratio rose")
+        return diagnosis and diagnosis.model_copy(update={"hypotheses": [anomaly, *diagnosis.hypotheses]})
+
+    monkeypatch.setattr(verification, "_find_follow_up_diagnosis", add_past_anomaly)
+
+
+async def test_a_standing_runbook_is_not_judged_on_the_past_outage(monkeypatch):
+    report_past_anomaly(monkeypatch)
+    status = await Worker(is_pinned=True).stall()
+    assert status.outcome == "Remediated", status.message
+
+
 @pytest.mark.parametrize(
     ("onset", "errors_after", "verdict", "mode"),
     [
@@ -54,14 +75,7 @@ class TwoAlertShop(ThrottledShop):
     ],
 )
 async def test_a_fix_must_end_the_whole_outage(monkeypatch, onset, errors_after, verdict, mode):
-    find_diagnosis = verification._find_follow_up_diagnosis
-
-    def add_past_anomaly(view, attempt_id):
-        diagnosis, target = find_diagnosis(view, attempt_id), view.incident.spec.target_ref
-        anomaly = Hypothesis(cause=Cause.UNKNOWN, object=target, confidence=80, summary="error ratio rose")
-        return diagnosis and diagnosis.model_copy(update={"hypotheses": [anomaly, *diagnosis.hypotheses]})
-
-    monkeypatch.setattr(verification, "_find_follow_up_diagnosis", add_past_anomaly)
+    report_past_anomaly(monkeypatch)
     shop = TwoAlertShop()
     shop.world.clock.after(onset, lambda: shop.set_page_errors(0.5))
     await shop.escalate()
@@ -73,6 +87,37 @@ async def test_a_fix_must_end_the_whole_outage(monkeypatch, onset, errors_after,
     status = await shop.finish()
     assert (status.verdict, shop.mode) == (verdict, mode), status.message
     assert ("Incident pages-" in f"{status.message} {status.failed_checks}") == bool(errors_after), status
+
+
+class ConfiguredShop(TwoAlertShop):
+    """Any new COLOUR ends the errors of ``web``."""
+
+    def _run(self, context):
+        return Behaviour(error_ratio=float(self.has_fault and context.env["COLOUR"] == "red"))
+
+    async def propose_colour(self, colour):
+        edit = {"target": {"kind": "ConfigMap", "name": "settings"}, "patch": f"data: {{COLOUR: {colour}}}"}
+        restart = {"target": {"kind": "Deployment", "name": "web"}, "action": "RestartRollout"}
+        await self.propose(edit, restart, name=colour)
+
+
+@pytest.mark.parametrize("approval_seconds", [40, 240])
+async def test_a_fix_is_verified_after_an_undone_one_had_resolved_the_alert(approval_seconds):
+    shop, policy = ConfiguredShop(), build_policy(Mode.APPROVE, verification={"windowSeconds": 180})
+    shop.world.edit(kinds.REMEDIATION_POLICY, None, "rehearsal", spec=policy.spec.to_json())
+    shop.world.clock.after(601, lambda: shop.set_page_errors(1))
+    await shop.escalate()
+    await shop.propose_colour("blank")
+    shop.decide("Approve")
+    assert (await shop.finish("blank")).verdict is FixVerdict.UNDONE
+
+    await shop.propose_colour("blue")
+    await shop.wait(approval_seconds)
+    shop.decide("Approve")
+    await shop.wait(10)
+    shop.set_page_errors(0)
+    status = await shop.finish("blue")
+    assert status.verdict is FixVerdict.REMEDIATED, status.message
 
 
 @pytest.mark.parametrize("is_chronic", [False, True])

@@ -153,7 +153,7 @@ async def _add_measurements(
         outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
         alerts = [alert for alert in alerts if alert.name not in outdated]
     served = next((check for check in checks if check.name == USERS_SERVED), None)
-    if served and plan and plan.fix_proposal and not (observation.failing or Observation(checks).failing):
+    if served and not (observation.failing or Observation(checks).failing):
         confirmed = await confirm_served(cluster, metrics, incident, attempt, served, now)
         checks = tuple(confirmed if check is served else check for check in checks)
     measured = replace(observation, service_before=service.service_before, service=service.service, is_complete=True)

@@ -22,6 +22,7 @@ LOGS_UNREAD = "the workload's logs could not be read after the fix; check the ku
 """The gap with which a follow-up diagnosis reports that it could not search for errors."""
 _STARTUP_CAUSES = frozenset({Cause.CONFIG_MISSING, Cause.CONFIGURATION_CHANGED})
 """Causes that can break the next pod to start, regardless of the plan's cause."""
+_REQUEST_ANOMALIES = frozenset({Cause.UNKNOWN, Cause.NETWORK_LATENCY, Cause.DEPENDENCY_SLOW, Cause.TRAFFIC_SURGE})
 _MIN_THROTTLING_CONFIDENCE = 75
 """Above what throttling in bursts reaches."""
 CAUSE_CHECK_PENDING = Check(
@@ -35,8 +36,8 @@ def is_cause_check_requested(verification: Verification | None) -> bool:
 
 
 def drop_unexplained_anomalies(diagnosis: Diagnosis) -> Diagnosis:
-    """Drop the hypotheses that name no cause, except ongoing errors. Their metrics still cover the past outage."""
-    hypotheses = [h for h in diagnosis.hypotheses if h.cause is not Cause.UNKNOWN or h.analyser == ONGOING_ERRORS]
+    """Drop the hypotheses that only describe a rise in request metrics, which still cover the past outage."""
+    hypotheses = [h for h in diagnosis.hypotheses if h.cause not in _REQUEST_ANOMALIES]
     return diagnosis.model_copy(update={"hypotheses": hypotheses})
 
 

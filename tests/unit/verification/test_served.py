@@ -6,9 +6,12 @@ from datetime import timedelta
 import pytest
 
 from incident_agents._proposed.warm_up import is_warming_up
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Attempt, StepOutcome
 from incident_commander.api.plan import VerificationPlan
+from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
 from incident_commander.coordinator._served import weakens_probes
+from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.verification._new_outage import is_page_due
@@ -21,6 +24,7 @@ from incident_commander.verification._symptom import (
     judge_symptoms,
     judge_thresholds,
 )
+from incident_commander.verification.cause import check_service_restored, drop_unexplained_anomalies
 from tests.unit.verification.test_service import SOURCE, WRITE, build_pods, serve, step
 
 UNREADY, UNMEASURED = build_pods(serving=0, failure="NotReady"), WorkloadHistory(build_pods())
@@ -39,6 +43,10 @@ CASES = {
     "fewer errors": ("Fail Better", {"errors": step(1, 0.3)}),
     "the same errors": ("Fail StillFailing", {"errors": step(0.3, 0.3)}),
     "failing traffic is dropped": ("Fail NotServed", {"errors": step(1, 0), "rate": step(10, 0)}),
+    "a new service's traffic is dropped": (
+        "Fail NotServed",
+        {"errors": step(1, 0), "rate": lambda t: None if t < -480 else 10 * (-420 < t <= 0)},
+    ),
     "scraping breaks": ("Fail NotServed", {"errors": step(1, 0), "rate": step(10, None)}),
     "healthy traffic is dropped": ("Fail NoLongerServed", {"rate": step(10, 0)}),
     "scraping breaks later": ("Inconclusive Unknown", {"errors": step(1, 0), "rate": step(10, None, at=200)}),
@@ -79,6 +87,13 @@ def test_a_caller_that_was_already_failing_does_not_fail_a_measured_fix():
     assert judge(serve(step(1, 0)), broken) == "Pass Better"
     assert judge(serve(), broken) == "Pass NothingFailed"
     assert judge(serve(), broken, subjects={"Deployment/web"}) == "Fail NotServed"
+
+
+@pytest.mark.parametrize(("shape", "expected"), [(SOURCE.shape, "Fail Better"), (Shape.PROBE, "Fail NotServed")])
+def test_a_backends_status_codes_do_not_outweigh_the_front_ends_probe(shape, expected):
+    web = serve(step(1, 1), name="web")
+    web = replace(web, series=[replace(web.series[0], source=replace(SOURCE, shape=shape))])
+    assert judge(serve(step(1, 0)), web, subjects={"Deployment/web"}) == expected
 
 
 def test_a_write_that_blinds_the_measurement_fails():
@@ -173,3 +188,11 @@ def test_a_fix_gets_no_credit_for_a_symptom_that_ended_before_it(ended, course):
     inputs = symptoms, plan, FixTimes(WRITE, WRITE, WRITE), WRITE + timedelta(minutes=5)
     verdict = judge_symptoms(*inputs)
     assert (verdict.check.reason, discount_earlier_recoveries(verdict, *inputs).check.reason) == ("Better", course)
+
+
+@pytest.mark.parametrize(("cause", "result"), [(Cause.NETWORK_LATENCY, "Pass"), (Cause.MEMORY_LEAK, "Fail")])
+def test_a_past_rise_in_request_metrics_is_no_remaining_cause(cause, result):
+    evidence = [Citation.model_construct(kind=CitationKind.METRIC)]
+    hypotheses = [Hypothesis.model_construct(cause=cause, confidence=65, summary="it rose", evidence=evidence)]
+    follow_up = drop_unexplained_anomalies(Diagnosis.model_construct(hypotheses=hypotheses))
+    assert check_service_restored(hypotheses, follow_up).result == result

@@ -1,4 +1,4 @@
-"""Check a FixProposal against the other Incidents of its outage, whose alerts may show a failure that it only hides."""
+"""Check a proposed fix against the other Incidents of its outage, whose alerts may show a failure that it hides."""
 
 from __future__ import annotations
 
@@ -17,6 +17,8 @@ from incident_commander.ports import Cluster, Metrics
 from incident_commander.verification._service.served import ServedReason, build_served_check
 
 _MAX_ONSET_GAP, _MAX_UNDO_ONSET_GAP = timedelta(minutes=15), timedelta(minutes=2)
+_UNEXPLAINED = (Cause.UNKNOWN, Cause.NETWORK_LATENCY)
+"""NetworkLatency is also the guess for slow requests that nothing else explains."""
 
 
 async def confirm_served(
@@ -71,7 +73,8 @@ async def _find_unreported_failure(metrics: Metrics, incident: Incident, others:
 
 
 def _get_onset(incident: Incident, now: datetime) -> datetime:
-    return min((alert.starts_at for alert in incident.spec.alerts), default=incident.status.started_at or now)
+    """Return when the outage began. An alert that fires again after an undo has a later start."""
+    return min([incident.metadata.creation_timestamp or now, *(alert.starts_at for alert in incident.spec.alerts)])
 
 
 def _may_share_outage(incident: Incident, other: Incident, onset_gap: timedelta) -> bool:
@@ -83,6 +86,6 @@ def _may_share_outage(incident: Incident, other: Incident, onset_gap: timedelta)
         return False  # Its alerts are about its own failing pods, so they do not measure this workload.
     suspects = {str(incident.spec.target_ref), *(str(h.object) for h in incident.status.hypotheses)}
     return onset_gap <= _MAX_ONSET_GAP and not any(
-        h.cause is not Cause.UNKNOWN and h.confidence >= MIN_CONFIDENCE and str(h.object) not in suspects
+        h.cause not in _UNEXPLAINED and h.confidence >= MIN_CONFIDENCE and str(h.object) not in suspects
         for h in other.status.hypotheses[:1]
     )

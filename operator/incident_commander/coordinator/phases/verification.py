@@ -135,7 +135,7 @@ def _conclude(view: View, verification: Verification, plan: Plan, verdict: Verdi
         diagnosis = _find_follow_up_diagnosis(view, verification.check_id)
         if diagnosis is None and not view.overdue:
             return draft.build(view.until_deadline(_POLL_SECONDS))
-        if diagnosis is not None and plan.fix_proposal and not relapse:
+        if diagnosis is not None and plan.is_proposed_fix and not relapse:
             diagnosis = drop_unexplained_anomalies(diagnosis)
         cause = cause_check(
             plan, diagnosis, MIN_ACTION_CONFIDENCE

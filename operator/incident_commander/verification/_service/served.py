@@ -6,10 +6,11 @@ import enum
 import math
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 from incident_commander.api._effect import ServiceMeasure, WorkloadService
 from incident_commander.api.incident import Check, CheckResult
+from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._service.comparison import Aspect, Difference, Trend, compare_service
 from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.verification._service.harm import LOOKBACK, Change, measure_before, measure_latest
@@ -18,6 +19,7 @@ USERS_SERVED = "UsersServed"
 MAX_ERROR_RATIO = 0.05
 _MAX_CALLER_ERROR_RATIO, _OUTAGE_ERROR_RATIO = 0.5, 0.9
 _MIN_RESTORED_REQUESTS = 20
+_START_UP_MINUTES, _MIN_BASELINE_MINUTES = 2, 4
 _MINUTE, _SCRAPE_DELAY = timedelta(minutes=1), timedelta(seconds=30)
 
 
@@ -102,7 +104,7 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
     if failures := _describe_failures(latest, limits):
         if not is_settled:
             return build_unknown_check(failures)
-        if repaired:
+        if repaired and not _fails_every_probe(history, {*signals.subjects} - repaired, start):
             return build_served_check(CheckResult.FAIL, ServedReason.BETTER, failures)
         is_down = any(_describe_errors(w, _OUTAGE_ERROR_RATIO) for w in whole.workloads if w.name in subjects)
         if is_down or (signals.readiness_doubt and not _describe_successes(whole, subjects)):
@@ -114,6 +116,13 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
     reason = ServedReason.BETTER if gains or signals.is_alert_improving else ServedReason.SERVED
     message = evidence or "no requests are counted, so the pods' readiness decides"
     return build_served_check(CheckResult.PASS, reason if was_failing else ServedReason.NOTHING_FAILED, message)
+
+
+def _fails_every_probe(history: ServiceHistory, names: Collection[str], since: datetime) -> bool:
+    """Return True if a named caller's synthetic probe never passed. Unlike a status code, it can check the content."""
+    series = (s for caller in history.callers if caller.pods.workload.short_ref in names for s in caller.series)
+    probes = (s.count(since, history.now) for s in series if s.source.shape is Shape.PROBE)
+    return any(counts and counts.failures == counts.requests > 1 for counts in probes)
 
 
 def _check_blind_spots(signals: Signals, has_gains: bool, has_successes: bool, was_failing: bool) -> Check | None:
@@ -147,7 +156,9 @@ def _iter_losses(
                 earlier = (_select_source(baseline.workloads[index], source) for baseline in baselines)
                 later = _select_source(workload, source)
                 losses = [compare_service(old, later).select(Trend.UNKNOWN) for old in earlier if old.target.requests]
-                yield from losses[0] if all(losses) else ()
+                # A new service is scraped before its traffic arrives.
+                steady = losses[: max(_MIN_BASELINE_MINUTES, len(losses) - _START_UP_MINUTES)]
+                yield from losses[0] if all(steady) else ()
 
 
 def _select_source(workload: WorkloadService, source: str) -> ServiceMeasure:
