@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from types import SimpleNamespace
 
 import pytest
@@ -12,7 +13,11 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Hypothesis
-from incident_commander.coordinator._fix_proposals.siblings import _find_unreported_failure
+from incident_commander.coordinator._fix_proposals.siblings import (
+    _find_unreported_failure,
+    _get_onset,
+    _may_share_outage,
+)
 from incident_commander.coordinator.phases import verification
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.dataplane.traffic import Traffic
@@ -129,3 +134,53 @@ async def test_a_new_failure_is_found_before_it_has_an_incident(metric, label, i
 
     message = await _find_unreported_failure(SimpleNamespace(query=query), Board().incident, [], later(300))
     assert ("home-page" in message) != is_chronic
+
+
+class ProxyShop(ThrottledShop):
+    """``web`` forwards to ``pages``. With MODE=spare it uses ``spare``, and with MODE=stub it responds itself."""
+
+    incident = TwoAlertShop.incident
+
+    def __init__(self, is_linked: bool) -> None:
+        super().__init__()
+        self.world.set_config("shop", "settings", {"BACKENDS": "spare:80" + ",pages:80" * is_linked})
+        errors = 0.0 if is_linked else 0.5  # Either an address or an Incident leads to the backend.
+        pages = Service(
+            self.world, "shop", "pages", lambda _: Behaviour(error_ratio=errors * self.has_fault), ("1.0",), 1
+        )
+        pages.deploy()
+        Service(self.world, "shop", "spare", lambda _: Behaviour(), ("1.0",), 1).deploy()
+        Traffic(self.world)
+        Application(self.world, "shop", "edge", Behaviour(requests_per_second={"web": 20}), replicas=1, port=None)
+        self.world.clock.after(601, lambda: [self.world.kubelet.reconsider(s.repository) for s in (self.web, pages)])
+
+    def _run(self, context):
+        mode = context.env["MODE"]
+        upstreams = {"fast": ("pages",), "spare": ("spare",), "stub": ()}[mode]
+        return Behaviour(upstreams=upstreams, error_ratio=0.3 * (self.has_fault and mode == "fast"))
+
+
+@pytest.mark.parametrize(("is_linked", "mode"), [(True, "stub"), (False, "stub"), (True, "spare")])
+async def test_a_proxy_may_move_its_backends_traffic_but_not_drop_it(is_linked, mode):
+    shop = await ProxyShop(is_linked).wait(600)
+    shop.has_fault = True
+    await shop.wait(360)
+    status = await shop.apply(set_mode(mode))
+    assert (status.verdict, shop.mode) == (("Undone", "fast") if mode == "stub" else ("Remediated", mode)), status
+    assert ("Deployment/pages gets 0.0 requests/s" in str(status)) == (mode == "stub")
+
+
+@pytest.mark.parametrize(("cause", "is_sibling"), [(Cause.NETWORK_LATENCY, True), (Cause.MEMORY_LEAK, False)])
+def test_a_latency_guess_does_not_exclude_a_sibling(cause, is_sibling):
+    incident = Board().incident
+    elsewhere = incident.spec.target_ref.model_copy(update={"name": "pages"})
+    hypotheses = [Hypothesis(cause=cause, object=elsewhere, confidence=90, summary="it rose")]
+    other = incident.model_copy(update={"status": incident.status.model_copy(update={"hypotheses": hypotheses})})
+    assert _may_share_outage(incident, other, timedelta(0)) == is_sibling
+
+
+@pytest.mark.parametrize(("fired_at", "onset"), [(-60, -60), (900, 0)])
+def test_a_refiring_alert_does_not_move_the_onset(fired_at, onset):
+    spec = SimpleNamespace(alerts=[SimpleNamespace(starts_at=later(fired_at))])
+    incident = SimpleNamespace(metadata=SimpleNamespace(creation_timestamp=later(0)), spec=spec)
+    assert _get_onset(incident, later(1000)) == later(onset)

@@ -140,7 +140,7 @@ async def read_situation(
     all_sources = sorted(read[0].union(*read), key=lambda source: source[1])
     # With Kustomize or immutable ConfigMaps, an edit arrives as a ConfigMap with a new name.
     switched = {name for other in read for _, name in read[0] ^ other}
-    configs = await _read_config_maps(cluster, namespace, all_sources) if with_config else {}
+    configs = await read_config_maps(cluster, namespace, all_sources) if with_config else {}
     config_maps = [config for k, name in sources if k == kinds.CONFIG_MAP and (config := configs.get(name))]
     secrets = await _read_secret_versions(changes, namespace, all_sources) if changes is not None else {}
     members = related[kinds.POD.resource] if target.kind == "StatefulSet" else []
@@ -232,7 +232,7 @@ async def _read_callers(
     return find_clients(services, objects, Dependency.CALLER)
 
 
-async def _read_config_maps(
+async def read_config_maps(
     cluster: Cluster, namespace: str | None, sources: Sequence[Source]
 ) -> dict[str, Object | None]:
     """Return the readable ConfigMaps by name, with None for each that does not exist."""
@@ -290,7 +290,7 @@ async def _read_caller_config(
     foreign = (sources | unread) - set(get_sources(workload))
     names = sorted(name for kind, name in foreign if kind == kinds.CONFIG_MAP)[:_MAX_CALLER_CONFIG_MAPS]
     wanted = [source for name in names if (source := (kinds.CONFIG_MAP, name)) not in unread]
-    return list(filter(None, (await _read_config_maps(cluster, fields.namespace(workload), wanted)).values()))
+    return list(filter(None, (await read_config_maps(cluster, fields.namespace(workload), wanted)).values()))
 
 
 async def _read_secret_versions(

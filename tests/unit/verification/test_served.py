@@ -15,6 +15,7 @@ from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.verification._new_outage import is_page_due
+from incident_commander.verification._service.backends import Backend, check_backends
 from incident_commander.verification._service.baseline import UndonePeriods
 from incident_commander.verification._service.harm import Change
 from incident_commander.verification._service.served import Signals, check_served
@@ -196,3 +197,21 @@ def test_a_past_rise_in_request_metrics_is_no_remaining_cause(cause, result):
     hypotheses = [Hypothesis.model_construct(cause=cause, confidence=65, summary="it rose", evidence=evidence)]
     follow_up = drop_unexplained_anomalies(Diagnosis.model_construct(hypotheses=hypotheses))
     assert check_service_restored(hypotheses, follow_up).result == result
+
+
+@pytest.mark.parametrize(
+    ("backends", "result"),
+    [
+        ([Backend("api", 10, 0, 0), Backend("redis", 0, 0, None)], "Fail"),
+        ([Backend("api", 10, 10, 0), Backend("spare", 0, 0, 10)], None),
+        ([Backend("api", 0, 10, 0)], None),
+        ([Backend("api", 10, 10, None)], "Inconclusive"),
+        ([Backend("api", 0.05, 0.05, 0)], "Inconclusive"),
+        ([Backend("api", 10, 10, 0, is_called=False, is_named_by_fix=True)], "Inconclusive"),
+        ([Backend("api", 10, 10, 0), Backend("spare", 0, 0, None, is_named_by_fix=True)], "Inconclusive"),
+        ([Backend("api", 10, 10, 0), Backend("busy", 900, 900, 910)], "Inconclusive"),
+    ],
+)
+def test_a_backends_usual_traffic_must_go_somewhere(backends, result):
+    check = check_backends(backends, 150)
+    assert (check and check.result) == result

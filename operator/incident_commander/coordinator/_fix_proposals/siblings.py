@@ -2,18 +2,25 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from datetime import datetime, timedelta
 
+from pydantic import ValidationError
+
+from incident_commander.api import kinds
 from incident_commander.api._failure import OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, Check, CheckResult, Incident
+from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.coordinator._fix_proposals.backends import observe_backends
 from incident_commander.coordinator._symptom_check import observe_symptoms
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.coordinator.cascades import read_unresolved
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence import queries
 from incident_commander.ports import Cluster, Metrics
+from incident_commander.ports.cluster import iter_pages
 from incident_commander.verification._service.served import ServedReason, build_served_check
 
 _MAX_ONSET_GAP, _MAX_UNDO_ONSET_GAP = timedelta(minutes=15), timedelta(minutes=2)
@@ -24,9 +31,17 @@ _UNEXPLAINED = (Cause.UNKNOWN, Cause.NETWORK_LATENCY)
 async def confirm_served(
     cluster: Cluster, metrics: Metrics | None, incident: Incident, attempt: Attempt, served: Check, now: datetime
 ) -> Check:
-    """Return the UsersServed check, which no longer passes if a sibling still fails. Raises ``ClusterError``."""
+    """Return the UsersServed check, revised for failing siblings and idle backends. Raises ``ClusterError``."""
     if served.result is not CheckResult.PASS or served.reason == ServedReason.NOTHING_FAILED:
         return served
+    if metrics:
+        targets, onset = await _read_sibling_targets(cluster, incident, now), _get_onset(incident, now)
+        loss = await observe_backends(
+            cluster, metrics, incident, attempt, sibling_targets=targets, onset=onset, now=now
+        )
+        if loss and loss.result is CheckResult.FAIL:
+            return loss
+        served = loss or served
     others = await read_unresolved(cluster, incident.metadata.namespace or "")
     if metrics and (message := await _find_unreported_failure(metrics, incident, others, now)):
         served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
@@ -48,6 +63,19 @@ async def confirm_served(
             return build_served_check(CheckResult.FAIL, ServedReason.NOT_SERVED, f"{message}; {symptom.check.message}")
         served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
     return served
+
+
+async def _read_sibling_targets(cluster: Cluster, incident: Incident, now: datetime) -> set[str]:
+    """Return the targets of the outage's Incidents, also of resolved ones: an alert resolves when requests stop."""
+    targets = set()
+    async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, incident.metadata.namespace):
+        for obj in page:
+            with suppress(ValidationError):
+                other = Incident.model_validate(obj)
+                gap = abs(_get_onset(other, now) - _get_onset(incident, now))
+                if _may_share_outage(incident, other, gap):
+                    targets.add(str(other.spec.target_ref))
+    return targets
 
 
 async def _find_unreported_failure(metrics: Metrics, incident: Incident, others: list[Incident], now: datetime) -> str:

@@ -1,0 +1,87 @@
+"""Measure the traffic of the workloads behind a proposed fix."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+from statistics import median_high
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Attempt, Check, Incident
+from incident_commander.errors import MetricsUnavailable
+from incident_commander.evidence._requests.catalogue import Shape
+from incident_commander.evidence._requests.discovery import read_objects
+from incident_commander.evidence._service.gather import read_requests
+from incident_commander.evidence._service.history import RequestSeries
+from incident_commander.evidence._workloads.possible_calls import PossibleCalls, extract_hosts
+from incident_commander.evidence.evidence import build_target_ref, reference
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.mounts import get_sources
+from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
+from incident_commander.evidence.situation import read_config_maps
+from incident_commander.ports import Cluster, Metrics, Object
+from incident_commander.verification._service.backends import Backend, check_backends
+from incident_commander.verification._service.harm import LOOKBACK
+from incident_commander.verification._service.served import build_unknown_check
+
+_MINUTE = timedelta(minutes=1)
+
+
+async def observe_backends(
+    cluster: Cluster,
+    metrics: Metrics,
+    incident: Incident,
+    attempt: Attempt,
+    *,
+    sibling_targets: set[str],
+    onset: datetime,
+    now: datetime,
+) -> Check | None:
+    """Return the UsersServed check if a callee or a sibling's target lost its traffic. Raises ``ClusterError``."""
+    namespace = incident.metadata.namespace or ""
+    topology, objects = await _read_topology(cluster, namespace), await read_objects(cluster, namespace)
+    calls = PossibleCalls(topology)
+    subjects = {str(incident.spec.target_ref), *([str(attempt.before.workload)] if attempt.before else [])}
+    called = list(subjects)
+    for ref in called:
+        called += calls.callees.get(ref, set()).difference(called)
+    # The steps' pre-images have the addresses that the fix removed.
+    steps = (*attempt.steps, *(incident.status.plan.steps if incident.status.plan else ()))
+    hosts = extract_hosts(step.model_dump_json(exclude={"target"}) for step in steps)
+    named = {ref for service, refs in calls.backends if fields.name(service) in hosts for ref in refs}
+    watched, period = {*called, *named, *sibling_targets} - subjects, max(_MINUTE, (now - attempt.started_at) / 2)
+
+    async def measure(workload: Object) -> Backend:
+        async def read_rate(end: datetime, length: timedelta, count: int = 1) -> float | None:
+            series = await read_requests(metrics, workload, objects, end - count * length - _MINUTE, end)
+            return _measure_median_rate(series, end, length, count)
+
+        before = await read_rate(attempt.started_at, _MINUTE) or 0
+        usual = await read_rate(onset, _MINUTE, LOOKBACK // _MINUTE)
+        name, ref, after = build_target_ref(workload).short_ref, reference(workload), await read_rate(now, period)
+        return Backend(name, before if usual is None else usual, before, after, ref in called, ref in named)
+
+    try:
+        backends = [await measure(workload) for workload in topology.workloads if reference(workload) in watched]
+    except MetricsUnavailable as error:
+        return build_unknown_check(f"the backends' requests cannot be counted: {error}")
+    return check_backends(backends, period.total_seconds())
+
+
+async def _read_topology(cluster: Cluster, namespace: str) -> Topology:
+    objects: dict[str, list[Object]] = {}
+    for kind in (*LONG_RUNNING_KINDS, kinds.SERVICE):
+        objects[kind.resource] = [kind.body(**obj) for obj in await cluster.list(kind, namespace)]
+    sources = dict.fromkeys(source for workload in Topology(objects).workloads for source in get_sources(workload))
+    config_maps = await read_config_maps(cluster, namespace, list(sources))
+    return Topology({**objects, kinds.CONFIG_MAP.resource: list(filter(None, config_maps.values()))})
+
+
+def _measure_median_rate(series: Sequence[RequestSeries], end: datetime, length: timedelta, count: int) -> float | None:
+    """Return the busiest source's median rate over ``count`` periods, or None without data."""
+    rates = (
+        [counts.rate for n in range(count) if (counts := s.count(end - (n + 1) * length, end - n * length))]
+        for s in series
+        if s.source.shape is not Shape.PROBE
+    )
+    return max(map(median_high, filter(None, rates)), default=None)
