@@ -48,12 +48,19 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add_model = parser.add_mutually_exclusive_group().add_argument
     add_model("--assistant", metavar="COMMAND", help="run this for each escalation, with $PROMPT and $MCP_CONFIG")
     add_model("--models", type=Path, metavar="FILE", help="let the investigator propose fixes with these models")
+    add(
+        "--ignore-rules",
+        action="store_true",
+        help="apply none of the rules' plans, and give every outage to --assistant",
+    )
     return parser.parse_args(arguments)
 
 
 def _choose_responder(options: argparse.Namespace) -> Responder:
     if options.assistant is not None:
-        return Assistant(options.assistant)
+        return Assistant(options.assistant, ignores_rules=options.ignore_rules)
+    if options.ignore_rules:
+        raise Failure("--ignore-rules needs --assistant")
     if options.models:
         return Investigator(options.models)
     return ScriptedProposer() if options.proposals else Responder()

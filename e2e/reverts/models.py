@@ -19,6 +19,7 @@ from e2e.harness.processes import Program
 from e2e.harness.waiting import Failure, meanwhile
 from e2e.reference.application import ERRORS, Application
 from e2e.reference.cases import HERE, Case, Fault
+from e2e.reference.stack import Stack
 from e2e.reverts import proposal_scores as scores
 from e2e.reverts.proposing import POLL_SECONDS, Outage, Proposer, is_escalated
 from e2e.reverts.score import Attempt, Record, State
@@ -37,6 +38,13 @@ _UNDO_SETTLE_SECONDS = 90
 
 class _ModelProposer(Proposer, ABC):
     faults = HERE / "faults"
+    ignores_rules = False
+    """If True, the rules' plans are never approved, so that the model gets every outage."""
+
+    async def prepare(self, stack: Stack, policy: Json) -> None:
+        await super().prepare(stack, policy)
+        if self.ignores_rules:
+            policy["mode"] = "Approve"
 
     def accepts(self, case: Case) -> bool:
         return case.fault.cause is not None
@@ -49,7 +57,7 @@ class _ModelProposer(Proposer, ABC):
         async with self.open_outage(app, folder) as outage, meanwhile(self._approve_all(outage)):
             seen.by_rules = rules = Attempt(await outage.measure())
             try:
-                if incident := await _wait_for_rules(outage, rules):
+                if incident := await _wait_for_rules(outage, rules, ignores_plans=self.ignores_rules):
                     app.stack.say(f"{app.case.name}: the {self.name} takes over {app.namespace}/{incident}")
                     async with meanwhile(_record_verdicts(outage, rules.after, seen)) as recording:
                         await self.work(outage, incident, seen)
@@ -67,6 +75,8 @@ class _ModelProposer(Proposer, ABC):
                 for name, status in (await outage.list_statuses()).items():
                     if status.get("phase") != "AwaitingApproval" or (digest := status["plan"]["digest"]) in approved:
                         continue
+                    if self.ignores_rules and "fixProposal" not in status["plan"]:
+                        continue
                     if not (await outage.approve(self.users.approver, name, digest)).code:
                         approved.add(digest)
             await asyncio.sleep(POLL_SECONDS)
@@ -79,7 +89,7 @@ class _ModelProposer(Proposer, ABC):
         return scores.format_model_report(trials, self.name)
 
 
-async def _wait_for_rules(outage: Outage, rules: Attempt) -> str | None:
+async def _wait_for_rules(outage: Outage, rules: Attempt, *, ignores_plans: bool = False) -> str | None:
     """Record the rules' result, and return the escalated Incident if there is one."""
     try:
         while True:
@@ -89,6 +99,10 @@ async def _wait_for_rules(outage: Outage, rules: Attempt) -> str | None:
             escalated = [name for proposal in proposals if (name := proposal.get("status", {}).get("incident"))]
             if not any(status.get("phase") in _FIXING_PHASES for status in statuses.values()):
                 escalated += [name for name, status in statuses.items() if is_escalated(status)]
+            offered = [name for name, status in statuses.items() if status.get("phase") == "AwaitingApproval"]
+            if ignores_plans and offered:
+                rules.verdict = "AwaitingApproval"
+                return offered[0]
             outcomes = [status.get("outcome") for status in statuses.values()]
             if "Remediated" in outcomes:
                 rules.verdict = "Remediated"
@@ -122,10 +136,11 @@ class Assistant(_ModelProposer):
     name = "assistant"
     roles = ("incident-proposer", "view")
 
-    def __init__(self, command: str) -> None:
+    def __init__(self, command: str, *, ignores_rules: bool = False) -> None:
         if not command.strip():
             raise Failure("--assistant is empty; pass a shell command that reads $PROMPT and $MCP_CONFIG")
         self._command = command
+        self.ignores_rules = ignores_rules
 
     async def work(self, outage: Outage, incident: str, seen: Record) -> None:
         home = outage.kubeconfig.parent

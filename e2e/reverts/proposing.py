@@ -173,13 +173,13 @@ class ScriptedProposer(Proposer):
 
     async def _follow(self, outage: Outage, name: str, proposal: ScriptedProposal, attempt: Attempt) -> None:
         approvers = {"editor": self.users.approver, "non-editor": self.users.colleague, "author": outage.kubeconfig}
-        decided, denial = set(), ""
+        approved, denial = set(), ""
         while not attempt.verdict:
             await asyncio.sleep(POLL_SECONDS)
             status = (await outage.list_proposals())[name].get("status", {})
             attempt.verdict = status.get("verdict", "")
             attempt.message = denial or f"{status.get('reason', '')}: {status.get('message', '')}"
-            if status.get("phase") != "AwaitingApproval" or status["planDigest"] in decided:
+            if status.get("phase") != "AwaitingApproval" or status["planDigest"] in approved:
                 continue
             ran = await outage.approve(approvers[proposal.approver], status["incident"], status["planDigest"])
             is_denied = ran.code in (ExitCode.NO, ExitCode.FORBIDDEN)
@@ -187,7 +187,7 @@ class ScriptedProposer(Proposer):
                 attempt.was_approval_denied, denial = True, " ".join(ran.err.split())
                 await outage.run_as(outage.kubeconfig, f"kubectl incident propose --yes --no-wait --withdraw {name}")
             if is_denied or not ran.code:
-                decided.add(status["planDigest"])
+                approved.add(status["planDigest"])
 
     def score(self, fault: Fault, seen: Record) -> tuple[str, bool]:
         results = scores.score_script(fault, seen)
