@@ -9,8 +9,10 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import IncidentStatus, Outcome, Phase, StepOutcome
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.policy import Mode
+from incident_commander.decisions.preflight import check_guards, check_targets
+from incident_commander.decisions.rules import get_pending_plan
 from incident_commander.guards.gather import TargetContext, read_target_context
 from incident_commander.ports import Object
 from incident_rehearsal.behaviour import MIB, Behaviour, Context, Exit, Image, Program
@@ -174,16 +176,41 @@ async def test_pod_is_not_deleted_before_the_controller_sees_the_fix(
     assert (deletion.finished_at - first_read[0]).total_seconds() >= 10
 
 
+async def delete_planned_pods(shop: Shop) -> Plan:
+    await until(shop.system, Phase.AWAITING_APPROVAL)
+    plan = shop.system.incidents()[0].status.plan
+    assert plan is not None
+    for step in plan.steps[1:]:
+        shop.world.api.delete(kinds.POD, "shop", step.target.name)
+    return plan
+
+
+async def approve(shop: Shop) -> None:
+    (incident,), cluster = shop.system.incidents(), shop.world.cluster()
+    plan = get_pending_plan(incident, None, shop.world.clock.now())
+    await check_targets(cluster, plan)
+    await check_guards(cluster, incident, plan, "incident-commander", shop.world.clock.now())
+    approval = {"planDigest": plan.digest, "decision": "Approve", "approver": "ann"}
+    edit(shop.world, kinds.INCIDENT, "shop", incident.metadata.name, lambda spec: spec.update(approval=approval))
+
+
 async def test_approved_fix_runs_although_its_stuck_pod_is_gone() -> None:
     shop = Shop(nginx, mode=Mode.APPROVE)
     await shop.break_config()
-    await until(shop.system, Phase.AWAITING_APPROVAL)
-    (incident,) = shop.system.incidents()
-    plan = incident.status.plan
-    assert plan is not None
-    shop.world.api.delete(kinds.POD, "shop", plan.steps[1].target.name)
-    await shop.system.engine.run(seconds=45)
-    approval = {"planDigest": plan.digest, "decision": "Approve", "approver": "ann"}
-    edit(shop.world, kinds.INCIDENT, "shop", incident.metadata.name, lambda spec: spec.update(approval=approval))
+    await delete_planned_pods(shop)
+    await shop.system.engine.run(seconds=10)
+    await approve(shop)
     await until(shop.system, Phase.VERIFYING)
     assert list_applied(shop.system.incidents()[0].status) == ["RevertChange"]
+
+
+@pytest.mark.parametrize("kind", [kinds.DEPLOYMENT, kinds.STATEFUL_SET], ids=["config", "release"])
+async def test_waiting_plan_is_replaced_when_the_successor_of_its_stuck_pod_fails(kind: kinds.Kind) -> None:
+    shop = Shop(nginx, kind, mode=Mode.APPROVE)
+    await (shop.break_config() if kind is kinds.DEPLOYMENT else shop.release("missing"))
+    plan = await delete_planned_pods(shop)
+    await shop.system.engine.run(seconds=120)
+    await approve(shop)
+    status = await shop.finish()
+    assert (status.outcome, list_applied(status)) == (Outcome.REMEDIATED, [plan.steps[0].action, "DeletePod"])
+    assert status.consensus.round == 2

@@ -46,6 +46,7 @@ from incident_commander.planning._symptoms import apply_plan_target, list_matchi
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.recompute import confirm_step, describe_changed_field
 from incident_commander.planning.runbooks import parse_runbooks
+from incident_commander.planning.stuck_pods import describe_failing_successor
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification._preconditions import require_symptom
 from incident_commander.verification.cause import is_cause_check_requested
@@ -148,6 +149,7 @@ async def _gather_for_phase(
     stale = ""
     if phase is Phase.AWAITING_APPROVAL and state not in (TargetState.MISSING, TargetState.REPLACED):
         state, stale = await _check_plan_targets(context.cluster, incident, state)
+        stale = stale or await _recheck_stuck_pods(context.cluster, incident)
     stale = stale or await _recheck_symptom(context, incident)
     cited, violations, policy, observation = await asyncio.gather(
         _read_cited_objects(context.cluster, incident, agents),
@@ -276,6 +278,20 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
             return step_state, ""
         stale = stale or (describe_changed_field(step, obj) if obj is not None else "")
     return state, stale
+
+
+async def _recheck_stuck_pods(cluster: Cluster, incident: Incident) -> str:
+    """Return why an undecided plan no longer replaces the failing pods, if so."""
+    plan, approval = incident.status.plan, incident.spec.approval
+    if plan is None or not any(step.replaces_stuck_pod for step in plan.steps):
+        return ""
+    if (approval is not None and approval.plan_digest == plan.digest) or are_alerts_resolved(incident):
+        return ""  # Deleting a pod resolves its alerts, and a new plan might fail the vote without one.
+    try:
+        workload = await read_situation(cluster, plan.object, with_callers=False)
+    except (Forbidden, NotFound):
+        return ""
+    return describe_failing_successor(plan, workload.related.get(kinds.POD.resource, ()))
 
 
 async def _read_plan_policy(

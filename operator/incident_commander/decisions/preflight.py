@@ -24,7 +24,7 @@ from incident_commander.decisions.errors import PlanRefused, StaleRequest
 from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.ports import Cluster
 
-_NO_DECISION_NEEDED = "no decision is needed; the Incident will close shortly"
+_OUTDATED_ADVICE = "the Incident gets a new plan shortly, or ends with the reason; check it before approving again"
 
 
 async def check_targets(cluster: Cluster, plan: Plan) -> None:
@@ -32,7 +32,7 @@ async def check_targets(cluster: Cluster, plan: Plan) -> None:
     for step in plan.steps:
         ref, kind = step.target, kinds.find_kind(step.target.api_version, step.target.kind)
         kind = kinds.custom_kind(ref.api_version, ref.kind) if step.sets_field else kind
-        if kind is None:
+        if kind is None or step.replaces_stuck_pod:  # The executor skips a stuck pod that is gone.
             continue
         try:
             target = await cluster.get(kind, ref.namespace if kind.namespaced else None, ref.name)
@@ -41,9 +41,9 @@ async def check_targets(cluster: Cluster, plan: Plan) -> None:
         except NotFound:
             if recreates_target(step):
                 continue
-            raise StaleRequest(f"{ref} was deleted", _NO_DECISION_NEEDED) from None
+            raise StaleRequest(f"{ref} was deleted", _OUTDATED_ADVICE) from None
         if ref.uid and target.get("metadata", {}).get("uid") != ref.uid:
-            raise StaleRequest(f"{ref} was replaced by another object with the same name", _NO_DECISION_NEEDED)
+            raise StaleRequest(f"{ref} was replaced by another object with the same name", _OUTDATED_ADVICE)
         recorded = step.pre_image if step.verb is Verb.PATCH else ()
         if changed := next((field for field in recorded if not has_recorded_value(target, field)), None):
             raise StaleRequest(

@@ -6,7 +6,7 @@ container with a corrected ConfigMap. Deployments and DaemonSets replace failing
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 from incident_commander.actions._patch.effects import only_resizes
@@ -76,6 +76,19 @@ def require_still_stuck(plan: Plan, step: Step, situation: Situation) -> None:
         raise Refusal(Reason.NO_OP, f"a new pod would not differ from {step.target}")
 
 
+def describe_failing_successor(plan: Plan, members: Sequence[Object]) -> str:
+    """Describe a pod that fails in place of one that the plan would delete, or return an empty string."""
+    planned = {step.target.uid: step.target for step in plan.steps if step.replaces_stuck_pod}
+    live = {build_target_ref(pod).uid: pod for pod in members if not pods.is_terminating(pod)}
+    gone = [ref for uid, ref in planned.items() if uid not in live]
+    failing = [pod for uid, pod in live.items() if uid not in planned and is_failing(pod) and _is_crashing(pod)]
+    return f"{gone[0]} was deleted, and the new pod {fields.name(failing[0])} fails too" if gone and failing else ""
+
+
+def _is_crashing(pod: Object) -> bool:
+    return any(problem.restarts or problem.reason != "NotReady" for problem in pods.find_container_problems(pod))
+
+
 def is_failing(pod: Object) -> bool:
     """Return True for a live, unready pod that has a container problem or is still Pending."""
     if pods.is_ready(pod) or pods.is_terminating(pod) or pods.is_finished(pod):
@@ -85,9 +98,7 @@ def is_failing(pod: Object) -> bool:
 
 def _is_stuck(pod: Object, plan: Plan, situations: Mapping[str, Situation], *, is_crashing: bool = False) -> bool:
     """Return True if the plan changes what a failing pod runs with, and no controller would replace the pod."""
-    is_crashing |= any(
-        problem.restarts or problem.reason != "NotReady" for problem in pods.find_container_problems(pod)
-    )
+    is_crashing |= _is_crashing(pod)
     rollout = _find_rollout(plan)
     if rollout is not None and _is_outdated_by(rollout, pod, situations[str(plan.object)]):
         # A member that is only unready may be replaying its log, which a higher limit must not interrupt.
