@@ -1348,6 +1348,10 @@ spec:
                       maxItems: 3
                       x-kubernetes-list-type: atomic
                       items: {type: string, maxLength: 256}
+                proposalsEnabled:
+                  description: >-
+                    True if the installation accepted FixProposals at the time of the diagnosis. It is only displayed.
+                  type: boolean
                 rootUid:
                   description: >-
                     UID of the Incident of a dependency that failed at the same time. It reveals no name from another namespace.
@@ -1573,6 +1577,56 @@ spec:
                               description: The observation that decided the check.
                               type: string
                               maxLength: 256
+                      brief:
+                        description: >-
+                          The parts of a hypothesis from which an escalation is built. They are only displayed.
+                        type: object
+                        x-kubernetes-map-type: atomic
+                        properties:
+                          symptom:
+                            description: The measured symptom.
+                            type: string
+                            maxLength: 256
+                          cause:
+                            description: >-
+                              The summary without the symptom, if they differ. For the cause Unknown, the leads.
+                            type: string
+                            maxLength: 1024
+                          suspect:
+                            description: For the cause Unknown, the object to inspect first.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [apiVersion, kind, name]
+                            properties:
+                              apiVersion:
+                                description: API version of the object, for example apps/v1.
+                                type: string
+                                maxLength: 256
+                              kind:
+                                description: Kind of the object, for example Deployment.
+                                type: string
+                                maxLength: 256
+                              namespace:
+                                description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                type: string
+                                maxLength: 256
+                              name:
+                                description: Name of the object.
+                                type: string
+                                maxLength: 256
+                              uid:
+                                description: >-
+                                  UID of the object, which distinguishes it from a recreated object of the same name.
+                                type: string
+                                maxLength: 256
+                              generation:
+                                description: metadata.generation at the time of writing.
+                                type: integer
+                                format: int64
+                          advice:
+                            description: For the cause Unknown, the advice on a quoted error.
+                            type: string
+                            maxLength: 256
                 gaps:
                   description: Evidence that could not be read.
                   type: array

@@ -64,7 +64,7 @@ test("plots show the cause and its limit across the fix", async ({ page }) => {
 test("a traffic block is one manifest, and its undo names the NetworkPolicy and warns", async ({ page }) => {
   await openIncident(page, { namespace: "search-eu" });
   await expect(getRegion(page, "Plan").locator(".diff")).toHaveCount(1);
-  await expect(getRegion(page, "Verdict")).toContainText("lift the block");
+  await expect(getRegion(page, "Verdict")).toContainText(/lift the block/i);
   await getDecisionButton(page, "Undo").click();
   await expect(page.getByRole("dialog").locator(".diff")).toHaveText(/^NetworkPolicy\/search-eu\/\S+ .*deleted$/);
   await expect(page.getByRole("dialog")).toContainText(/reintroduces the original fault.*floods/);

@@ -129,5 +129,6 @@ def is_serving(errors: Sequence[str]) -> bool:
 def _names_cause(page: Json, keywords: Sequence[Sequence[str]]) -> bool:
     if page["cause"] in ("", "Unknown"):
         return False  # A keyword could still match the alert's name.
-    text = " ".join([page["cause"], page["message"], page["plan"], *page.get("evidence", [])]).lower()
+    cause = page.get("escalation", {}).get("cause", "")
+    text = " ".join([page["cause"], cause, page["message"], page["plan"], *page.get("evidence", [])]).lower()
     return all(any(word.lower() in text for word in group) for group in keywords)

@@ -12,6 +12,7 @@ from incident_agents.diagnosis._attribution.stage import (
     discount_idle_autoscalers,
     drop_superseded,
 )
+from incident_agents.diagnosis._brief import build_brief, build_unknown_brief
 from incident_agents.diagnosis._visible_failures import find_visible_failure
 from incident_agents.diagnosis.advice import add_advice, filter_advice
 from incident_agents.diagnosis.analysers import ALL
@@ -48,7 +49,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.incident import Incident
-from incident_commander.api.statement import MAX_FACTS, Citation, CitationKind, Diagnosis, Hypothesis
+from incident_commander.api.statement import MAX_FACTS, Brief, Citation, CitationKind, Diagnosis, Hypothesis
 from incident_commander.evidence import citing
 from incident_commander.evidence.collect.gaps import shorten_gap
 from incident_commander.evidence.evidence import Evidence
@@ -59,6 +60,8 @@ from incident_commander.ports import Object
 
 _MAX_HYPOTHESES, _MAX_CITATIONS, _MAX_GAPS = 8, 12, 16
 _QUOTE_PREFIX_LENGTH, _MAX_QUOTE_LENGTH = 80, 200
+_RESTATED_KINDS = (CitationKind.ALERT, CitationKind.LOG)
+"""An escalation states the alert and selects a log line separately."""
 _UNLINKED = HypothesisCheck(
     name="ExplainsSymptom", passed=False, message="the error is chronic, and nothing links it to a symptom"
 )
@@ -178,7 +181,7 @@ def _diagnose_case(case: Case, *, are_errors_unlinked: bool = False) -> Workup:
     top = [*add_cause_chains(case, ranked)[: _MAX_HYPOTHESES - len(unknown) - len(offers)], *offers]
     enriched = [add_symptom(case, add_advice(case, finding)) for finding in top]
     hypotheses: list[tuple[Hypothesis, Finding | None]] = [
-        (add_onset(case, build_hypothesis(f), f.depends_on), f) for f in enriched
+        (add_onset(case, build_hypothesis(f, build_brief(case, f)), f.depends_on), f) for f in enriched
     ]
     hypotheses += [
         (fallback if verdict is Verdict.HEALTHY else add_onset(case, fallback), None) for fallback in unknown
@@ -233,7 +236,7 @@ def rank_findings(case: Case, by_analyser: Mapping[str, Sequence[Finding]]) -> l
     return limit_unconfirmed(rank(findings, case.target_refs | case.alerted_services, related, callers))
 
 
-def build_hypothesis(finding: Finding) -> Hypothesis:
+def build_hypothesis(finding: Finding, brief: Brief | None = None) -> Hypothesis:
     """Convert a finding to a redacted, size-limited hypothesis."""
     citations = list(dict.fromkeys(finding.evidence))
     return Hypothesis(
@@ -245,6 +248,7 @@ def build_hypothesis(finding: Finding) -> Hypothesis:
         facts={k: citing.redact_and_truncate(v, 256) for k, v in list(finding.facts.items())[:MAX_FACTS]},
         analyser=finding.analyser or None,
         checks=list(finding.checks) or None,
+        brief=brief,
     )
 
 
@@ -256,7 +260,7 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, weak: 
     """
     target = case.evidence.target
     prefix = "healthy: " if verdict is Verdict.HEALTHY else ""
-    subject = f"{target}: {prefix}" if target is not None else ""
+    subject = f"{target}: {prefix}" if target is not None and (prefix or str(target) not in message) else ""
     tail = "; the other hypotheses have low confidence" if weak else ""
     origin = find_failure_origin(case) if verdict is Verdict.UNKNOWN else None
     best_lead = find_lead(case) if verdict is not Verdict.HEALTHY else None
@@ -271,6 +275,8 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, weak: 
         symptoms = [failure]
         if best_lead is not None and best_lead.error.subject != failure.suspect and not case.evidence.pasted:
             best_lead = None
+    observed = (s.description for s in symptoms if not any(c.kind in _RESTATED_KINDS for c in s.citations))
+    observation = next(observed, "") if verdict is Verdict.UNKNOWN else message
     if best_lead is not None and best_lead.error.message[:_QUOTE_PREFIX_LENGTH] not in message:
         message = f"{message}; {best_lead.description}"
     origin_note = (
@@ -294,9 +300,12 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, weak: 
         facts=facts,
     )
     unknown = filter_advice(add_possible_causes(case, unknown)) if unknown.facts else unknown
-    if verdict is Verdict.HEALTHY or (failure is not None and failure.is_chronic):
-        return build_hypothesis(unknown)  # a recent change in a metric does not locate an older failure
-    return build_hypothesis(add_symptom(case, _add_failing_caller(case, add_location(case, unknown))))
+    # A recent change in a metric does not locate an older failure.
+    if verdict is not Verdict.HEALTHY and (failure is None or not failure.is_chronic):
+        unknown = add_symptom(case, _add_failing_caller(case, add_location(case, unknown)))
+    if verdict is Verdict.HEALTHY:
+        return build_hypothesis(unknown, Brief(cause=citing.redact_and_truncate(f"it looks healthy: {message}", 1024)))
+    return build_hypothesis(unknown, build_unknown_brief(case, unknown, best_lead, observation))
 
 
 def _add_failing_caller(case: Case, unknown: Finding) -> Finding:

@@ -120,6 +120,8 @@ class Finding:
     """The facts behind the estimated confidence, retained when ranking adjusts the number."""
     headline: str = ""
     """The summary without its error detail. ``shorten`` copies it from a ``Summary``."""
+    explanation: str = ""
+    """The cause alone, if the summary opens with the measured symptom."""
 
     def __post_init__(self) -> None:
         if isinstance(self.confidence, Confidence):

@@ -85,9 +85,14 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
 
 def describe_preceding_changes(case: Case) -> str:
     """Return a summary clause for the rollouts and edits in the alerting workload's namespace just before its alert."""
+    return "".join(f"; {clause}" for clause in list_preceding_changes(case))
+
+
+def list_preceding_changes(case: Case) -> list[str]:
+    """Return at most one clause that names the changes just before the first alert."""
     first = min(find_workload_alerts(case), key=lambda pair: pair[0].starts_at, default=None)
     if first is None or any(symptom.step for symptom in case.evidence.symptoms if symptom.fingerprint):
-        return ""
+        return []
     alert, workload = first
     changed_at = {
         change.ref: change.at
@@ -99,7 +104,7 @@ def describe_preceding_changes(case: Case) -> str:
     latest = sorted(changed_at, key=changed_at.__getitem__)[-_MAX_NAMED_CHANGES:]
     named = ", ".join(f"{ref} at {changed_at[ref]:%H:%M}Z" for ref in latest)
     more = f" and {len(changed_at) - len(latest)} more" if len(changed_at) > len(latest) else ""
-    return f"; changed shortly before the alert: {named}{more}" if named else ""
+    return [f"changed shortly before the alert: {named}{more}"] if named else []
 
 
 def _names_local_dependency(case: Case, workload: Workload, hypothesis: Hypothesis) -> bool:

@@ -1,5 +1,6 @@
 import type { Schemas } from "../api/client";
 import { CodeText } from "../design/CodeText";
+import { Facts } from "../design/Facts";
 import { capitalize } from "../design/format";
 import { ToneIcon } from "../design/ToneIcon";
 import { Countdown } from "../live/Countdown";
@@ -8,7 +9,7 @@ import { Decisions } from "./Decisions";
 import { PhaseTrail } from "./PhaseTrail";
 
 export function Verdict({ incident }: { incident: Schemas["IncidentResponse"] }) {
-  const { summary, verification, message, plan, nextSteps } = incident;
+  const { summary, verification, message, plan, nextSteps, escalation } = incident;
   const progress = summary.approveBy && plan ? plan.steps.map((step) => step.summary) : [message];
   const details = (summary.outcome ? nextSteps : progress).filter(Boolean);
   const tone = getDisplayTone(summary);
@@ -28,7 +29,19 @@ export function Verdict({ incident }: { incident: Schemas["IncidentResponse"] })
         </div>
       </div>
       <div className="card-body stack">
-        {details.length > 0 && (
+        {escalation && (
+          <div className="next-steps">
+            <Facts
+              items={{
+                Problem: escalation.problem,
+                Cause: escalation.cause,
+                Done: <CodeText text={escalation.done} />,
+                Next: <CodeText text={escalation.next} />,
+              }}
+            />
+          </div>
+        )}
+        {!escalation && details.length > 0 && (
           <div className="stack tight next-steps">
             {details.map((text) => (
               <p key={text}>

@@ -832,6 +832,8 @@ class IncidentStatus(Model):
     fix_run: FixRun | None = None
     cascade: Cascade | None = None
     related: RelatedIncident | None = None
+    proposals_enabled: bool | None = None
+    """True if the installation accepted FixProposals at the time of the diagnosis. It is only displayed."""
     root_uid: ShortText | None = None
     """UID of the Incident of a dependency that failed at the same time. It reveals no name from another namespace."""
     assessment: Assessment | None = None

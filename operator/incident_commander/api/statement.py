@@ -97,6 +97,19 @@ MAX_FACTS = 42
 """Maximum number of facts per hypothesis."""
 
 
+class Brief(Model):
+    """The parts of a hypothesis from which an escalation is built. They are only displayed."""
+
+    symptom: ShortText = ""
+    """The measured symptom."""
+    cause: Text = ""
+    """The summary without the symptom, if they differ. For the cause Unknown, the leads."""
+    suspect: TargetRef | None = None
+    """For the cause Unknown, the object to inspect first."""
+    advice: ShortText = ""
+    """For the cause Unknown, the advice on a quoted error."""
+
+
 class Hypothesis(Model):
     """A possible cause."""
 
@@ -116,6 +129,7 @@ class Hypothesis(Model):
     """Name of the analyser that produced the hypothesis."""
     checks: Annotated[list[HypothesisCheck], Field(max_length=4)] | None = None
     """Checks that passed or failed. A check that the evidence cannot decide is omitted."""
+    brief: Brief | None = None
 
 
 class AlertState(enum.StrEnum):

@@ -8,9 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Check
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.statement import Diagnosis, RejectedPlan
+from incident_commander.api.statement import Brief, Diagnosis, Hypothesis, RejectedPlan
 
 ATTEMPTS_FAILED = "attempts failed or were undone"
 """Marks an automatic trip in the breaker ConfigMap's reason. The names of the Incidents follow it."""
@@ -120,3 +121,20 @@ def strip_commands(advice: str, commands: Iterable[tuple[str, TargetRef]]) -> st
     instructions = re.split(r"(?<=[.;]) (?:[Tt]hen )?", advice)
     rest = " ".join(part for part in instructions if not re.search(pattern, part, re.IGNORECASE))
     return rest[:1].upper() + rest[1:]
+
+
+def read_brief(hypothesis: Hypothesis) -> Brief:
+    """Return the field ``brief``. Without it, the symptom is the text before the plot in its citation."""
+    if hypothesis.brief is not None:
+        return hypothesis.brief
+    symptom = next((c.value.partition(" [")[0] for c in hypothesis.evidence if c.path == "alert_symptom"), "")
+    rest = hypothesis.summary.partition(symptom)[2] if symptom and hypothesis.cause is not Cause.UNKNOWN else ""
+    cause = f"it began{rest[1:]}" if rest.startswith(",") else rest.removeprefix("; ")
+    if hypothesis.cause is Cause.UNKNOWN and ";" not in hypothesis.summary:
+        cause = hypothesis.summary
+    return Brief(symptom=symptom[:256], cause=cause[:1024], suspect=hypothesis.object)
+
+
+def strip_shared_cause_advice(message: str) -> str:
+    """Remove the advice that earlier releases appended to the Planned condition with the reason SharedCause."""
+    return message.partition(" No fix was applied, and ")[0]

@@ -59,6 +59,7 @@ class CoordinatorSettings:
     diagnosed_at_once: int = 5
     """Maximum number of concurrent diagnoses."""
     operator_namespace: str = "incident-commander"
+    fix_proposals: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -46,6 +46,7 @@ def _list_involved_objects(incident: Incident) -> set[tuple[str, str]]:
     refs += [plan.message for plan in status.rejected_plans or ()]
     for hypothesis in status.hypotheses:
         refs += [str(hypothesis.object), hypothesis.summary, *(citation.ref for citation in hypothesis.evidence)]
+        refs += [brief.symptom, brief.cause, str(brief.suspect)] if (brief := hypothesis.brief) else []
     return set(_OBJECT_REF.findall(" ".join(refs)))
 
 

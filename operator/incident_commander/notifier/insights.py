@@ -26,12 +26,13 @@ from incident_commander.errors import NotDelivered, NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.timeline import last_serial
+from incident_commander.history.words.text import shorten_clauses
 from incident_commander.notifier.messages import build_notice
 from incident_commander.notifier.quiet_hours import next_delivery_time
 from incident_commander.notifier.schedule import Rules
 from incident_commander.ports import Clock, Cluster, Destination, Notice, PatchType
 from incident_commander.ports.destination import TakesFiles
-from incident_commander.views.insights import list_insights
+from incident_commander.views.insights import Insight, list_insights
 
 INSIGHTS = "Insights"
 _BATCH_DELAY = timedelta(seconds=20)
@@ -89,6 +90,7 @@ class InsightDelivery:
         answers = fields.items(status, "explanation", "answers")
         results = [a for a in answers if a.get("used") and fields.text(a, "prompt").startswith(_SHOWN_PROMPTS)]
         results += [status["memory"]] if fields.items(status, "memory", "matches") else []
+        results += [status["investigation"]] if fields.mapping(status, "investigation", "advice") else []
         oldest = self._clock.now() - _MAX_AGE
         since = max(oldest, fields.moment(state, "insightsAt") or oldest)
         return max((at for result in results if (at := fields.moment(result, "at")) and at > since), default=None)
@@ -159,13 +161,18 @@ def _build_recovery_notice(incident: Incident, now: datetime) -> Notice:
 
 def _build_notice(incident: Incident, now: datetime) -> Notice:
     """Build a follow-up that lists model output and similar incidents, without the plan or decision buttons."""
-    insights = redact_for_audience(list_insights(incident), incident)
+    insights = list_insights(incident)
+    if (investigation := incident.status.investigation) and (advice := investigation.advice):
+        text = f"Use Runbook {advice.runbook}. {advice.text}" if advice.runbook else advice.text
+        insights.insert(0, Insight(label="Model's advice (unchecked)", text=text, sources=[investigation.model]))
+    lines = (
+        f"{item.label}: {shorten_clauses(item.text, _MAX_TEXT_LENGTH)} ({', '.join(item.sources)})"
+        for item in redact_for_audience(insights, incident)
+    )
     return replace(
         build_notice(incident, last_serial(incident.status.timeline), INSIGHTS, now),
         message="Background from language models or past incidents. It is not reviewed and does not affect the plan.",
-        evidence=tuple(
-            f"{item.label}: {item.text[:_MAX_TEXT_LENGTH]} ({', '.join(item.sources)})" for item in insights
-        ),
+        evidence=tuple(lines),
         at=now,
         act_by=None,
         wanted="",

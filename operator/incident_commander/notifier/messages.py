@@ -7,6 +7,7 @@ import re
 import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from datetime import datetime, timedelta
 from types import MappingProxyType
 
@@ -25,14 +26,13 @@ from incident_commander.api.statement import Citation, CitationKind, Severity
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.evidence.kube.fields import parse_moment
 from incident_commander.guards.past_attempts import may_have_written
-from incident_commander.guards.undone_by_person import REASON as UNDONE_BY_PERSON
 from incident_commander.history._attempts import AttemptState, get_attempt_state, has_undoable_change
 from incident_commander.history._current import describe_correction
 from incident_commander.history.attention import find_waiting_page, list_revert_commands, needs_attention
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import is_mitigated
 from incident_commander.history.words.blast_radius import describe_blast_radius
-from incident_commander.history.words.citations import describe_source
+from incident_commander.history.words.citations import describe_source, find_error, quote_error
 from incident_commander.history.words.commands import format_commands
 from incident_commander.history.words.differences import list_changes
 from incident_commander.history.words.git import (
@@ -59,7 +59,7 @@ from incident_commander.notifier.pages import (
 )
 from incident_commander.planning._fix_proposals.draft import build_draft_command
 from incident_commander.ports import Notice
-from incident_commander.views.blockers import describe_blocker, list_blocking_reasons
+from incident_commander.views._escalation import build_escalation
 
 _MAX_EVIDENCE_LINES, _MAX_CHANGE_LINES, _MAX_TEXT_LENGTH = 2, 3, 160
 _MAX_CAUSE_LENGTH = 280
@@ -67,6 +67,7 @@ _MAX_DIGEST_LINES = 8
 """The number of Incidents listed in a digest."""
 _OPEN_PLAN_EVENTS = (Event.APPROVAL_REQUIRED, Event.RECOMMENDED, Event.ACTING, REMINDER)
 """Events for which the votes on the plan are still relevant."""
+_ESCALATION_EVENTS = (Event.ESCALATED, Event.ENDED, REMINDER)
 _PREFERRED_EVIDENCE = (CitationKind.LOG, CitationKind.EVENT, CitationKind.METRIC, CitationKind.ALERT)
 """The kinds of evidence that are easiest to read, best first. Object fields are the fallback."""
 _REDACTION_MARKER = re.compile(r"\[REDACTED:[^\]]*\]")
@@ -125,6 +126,11 @@ def build_notice(
     shows_votes = bool(open_plan) and event in _OPEN_PLAN_EVENTS and entry.phase is not Phase.ESCALATED
     git_links = tuple((fact.label, fact.url) for fact in iter_git_facts(incident) if fact.url)
     commit = status.execution.source.commit if status.execution.source else None
+    escalation = build_escalation(incident) if is_current and event in _ESCALATION_EVENTS else None
+    wanted = _describe_next_step(incident, entry, event, act_by, now)
+    if escalation and (incident.current_claim or event == REMINDER):
+        escalation = replace(escalation, next=wanted)
+    shown = escalation.cause if escalation else f"{message} {plan_text}"
     notice = Notice(
         event=event,
         namespace=meta.namespace or "",
@@ -142,8 +148,9 @@ def build_notice(
         policy=status.policy,
         at=at,
         act_by=act_by,
-        wanted=_describe_next_step(incident, entry, event, act_by, now),
-        evidence=tuple(_select_evidence(incident, f"{message} {plan_text}")) if needs_evidence else (),
+        wanted=wanted,
+        escalation=escalation,
+        evidence=tuple(_select_evidence(incident, shown, errors_only=bool(escalation))) if needs_evidence else (),
         changes=tuple(_list_other_changes(plan, plan_text)) if plan is not None and open_plan else (),
         changed=(f"commit {describe_commit(commit)}", *changed) if commit else changed,
         votes=describe_votes(status.consensus, list_members(incident))
@@ -291,13 +298,8 @@ def _describe_next_step(
     if entry.phase is Phase.ROLLING_BACK:
         return "The fix could not be undone in time. Check the target and revert the change manually."
     if entry.phase is Phase.ESCALATED:
-        if entry.outcome is not Outcome.EXPIRED or not incident.status.target:
-            return (
-                f"{reminder}Manual action required. The operator will try no further fix of its "
-                f"own.{_describe_block(incident)} {describe_git_follow_up(incident)}"
-            ).rstrip()
-        trigger = f"kubectl incident trigger {incident.status.target} -n {incident.metadata.namespace}"
-        return f"{reminder}Apply the plan manually{_format_manual_fix(plan)}, or request a new one with `{trigger}`."
+        escalation = build_escalation(incident)
+        return f"{reminder}Manual action required. {escalation.next if escalation else ''}".rstrip()
     return _describe_progress(incident, entry, event, delivery)
 
 
@@ -321,17 +323,6 @@ def _describe_progress(incident: Incident, entry: TimelineEntry, event: str, del
         )
         return delivery.strip() or f"The fix is applied now, then {verification}{undone}."
     return "No action needed yet: diagnosis is in progress." if event == Event.OPENED else ""
-
-
-def _describe_block(incident: Incident) -> str:
-    """Return a sentence with the command that lifts a block by an undo or a circuit breaker."""
-    reasons = list_blocking_reasons(incident)
-    if UNDONE_BY_PERSON in reasons:
-        return f" Fixes are blocked because {describe_blocker(incident)}."
-    if not reasons & {"BreakerTripped", "NamespaceBreakerTripped"}:
-        return ""
-    scope = f" -n {incident.metadata.namespace}" if "NamespaceBreakerTripped" in reasons else ""
-    return f" An emergency stop or the circuit breaker blocked the fix. To resume fixes: kubectl incident resume{scope}"
 
 
 def _format_manual_fix(plan: Plan | None) -> str:
@@ -377,15 +368,17 @@ def _describe_readiness(incident: Incident) -> str:
     return f"{ready} of {desired} pods were ready" if ready and desired else ""
 
 
-def _select_evidence(incident: Incident, message: str) -> Iterator[str]:
+def _select_evidence(incident: Incident, message: str, *, errors_only: bool) -> Iterator[str]:
     """Yield evidence for the top hypothesis that the message does not already contain."""
     best = incident.status.hypotheses[0] if incident.status.hypotheses else None
-    citations: Sequence[Citation] = best.evidence if best is not None else ()
+    citations: Sequence[Citation] = best.evidence if best is not None and not errors_only else ()
     changes = [entry for entry in incident.status.timeline if entry.reason == Reason.FAILURE_CHANGED]
     if changes and best is not None and best.cause is Cause.UNKNOWN and changes[-1].message not in message:
         yield f"At {changes[-1].at:%H:%M} UTC: {changes[-1].message}"
     if best is not None and (users := best.facts.get("usedBy")):
         yield f"Used by {users}"
+    if errors_only and best is not None and (error := find_error(best, message)) and _is_informative(error.value):
+        yield f"{quote_error(error)} ({describe_source(error)})"
     new = {
         item.value: item
         for item in citations

@@ -35,6 +35,7 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning import template
+from incident_commander.planning._advice import prepend_remedy
 from incident_commander.planning._approval.intent import (
     is_substitute,
     overrides_user_edit,
@@ -434,8 +435,8 @@ def _prepend_remedy(step: RunbookStep, hypothesis: Hypothesis, *, acted: bool) -
     remedy = hypothesis.facts.get("remedy", "")
     if step.action is not ActionName.ESCALATE or not remedy or (acted and has_appended_command(remedy)):
         return step
-    prefix = "${facts.remedy} " if remedy.endswith(".") else "${facts.remedy}. "
-    return step.model_copy(update={"parameters": {name: prefix + text for name, text in step.parameters.items()}})
+    parameters = {name: prepend_remedy(text, remedy) for name, text in step.parameters.items()}
+    return step.model_copy(update={"parameters": parameters})
 
 
 def _mention_reverted_fix(hypothesis: Hypothesis, runbook: Runbook, declined: Sequence[Declined]) -> Hypothesis:

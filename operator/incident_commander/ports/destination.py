@@ -8,6 +8,21 @@ from typing import Protocol, runtime_checkable
 
 
 @dataclass(frozen=True, slots=True)
+class Escalation:
+    """An escalation's message: what is wrong, its likely cause, what the operator did, and what to do next."""
+
+    problem: str
+    cause: str
+    done: str
+    next: str
+
+    @property
+    def rows(self) -> tuple[tuple[str, str], ...]:
+        """The labelled parts that precede the next step."""
+        return ("Problem", self.problem), ("Cause", self.cause), ("Done", self.done)
+
+
+@dataclass(frozen=True, slots=True)
 class Notice:
     """A notification about an Incident. Destinations must render its strings as plain text, never as markup.
 
@@ -64,6 +79,8 @@ class Notice:
     """The author's unchecked reason, with markup and addresses defused."""
     diff_omitted: bool = False
     """True if the diff of a proposed fix cannot be shown, so the message must not offer an approval."""
+    escalation: Escalation | None = None
+    """Set while the Incident is escalated. Show it instead of ``message`` and ``wanted``."""
 
 
 class Destination(Protocol):

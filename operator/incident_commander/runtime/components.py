@@ -62,7 +62,9 @@ def add_coordinator(process: Process) -> None:
         cluster=cluster,
         metrics=process.metrics,
         clock=process.clock,
-        settings=CoordinatorSettings(operator_namespace=process.settings.namespace),
+        settings=CoordinatorSettings(
+            operator_namespace=process.settings.namespace, fix_proposals=process.settings.fix_proposals
+        ),
         telemetry=process.telemetry,
         destinations=notifying.destinations,
         settled=notifying.settled,

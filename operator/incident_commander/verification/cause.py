@@ -55,6 +55,8 @@ def cause_check(plan: Plan, seen: Diagnosis | None, min_confidence: int) -> Chec
             f"{hypothesis.cause} {'is still present' if hypothesis.cause is plan.cause else 'may affect new pods'}: "
             f"{hypothesis.summary}"
         )
+        if hypothesis.cause is Cause.UNKNOWN and (brief := hypothesis.brief):
+            message = f"a failure is still measured: {brief.symptom or brief.cause or hypothesis.summary}"
         return Check(name=CAUSE_GONE, result=CheckResult.FAIL, message=message[:1024])
     problem = "a configuration error" if plan.is_symptom_only else plan.cause
     return Check(name=CAUSE_GONE, result=CheckResult.PASS, message=f"no sign of {problem} since the change")

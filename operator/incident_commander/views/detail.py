@@ -29,6 +29,8 @@ from incident_commander.history.words.git import GitFact, iter_git_facts
 from incident_commander.history.words.links import list_alert_links
 from incident_commander.history.words.plans import undo_rows
 from incident_commander.history.words.story import began_at, build_readable_timeline, describe_status
+from incident_commander.ports.destination import Escalation
+from incident_commander.views._escalation import build_escalation
 from incident_commander.views.blockers import describe_blocker, list_rejected_plans
 from incident_commander.views.insights import Insight, list_insights
 from incident_commander.views.plan import PlanView, build_plan_view
@@ -116,6 +118,7 @@ class IncidentDetail(Model):
     closure: Closure | None = None
     recovery: RecoveryView | None = None
     git: list[GitFact] | None = None
+    escalation: Escalation | None = None
 
 
 def build_detail(
@@ -126,6 +129,7 @@ def build_detail(
     detail = IncidentDetail(
         summary=build_summary(incident),
         message=describe_status(incident),
+        escalation=build_escalation(incident),
         next_steps=_list_next_steps(incident),
         links=[LinkView(label=label, url=url) for label, url in (*list_alert_links(incident), *links)],
         notes=spec.notes or [],

@@ -242,9 +242,10 @@ def build_offer_finding(case: Case, offer: Offer, findings: Sequence[Finding]) -
     )
     subject = offer.workload.ref if offer.workload is not None else case.evidence.target
     symptom = failure.describe() if failure is not None else f"{subject} is affected"
-    summary = f"{symptom}, after {offer.change.description} at {offer.change.at:%H:%M}Z"
+    cause = f"{offer.change.description} at {offer.change.at:%H:%M}Z"
     logged = deepest_failure(case, filter(None, [offer.workload]))
-    summary += f"; {link}" if link else "" if is_measured else f", but {doubt}"
+    cause += f"; {link}" if link else "" if is_measured else f", but {doubt}"
+    summary = f"{symptom}, after {cause}"
     named = (f for f in findings[:1] if f.confidence >= CONFIDENCE_THRESHOLD and str(f.object) == subject)
     lines = (cited for finding in named for cited in finding.evidence if cited.kind is CitationKind.LOG)
     error = logged.citation if logged else next(lines, None)
@@ -260,6 +261,7 @@ def build_offer_finding(case: Case, offer: Offer, findings: Sequence[Finding]) -
         is_linked=bool(link),
         workload=offer.workload,
     )
+    finding = replace(finding, explanation=cause)
     facts = {LAST_WORKING_STATE: "true"} | ({FAILURE_LINK: link} if link else {})
     # A later edit does not weaken the measurement on which a new image would have been rolled back.
     is_upgrade = all(

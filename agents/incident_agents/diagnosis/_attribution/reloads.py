@@ -53,12 +53,12 @@ def _iter_stale_readers(case: Case, outage: Outage, edit: ObjectEdit) -> Iterato
 def _build_finding(outage: Outage, edit: ObjectEdit, readers: list[Workload]) -> Finding:
     source, first, names = edit.object.short_ref, readers[0], ", ".join(reader.short_ref for reader in readers)
     command = shlex.join(("kubectl", "rollout", "restart", first.short_ref, "-n", first.namespace))
+    cause = f"{source} was {edit.verb} at {edit.at:%H:%M}Z and the pods of {names} still use the old value"
     finding = build_workload_finding(
         Cause.HARMFUL_CHANGE,
         first,
         confidence=estimate(Basis.CIRCUMSTANTIAL, "baseline", timing=True, alternatives=1),
-        summary=f"{outage.describe()}, possibly because {source} was {edit.verb} at {edit.at:%H:%M}Z and the pods of "
-        f"{names} still use the old value",
+        summary=f"{outage.describe()}, possibly because {cause}",
         evidence=(outage.cite(), edit.citation),
         facts={
             LAST_WORKING_STATE: "true",
@@ -69,4 +69,4 @@ def _build_finding(outage: Outage, edit: ObjectEdit, readers: list[Workload]) ->
         },
         affected=(outage.workload, *readers),
     )
-    return replace(finding, coincides=True)
+    return replace(finding, coincides=True, explanation=cause)

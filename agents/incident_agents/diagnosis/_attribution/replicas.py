@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from incident_agents.diagnosis._attribution.caveats import iter_caveats
 from incident_agents.diagnosis._attribution.outages import Outage
@@ -135,13 +135,14 @@ def _compare_logs(case: Case, outage: Outage, workload: Workload) -> Finding | N
     if errors > len(read):
         return None
     command = shlex.join(("kubectl", "delete", "pod", fields.name(pod), "-n", workload.namespace))
-    return build_workload_finding(
+    error = extract_message(max((c.value for c in failures.citations), key=get_severity), 160)
+    cause = f"of the {len(read)} pods whose logs were read, only {fields.name(pod)} logs errors: {error}"
+    finding = build_workload_finding(
         Cause.REPLICA_DEGRADED,
         workload,
         [pod],
         confidence=estimate(Basis.INTERPRETED, "peers", alternatives=1),
-        summary=f"{outage.describe()}; of the {len(read)} pods whose logs were read, only {fields.name(pod)} logs "
-        f"errors: {extract_message(max((c.value for c in failures.citations), key=get_severity), 160)}",
+        summary=f"{outage.describe()}; {cause}",
         evidence=[outage.cite(), *failures.citations],
         facts={
             "remedy": Remedy("Replace the pod", command=command),
@@ -149,6 +150,7 @@ def _compare_logs(case: Case, outage: Outage, workload: Workload) -> Finding | N
         },
         affected=[outage.workload],
     )
+    return replace(finding, explanation=cause)
 
 
 def _build_finding(outage: Outage, replicas: Replicas, pod: Object, peers: Sequence[Object]) -> Finding:
@@ -164,14 +166,15 @@ def _build_finding(outage: Outage, replicas: Replicas, pod: Object, peers: Seque
         (("delete", "pod"), "Replace the pod") if is_replaceable else (("logs",), "Check the pod's role and log")
     )
     command = shlex.join(("kubectl", *verb, name, "-n", workload.namespace))
-    return build_workload_finding(
+    cause = f"only pod {name} is affected, at {value} against {usual} for its peers" + (caveat and f", but {caveat}")
+    finding = build_workload_finding(
         Cause.REPLICA_DEGRADED,
         workload,
         [pod],
         confidence=estimate(Basis.OBSERVED, "baseline", "peers") if is_replaceable else MAX_REMARK_CONFIDENCE,
-        summary=f"{outage.describe()}; only pod {name} is affected, at {value} against {usual} for its peers"
-        + (caveat and f", but {caveat}"),
+        summary=f"{outage.describe()}; {cause}",
         evidence=[outage.cite()],
         facts={"remedy": Remedy(advice, command=command)},
         affected=[outage.workload],
     )
+    return replace(finding, explanation=cause)

@@ -148,15 +148,15 @@ def add_symptom(case: Case, finding: Finding) -> Finding:
         return finding
     if finding.cause is not Cause.UNKNOWN:
         return replace(finding, evidence=(*finding.evidence, outage.cite()))
-    traffic = find_traffic_change(outage)
-    notes = [
-        outage.describe(),
-        traffic or _describe_counter_evidence(case, outage),
-        describe_affected_pods(outage, outage.workload),
-        describe_affected_group(outage),
-    ]
-    summary = "; ".join(filter(None, (*notes, finding.summary)))
+    summary = "; ".join(filter(None, (outage.describe(), *list_outage_notes(case, outage), finding.summary)))
     return replace(finding, summary=summary, evidence=(outage.cite(), *finding.evidence))
+
+
+def list_outage_notes(case: Case, outage: Outage) -> list[str]:
+    """Describe what the measurement rules out, and which pods and requests are affected."""
+    change = find_traffic_change(outage) or _describe_counter_evidence(case, outage)
+    notes = (change, describe_affected_pods(outage, outage.workload), describe_affected_group(outage))
+    return [note for note in notes if note]
 
 
 def _describe_counter_evidence(case: Case, outage: Outage) -> str | None:
@@ -265,15 +265,16 @@ def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequenc
         confidence = MAX_REMARK_CONFIDENCE
     else:
         confidence = estimate(Basis.CIRCUMSTANTIAL, "baseline", timing=not is_weak, alternatives=1)
-    summary = f"{outage.describe()}, {'when' if is_measured else 'possibly because'} {_describe_change(suspect)}"
-    summary += "" if is_measured else f", but {suspect.counter_evidence or suspect.reason}"
+    cause = _describe_change(suspect)
+    cause += "" if is_measured else f", but {suspect.counter_evidence or suspect.reason}"
     notes = [describe_affected_pods(outage, changed[0]), describe_affected_group(outage)]
     evidence = [outage.cite()]
     observed = (f for f in confident if not f.cause.record.inferred)
     if mechanism := next((f for f in observed if f.affected & change.workloads and f is not suspect.rival), None):
         notes.append(mechanism.summary)
         evidence += mechanism.evidence[:4]
-    summary = "; ".join(filter(None, (summary, *notes)))
+    cause = "; ".join(filter(None, (cause, *notes)))
+    summary = f"{outage.describe()}, {'when' if is_measured else 'possibly because'} {cause}"
     if mechanism is None and (failure := deepest_failure(case, changed)):
         summary += f"; it logs: {extract_message(failure.citation.value, _MAX_QUOTE_LENGTH)}"
         evidence.append(failure.citation)
@@ -286,7 +287,7 @@ def _build_finding(case: Case, outage: Outage, suspect: Suspect, ranked: Sequenc
         measured=is_measured,
         doubt=suspect.counter_evidence or suspect.reason,
     )
-    return replace(finding, affected=finding.affected | {outage.workload.ref})
+    return replace(finding, affected=finding.affected | {outage.workload.ref}, explanation=cause)
 
 
 def _describe_change(suspect: Suspect) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from incident_agents.diagnosis._attribution.outages import build_request_graph
+from incident_agents.diagnosis._attribution.outages import build_request_graph, find_outages
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, estimate
 from incident_agents.diagnosis.finding import Finding
@@ -30,7 +30,10 @@ def add_location(case: Case, unknown: Finding) -> Finding:
     if top is None or any(case.is_in_scope(w.ref, w.namespace) for w, _ in case.unhealthy_pods):
         return unknown
     changes = top.changes[:_MAX_CHANGES]
-    description = f"{top.workload.ref}: {'; '.join(change.describe() for change in changes)}"
+    # The summary opens with the alert's own measurement, and a second figure for those requests would contradict it.
+    is_measured = any(outage.workload.ref == top.workload.ref for outage in find_outages(case)[:1])
+    shown = "; ".join(c.describe() for c in changes if not (is_measured and c.signal.quantity.source == "requests"))
+    description = f"{top.workload.ref}: {shown}" if shown else top.workload.ref
     cited = tuple(change.signal.cite(change.describe()) for change in changes)
     if top.confidence <= MAX_REMARK_CONFIDENCE:
         summary = f"{unknown.summary}; the largest change, which may be unrelated, is at {description}"

@@ -55,7 +55,7 @@ def _add_cause_chain(case: Case, finding: Finding, others: Sequence[Finding]) ->
         else finding.summary
     )
     if reasons:
-        finding = replace(finding, reason_is_guess=not all(reason.confirmed for reason in reasons))
+        finding = replace(finding, explanation="", reason_is_guess=not all(reason.confirmed for reason in reasons))
         chain = "; ".join(append_explanation(reason.description, Remedy.of(reason.remedy)) for reason in reasons)
         summary = f"{chain}; {'probably ' if finding.reason_is_guess else ''}as a result, {summary}"
     if prior_change is not None:

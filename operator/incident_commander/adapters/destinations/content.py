@@ -12,11 +12,13 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.meta import format_deadline
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.ports import Notice
+from incident_commander.ports.destination import Escalation
 
 MAX_LINES = 12
 MAX_LINE_LENGTH = 500
 _MAX_MESSAGE_LENGTH = 800
 """Longer than other lines, because an escalation's message holds both the cause and the advice."""
+_MAX_PART_LENGTH = 1100
 _MAX_LINKS, _MAX_LINK_LENGTH = 4, 1000
 
 
@@ -89,7 +91,7 @@ class Content:
     tone: Tone
     verdict: str
     message: str
-    """The cause or result, in a sentence or two."""
+    """The cause or result, in a sentence or two. An escalation has three lines."""
     next_step: str
     """The next step for on-call or for the operator; may be empty."""
     facts: tuple[tuple[str, str], ...]
@@ -128,10 +130,13 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     if message.partition(" ")[0].isalpha():  # Capitalise a word, but not an object name.
         message = message[:1].upper() + message[1:]
     next_step = sanitise_line(notice.wanted) or _describe_deadline(notice)
+    if notice.escalation is not None:
+        *lines, next_step = list_escalation_lines(notice.escalation)
+        message = "\n".join(lines)
     command_lines = tuple(list_commands(notice)[: 1 + len(notice.revert_commands) if buttons else None])
     facts = {
         "Plan": [notice.plan],
-        "Blast radius": [notice.blast_radius],
+        "Blast radius": [] if notice.escalation else [notice.blast_radius],
         "Last change": list(notice.changed),
         "Evidence" if notice.name and notice.event != "Insights" else "": list(notice.evidence),
         "Change": [] if notice.proposed_by else list(notice.changes),
@@ -139,19 +144,27 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     }
     links = [(sanitise_line(name, 40), address) for name, address in notice.links if _is_web_url(address)][:_MAX_LINKS]
     incident = f"{notice.namespace}/{notice.name}"
-    footer = [notice.severity, notice.impact, incident, notice.alert] if notice.name else []
+    footer = (
+        [notice.severity, "" if notice.escalation else notice.impact, incident, notice.alert] if notice.name else []
+    )
+    used_lines = 1 + len(message.splitlines()) + sum(map(bool, (next_step, links, footer))) + len(command_lines)
     return Content(
         stage=stage,
         tone=_select_tone(stage, notice.severity),
         verdict=sanitise_line(f"{'TEST, ' if notice.test else ''}{title}: {subject}{location}"),
         message=message,
         next_step=next_step,
-        facts=list_proposal_facts(notice)
-        + _trim_facts(facts, MAX_LINES - 1 - sum(map(bool, (message, next_step, links, footer))) - len(command_lines)),
+        facts=list_proposal_facts(notice) + _trim_facts(facts, max(0, MAX_LINES - used_lines)),
         footer=sanitise_line(" · ".join(filter(None, footer))),
         commands=command_lines,
         links=tuple(links),
     )
+
+
+def list_escalation_lines(escalation: Escalation) -> list[str]:
+    """Return one labelled line for each part of an escalation."""
+    rows = (*escalation.rows, ("Next", escalation.next))
+    return [f"{label}: {sanitise_line(text, _MAX_PART_LENGTH)}" for label, text in rows]
 
 
 def list_proposal_facts(notice: Notice) -> tuple[tuple[str, str], ...]:

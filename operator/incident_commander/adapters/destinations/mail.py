@@ -106,7 +106,8 @@ def _build_policy() -> EmailPolicy[EmailMessage]:
 
 
 def _render_html(notification: Content) -> str:
-    lines = [escape(notification.message), f"<b>{escape(notification.next_step)}</b>" if notification.next_step else ""]
+    lines = [escape(line) for line in notification.message.splitlines()]
+    lines.append(f"<b>{escape(notification.next_step)}</b>" if notification.next_step else "")
     for name, text in notification.facts:
         markup = f"<code>{escape(text)}</code>" if name == "Change" else escape(text)
         lines.append(f"<b>{escape(name)}:</b> {markup}" if name else markup)

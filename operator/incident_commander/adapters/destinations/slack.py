@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
-from incident_commander.adapters.destinations.content import classify_notice, list_commands, list_proposal_facts
+from incident_commander.adapters.destinations.content import (
+    classify_notice,
+    list_commands,
+    list_escalation_lines,
+    list_proposal_facts,
+)
 from incident_commander.adapters.destinations.http import Poster
 from incident_commander.adapters.destinations.webhook import SETTINGS, build_webhook, check
 from incident_commander.api.meta import format_time
@@ -15,12 +20,12 @@ def slack_body(notice: Notice) -> dict[str, str]:
     title, _ = classify_notice(notice)
     lines = [
         " · ".join([f"*{title}*", notice.severity, *incident, *filter(None, [notice.target, notice.cluster])]),
-        notice.message,
+        *(list_escalation_lines(notice.escalation) if notice.escalation else [notice.message]),
         notice.wanted if notice.diff_omitted else "",
         *(f"{label}: {text}" for label, text in list_proposal_facts(notice)),
         *(() if notice.name else notice.evidence),  # a digest names its Incidents
         f"Alert: {notice.alert}" if notice.alert else "",
-        f"Cause: {notice.cause}" if notice.cause else "",
+        f"Cause: {notice.cause}" if notice.cause and not notice.escalation else "",
         f"Plan: {notice.plan}" if notice.plan else "",
         f"Blast radius: {notice.blast_radius}" if notice.blast_radius else "",
         f"Approve or reject by {format_time(notice.act_by)}, or the plan expires."

@@ -63,8 +63,8 @@ def _build_card(notice: Notice) -> dict[str, Any]:
 
 
 def _build_fact_blocks(notification: Content) -> Iterator[dict[str, Any]]:
-    if notification.message:
-        yield _build_block([_build_run(notification.message)])
+    for line in notification.message.splitlines():
+        yield _build_block([_build_run(line)])
     if notification.next_step:
         yield _build_block([_build_run(notification.next_step, weight="Bolder")], spacing="Small")
     for name, text in notification.facts:

@@ -382,9 +382,8 @@ class Cause(enum.StrEnum):
             "unschedulable-volume",
             _CAPACITY_REASON,
             Instruction.for_problem(
-                "Pods of ${object.kind} ${object.name} are waiting for claim ${facts.claim}, whose volume no available"
-                " node can attach.",
-                "Check the claim",
+                "Pods of ${object.kind} ${object.name} are waiting for claim ${facts.claim}.",
+                "Check the claim, and create it if it is missing",
                 "kubectl describe pvc -n ${object.namespace} ${facts.claim}",
             ),
             owner=_PLATFORM,

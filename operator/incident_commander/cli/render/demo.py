@@ -280,7 +280,8 @@ def _render_notification(recording: Recording) -> Section:
         return Section("Message", message.verdict, tone=Mood.GOOD)
     facts = [_truncate_line(styled(f"{name}: {text}")) for name, text in message.facts]
     when = styled(f"sent to on-call at {format_time_of_day(at)}", "dim")
-    lines = (when, styled(message.message), styled(message.next_step, "bold"), *facts, *map(styled, message.commands))
+    text = map(styled, message.message.splitlines())
+    lines = (when, *text, styled(message.next_step, "bold"), *facts, *map(styled, message.commands))
     return Section("Message", message.verdict, Group(*lines))
 
 

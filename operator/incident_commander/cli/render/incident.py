@@ -37,6 +37,7 @@ from incident_commander.history._attempts import AttemptState, get_attempt_state
 from incident_commander.history._current import describe_correction, is_advice_refuted
 from incident_commander.history.reports.verdicts import get_closure
 from incident_commander.history.words.advice import format_advice
+from incident_commander.history.words.citations import find_error, quote_error
 from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.history.words.git import iter_git_facts
 from incident_commander.history.words.headline import build_headline
@@ -47,7 +48,9 @@ from incident_commander.history.words.seen_before import iter_similar_rows
 from incident_commander.history.words.story import opened_at
 from incident_commander.planning._fix_proposals.draft import build_draft_command
 from incident_commander.ports import Similar
+from incident_commander.ports.destination import Escalation
 from incident_commander.verification.observation import ALERT_RESOLVED, CHANGE_IN_PLACE
+from incident_commander.views._escalation import MAX_PART_LENGTH, build_escalation
 from incident_commander.views.blockers import list_rejected_plans
 from incident_commander.views.insights import iter_knowledge
 from incident_commander.views.votes import build_votes_view
@@ -118,18 +121,19 @@ def render_incident_page(
     status = incident.status
     severity = incident.spec.severity
     heading = (styled(incident.key, "bold"), styled(severity, SEVERITY_STYLE[severity]), render_phase_text(incident))
-    parts: list[RenderableType] = [Text("  ").join(heading), styled(build_headline(incident))]
+    escalation = build_escalation(incident, program)
+    parts: list[RenderableType] = [
+        Text("  ").join(heading),
+        *([] if escalation else [styled(build_headline(incident))]),
+    ]
     message = status.message if wide else without_repeats(status.message, incident)
     is_redundant = status.phase in (Phase.RESOLVED, Phase.AWAITING_APPROVAL) or is_advice_refuted(incident)
-    if message and (wide or not is_redundant):
+    if message and (wide or not (is_redundant or escalation)):
         parts.append(styled(message, limit=2000 if wide else _MAX_MESSAGE_LENGTH))
     if status.plan is not None and status.plan.fix_proposal and not wide:
         parts += ["", render_plan_diff(status.plan, live), ""]
     rows = [
-        *(
-            ("Marked wrong" if label == "Cause" and describe_correction(incident) else label, text)
-            for label, text in cause_rows(status.hypotheses, status.message, status.plan)
-        ),
+        *_build_lead_rows(incident, escalation),
         *format_advice(status.rule_matches),
         *_build_model_rows(status.explanation, program),
         *(describe_investigation(status.investigation)[1:] if status.investigation else ()),
@@ -153,8 +157,19 @@ def build_table(rows: Sequence[Row]) -> Table:
     table.add_column(style="bold", no_wrap=True)
     table.add_column(overflow="fold")
     for label, value in rows:
-        table.add_row(label, styled(value, limit=_MAX_MESSAGE_LENGTH))
+        table.add_row(label, styled(value, limit=MAX_PART_LENGTH))
     return table
+
+
+def _build_lead_rows(incident: Incident, escalation: Escalation | None) -> Iterator[Row]:
+    status = incident.status
+    if escalation is None:
+        for label, text in cause_rows(status.hypotheses, status.message, status.plan):
+            yield "Marked wrong" if label == "Cause" and describe_correction(incident) else label, text
+        return
+    yield from escalation.rows
+    if status.hypotheses and (error := find_error(status.hypotheses[0], escalation.cause)):
+        yield error.kind, quote_error(error)
 
 
 def cause_rows(hypotheses: Sequence[Hypothesis], message: str = "", plan: Plan | None = None) -> Iterator[Row]:

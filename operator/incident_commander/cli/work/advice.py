@@ -19,12 +19,11 @@ from incident_commander.errors import ClusterError
 from incident_commander.guards.gather import read_policy
 from incident_commander.guards.permission import format_allow_command
 from incident_commander.history._attempts import has_undoable_change
-from incident_commander.history._current import describe_correction
 from incident_commander.history.attention import list_follow_ups
-from incident_commander.history.reports.verdicts import get_closure, get_user_undo, is_mitigated
-from incident_commander.history.words._next_step import suggest_next_step
+from incident_commander.history.reports.verdicts import get_closure, get_user_undo
 from incident_commander.history.words.commands import format_commands
-from incident_commander.views.blockers import describe_blocker
+from incident_commander.views._escalation import build_escalation
+from incident_commander.views._escalation.steps import suggest_proposal
 
 _MODE_ORDER = (Mode.OBSERVE, Mode.APPROVE, Mode.AUTO)
 """From the least to the most permissive."""
@@ -70,15 +69,8 @@ def _advise_on_outcome(incident: Incident, program: str, name: str, undo: str) -
     close = f", then `{program} close {name}`"
     if has_undoable_change(incident) and incident.is_liftable(status.execution.attempts[-1]):
         close, undo = "", f"; `{program} undo {name} --lift` ends the temporary fix"
-    if status.phase is Phase.ESCALATED:
-        blocker = describe_blocker(incident, program)
-        hint = (
-            _suggest_manual_fix(incident, program) if status.outcome is Outcome.EXPIRED else blocker and f"; {blocker}"
-        )
-        step = "" if describe_correction(incident) else suggest_next_step(status.hypotheses)
-        if step and not (hint or status.execution.attempts):
-            return f"manual action required. {step}"
-        return f"manual action required{hint}{close if is_mitigated(incident) else ''}{undo}"
+    if escalation := build_escalation(incident, program):
+        return f"manual action required. {escalation.next}"
     if tasks := list_follow_ups(incident):
         return f"{' and '.join(tasks)}{close}{undo}"
     if status.outcome is Outcome.RECOMMENDED:
@@ -87,7 +79,8 @@ def _advise_on_outcome(incident: Incident, program: str, name: str, undo: str) -
         allowed = f"`{format_allow_command(incident.spec.target_ref)}` re-enables remediation"
         return f"no further automatic action; {allowed}{_suggest_trigger(incident, program)}"
     if status.outcome in (Outcome.REJECTED, Outcome.ROLLED_BACK, Outcome.INCONCLUSIVE):
-        return f"no further automatic action{_suggest_trigger(incident, program)}{undo}"
+        step = suggest_proposal(incident, program) or "no further automatic action"
+        return f"{step}{_suggest_trigger(incident, program)}{undo}"
     return f"no action needed{undo}"
 
 

@@ -5,7 +5,6 @@ Timing alone is weak evidence, so it adds to a page, and never suppresses one or
 
 from __future__ import annotations
 
-import textwrap
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -17,12 +16,14 @@ from incident_commander.api.paging import RelatedIncident
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
+from incident_commander.api.stored_text import read_brief
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator.phases.outcome import escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.history.attention import list_revert_commands
 from incident_commander.history.reports.verdicts import get_onset, is_manual
 from incident_commander.history.words.plans import describe_step
+from incident_commander.history.words.text import shorten_clauses
 
 _MAX_ONSET_GAP = timedelta(minutes=15)
 """Alert rules for one outage fire up to this far apart, because their ``for`` differs."""
@@ -105,8 +106,8 @@ def _summarise(other: Incident, now: datetime) -> RelatedIncident:
     steps = [describe_step(step) for step in status.plan.steps if step.verb is not Verb.NONE] if status.plan else []
     sentences = (
         f"Probably related: {status.target or status.alert} has failed since {get_onset(other) or now:%H:%M} UTC",
-        f"Its cause: {textwrap.shorten(cause.summary, _MAX_CAUSE_LENGTH, placeholder='…')}" if cause else "",
-        f"Its plan: {textwrap.shorten('; '.join(steps), _MAX_PLAN_LENGTH, placeholder='…')}" if steps else "",
+        f"Its cause: {shorten_clauses(read_brief(cause).cause or cause.summary, _MAX_CAUSE_LENGTH)}" if cause else "",
+        f"Its plan: {shorten_clauses('; '.join(steps), _MAX_PLAN_LENGTH)}" if steps else "",
         f"See Incident {other.metadata.name}",
     )
     message = " ".join(f"{sentence.rstrip('.')}." for sentence in sentences if sentence)

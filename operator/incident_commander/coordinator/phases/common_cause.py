@@ -83,11 +83,14 @@ def continue_correlation(view: View) -> Transition | None:
             draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
     has_later_release = _has_later_release_failed(view, failure)
     advice = _advise(failure, view.incident.status.hypotheses, has_later_release)
-    message = _describe_shared_cause(failure, peers, advice)
+    cause = _describe_shared_cause(failure, peers)
+    message = f"{cause} No fix was applied, and {advice}."
     if has_later_release or not any(can_wait_for(peer, failure, view.now) for peer in covering):
         if any(peer.escalated and peer.recovered_at is not None for peer in peers):
-            message = f"Still failing although another affected workload has recovered. {message}"
-        draft.condition(ConditionType.PLANNED, False, Reason.SHARED_CAUSE, message)
+            note = "Still failing although another affected workload has recovered."
+            cause, message = f"{note} {cause}", f"{note} {message}"
+        cause += " Its latest release may have added a fault." if has_later_release else ""
+        draft.condition(ConditionType.PLANNED, False, Reason.SHARED_CAUSE, cause)
         return escalate(draft, Reason.SHARED_CAUSE, message)
     if not grouped:
         message = f"{message} Another Incident is fixing it or notifies the same destinations."
@@ -172,7 +175,7 @@ def _reverts_invalid_edit(view: View) -> bool:
     return any(plan.reverts_invalid_edit and plan.cause is not Cause.HARMFUL_CHANGE for plan in view.proposal.plans[:1])
 
 
-def _describe_shared_cause(failure: Failure, peers: Sequence[Failure], advice: str) -> str:
+def _describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:
     common = Counter(host for peer in peers for host in sorted(peer.endpoints & failure.endpoints))
     called = {peer.namespace for peer in peers if peer.is_dependency} - {failure.namespace}
     common.update(host for host in sorted(failure.endpoints) if parse_service_host(host, "")[0] in called)
@@ -180,7 +183,7 @@ def _describe_shared_cause(failure: Failure, peers: Sequence[Failure], advice: s
     count = max(1, len({peer.workload for peer in peers}))
     return (
         f"Suspected shared cause: {suspect}. This workload and at least {count} more were healthy and began failing "
-        f"together at about {failure.started_at:%H:%M} UTC. No fix was applied, and {advice}."
+        f"together at about {failure.started_at:%H:%M} UTC."
     )
 
 

@@ -116,6 +116,7 @@ def diagnose(view: View) -> Transition:
         gaps=diagnosis.gaps,
         rule_matches=diagnosis.rule_matches,
         forecast=forecast,
+        proposals_enabled=view.settings.fix_proposals or None,
         cause=best.cause.value if best else Cause.UNKNOWN.value,
         confidence=best.confidence if best else 0,
     )

@@ -17,7 +17,7 @@ from incident_commander.coordinator.phases.proposer import find_next_proposer, r
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.guards._proposal_incident import MAX_PROPOSAL_ROUND
-from incident_commander.planning import template
+from incident_commander.planning._advice import advise_by_default
 from incident_commander.planning._fix_proposals.steps import RUNBOOK_NAME
 from incident_commander.planning.tried import list_final_rounds, tried_runbooks
 
@@ -155,8 +155,7 @@ def _advise_on_diagnosis(draft: Draft, escalation: Plan | None = None) -> str:
         return ""
     if escalation and any(h.cause is escalation.cause and h.confidence >= top.confidence for h in hypotheses):
         return ""
-    advice = template.expand_for_display(top.cause.record.advice.message, template.build_values(draft.incident, top))
-    return ". ".join(filter(None, (top.facts.get("remedy", "").rstrip("."), advice)))
+    return advise_by_default(draft.incident, top)
 
 
 def is_acceptable(plan: Plan, incident: Incident) -> bool:

@@ -81,6 +81,11 @@ def reports_failure(line: str) -> bool:
     return is_error(line) or (not is_below_warning(line) and bool(_FAILURE.search(line) or match_failure(line)))
 
 
+def is_error_line(line: str) -> bool:
+    """Return True for an error record, and for a line without a level that is worded as a failure."""
+    return bool(is_error(line)) or (get_severity(line) is Level.UNKNOWN and reports_failure(line))
+
+
 def has_error_wording(line: str) -> bool:
     """Return True if a line is worded as a failure or as the reason for one, whatever its level.
 

@@ -25,7 +25,7 @@ def confine_to_namespaces(diagnosis: Diagnosis, namespaces: Collection[str | Non
     hidden = {"value": OTHER_NAMESPACE, "resource_version": None}
     hypotheses = []
     for hypothesis in diagnosis.hypotheses:
-        texts = {"summary": hypothesis.summary, "facts": hypothesis.facts}
+        texts = {"summary": hypothesis.summary, "facts": hypothesis.facts, "brief": hypothesis.brief}
         evidence = [c.model_copy(update=hidden) if c in foreign else c for c in hypothesis.evidence]
         update = {**map_text(texts, lambda text: _hide_quotes(text, quotes)), "evidence": evidence}
         hypotheses.append(hypothesis.model_copy(update=update))

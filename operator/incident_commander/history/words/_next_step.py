@@ -15,7 +15,7 @@ _MIN_SUSPECT_CONFIDENCE = 41
 
 def suggest_next_step(hypotheses: Sequence[Hypothesis]) -> str:
     """Return the advice for the best suspect with a command. A specific cause is preferred to a mere location."""
-    best = next(filter(_is_suspect, hypotheses), next(iter(hypotheses), None))
+    best = find_suspect(hypotheses) or next(iter(hypotheses), None)
     if best is None:
         return ""
     advice, ref = best.facts.get("remedy", "").rstrip("."), best.object
@@ -25,6 +25,11 @@ def suggest_next_step(hypotheses: Sequence[Hypothesis]) -> str:
         advice = f"{advice}{advice and '. '}Start with: {command}"
     suspect = f"Best suspect: {best.cause}{f' in {ref}' if ref else ''} ({best.confidence}%)"
     return ". ".join(filter(None, ("" if best is hypotheses[0] else suspect, advice)))
+
+
+def find_suspect(hypotheses: Sequence[Hypothesis]) -> Hypothesis | None:
+    """Return the best hypothesis that names a cause, unless it is weak or refuted."""
+    return next(filter(_is_suspect, hypotheses), None)
 
 
 def _is_suspect(hypothesis: Hypothesis) -> bool:

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
-from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.api.causes import Cause
+from incident_commander.api.statement import Citation, CitationKind, Hypothesis
 from incident_commander.api.stored_text import parse_series_ref
+from incident_commander.evidence.logs._errors import is_error_line, parse_http_status
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.ports.recording import UNNAMED
+
+_MAX_QUOTE_LENGTH, _MIN_OVERLAP = 300, 30
 
 
 def describe_source(citation: Citation) -> str:
@@ -26,3 +31,18 @@ def describe_source(citation: Citation) -> str:
             return f"note {citation.ref} {citation.path}".rstrip()
         case _:
             return (f"{citation.ref} {citation.path}" if is_named else citation.path).strip()
+
+
+def quote_error(citation: Citation) -> str:
+    """Quote a cited message without its timestamp and logger. A failed request keeps its status."""
+    message, status = extract_message(citation.value, _MAX_QUOTE_LENGTH), parse_http_status(citation.value)
+    return f'"{message}"' + (f" with HTTP status {status}" if status and status not in message else "")
+
+
+def find_error(hypothesis: Hypothesis, shown: str) -> Citation | None:
+    """Return the first logged error or Event that supports a cause, unless the text ``shown`` already quotes one."""
+    logged = [c for c in hypothesis.evidence if c.kind is CitationKind.LOG and is_error_line(c.value)]
+    errors = logged + [c for c in hypothesis.evidence if c.kind is CitationKind.EVENT]
+    messages = (extract_message(error.value).rstrip(".") for error in errors)
+    is_quoted = any(text[:_MIN_OVERLAP] in shown or text[-_MIN_OVERLAP:] in shown for text in messages)
+    return None if is_quoted or hypothesis.cause is Cause.UNKNOWN else next(iter(errors), None)

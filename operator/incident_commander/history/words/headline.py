@@ -67,7 +67,7 @@ def build_headline(incident: Incident) -> str:
         problem = f"{_name_symptom(incident)} in {subject} ({correction})"
     status, steps = incident.status, _list_planned_steps(incident)
     plan = f"a plan to {_describe_steps(steps, target)}" if steps else "a plan"
-    change = _describe_change(incident, target)
+    change = describe_operator_change(incident, target)
     if steps and status.plan is not None and (fix := status.plan.fix_proposal):
         plan = f"a plan by {fix.author} to {_describe_steps(steps, target)}"
         if status.phase is Phase.AWAITING_APPROVAL:
@@ -145,7 +145,7 @@ def _describe_steps(steps: Sequence[Step | StepRecord], subject: str = "", *, is
     return " and ".join(phrases) + more
 
 
-def _describe_change(incident: Incident, target: str) -> str:
+def describe_operator_change(incident: Incident, target: str) -> str:
     """Describe what the operator wrote and whether it is still in place. Empty if it wrote nothing."""
     if not (steps := _list_written_steps(incident)):
         return ""

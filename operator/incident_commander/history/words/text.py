@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
+from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta
 
 ASCII_FALLBACKS = {"→": ">", "…": "...", "·": "-", "✓": "+", "✗": "x"}
@@ -46,6 +47,22 @@ def wrap_text(text: str, width: int) -> list[str]:
 
 
 _UNBREAKABLE = re.compile(r"(?:`[^`]*`|[^ ])+")
+
+
+def join_sentences(parts: Iterable[str]) -> str:
+    """Join the non-empty parts as sentences. Names keep their case, and a final command gets no full stop."""
+    sentences = [text for part in parts if (text := " ".join(part.split()).rstrip("."))]
+    joined = ". ".join(s[0].upper() + s[1:] if re.match(r"[a-z']+ ", s) else s for s in sentences)
+    return joined if not sentences or re.search(r": (kubectl|helm) [^.`]*$", sentences[-1]) else f"{joined}."
+
+
+def shorten_clauses(text: str, limit: int) -> str:
+    """Drop whole clauses from the end until the text fits. Only an overlong first clause ends in ``…``."""
+    if len(text) <= limit:
+        return text
+    ends = [match.start() for match in re.finditer(r"[.;] ", text[:limit])]
+    end = max((end for end in ends if text.count("`", 0, end) % 2 == 0), default=0)
+    return f"{text[:end]}." if end >= limit // 4 else f"{text[: limit - 1].rsplit(' ', 1)[0]}…"
 
 
 def format_time_of_day(value: datetime) -> str:

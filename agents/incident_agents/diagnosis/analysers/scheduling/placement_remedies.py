@@ -37,9 +37,9 @@ def advise_on_constraint(case: Case, pod: Object, constraint: str) -> str:
     if constraint in ("podAntiAffinity", "hostPort"):
         rule = "its podAntiAffinity" if constraint == "podAntiAffinity" else "its hostPort"
         alternative = ", or make the rule preferred instead of required" if constraint == "podAntiAffinity" else ""
+        fewer = "" if workload is not None and workload.health.desired == 1 else ", or run fewer replicas"
         return Remedy(
-            f"Each pod of {target} needs its own node ({rule}): add a node, or run fewer replicas{alternative}.",
-            target=target,
+            f"Each pod of {target} needs its own node ({rule}): add a node{fewer}{alternative}.", target=target
         )
     return _advise_on_spread(case, pod, workload, target) if constraint == "topologySpreadConstraints" else ""
 

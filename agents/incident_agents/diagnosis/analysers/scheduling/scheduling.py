@@ -34,6 +34,7 @@ from incident_agents.diagnosis.topology.nodes import compute_request
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
+from incident_commander.api.quantity import humanize_bytes
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import build_target_ref
@@ -428,9 +429,11 @@ def _find_largest_request(pod: Object, resource: str) -> tuple[str, list[Citatio
     amounts = [(amount, n) for amount, n in requests if amount is not None]
     if not amounts:
         return "", []
-    _, n = max(amounts)
+    amount, n = max(amounts)
     path = f"spec.containers[{n}].resources.requests"
     raw_value = fields.value(pod, "spec", "containers", n, "resources", "requests", resource)
+    if resource in ("memory", "ephemeral-storage") and not str(raw_value).endswith(("Mi", "Gi", "Ti", "M", "G", "T")):
+        raw_value = humanize_bytes(float(amount))  # The API server stores 47.27Gi as 50755776020480m.
     plain = resource.isalnum()
     return str(raw_value)[:64], [citing.cite_object(pod, f"{path}.{resource}" if plain else path)]
 

@@ -1,0 +1,66 @@
+"""The separate parts of a hypothesis, from which an escalation is built. No decision reads them."""
+
+from __future__ import annotations
+
+from incident_agents.diagnosis._attribution.outages import Outage, find_outages
+from incident_agents.diagnosis._attribution.stage import list_outage_notes
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.complaints.collection import Complaint, Source
+from incident_agents.diagnosis.complaints.lead import Lead, quote_message
+from incident_agents.diagnosis.complaints.signs import extract_features
+from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.localise.ranking import localise
+from incident_agents.diagnosis.onset import list_preceding_changes
+from incident_agents.diagnosis.symptoms.failure_rate import find_failure_origin
+from incident_commander.api.statement import LOCALISER, Brief
+from incident_commander.evidence import citing
+from incident_commander.evidence.logs._errors import is_error_line
+from incident_commander.history.words.citations import quote_error
+
+
+def build_brief(case: Case, finding: Finding) -> Brief | None:
+    """Return the parts of a finding with a cause, or None if its summary is all that is known."""
+    outage = _find_cited_outage(case, finding)
+    return _assemble(case, outage, finding.explanation) if outage or finding.explanation else None
+
+
+def build_unknown_brief(case: Case, unknown: Finding, lead: Lead | None, observation: str) -> Brief:
+    """Return the leads for a failure without a cause, recent changes first."""
+    outage, origin = _find_cited_outage(case, unknown), find_failure_origin(case)
+    leads = [*list_preceding_changes(case), *(list_outage_notes(case, outage) if outage else [observation])]
+    suspect, advice = unknown.object, ""
+    if unknown.analyser == LOCALISER:
+        located = localise(case)[0]
+        if outage is None or outage.workload.ref != located.workload.ref:
+            shifts = [shift for shift in located.changes if shift.signal.quantity.source != "logs"]
+            detail = f", where {shifts[0].describe()}" if shifts else ""
+            leads.append(f"the problem begins at {located.workload.ref}{detail}")
+    elif origin is not None and origin[0].ref != str(suspect):
+        suspect = origin[0].target
+        leads.append(f"the errors begin at {suspect}")
+    if lead is not None and _is_new_error(case, lead.error):
+        source = lead.error.subject or suspect
+        leads.append(f"{'it' if str(source) == str(suspect) else source} reports {quote_error(lead.error.citation)}")
+        if lead.remedy != quote_message(lead.error.message):
+            advice = unknown.facts.get("remedy", "")
+        suspect = suspect if unknown.analyser == LOCALISER else source
+    brief = _assemble(case, outage, "; ".join(filter(None, leads)))
+    return brief.model_copy(update={"suspect": suspect, "advice": citing.redact_and_truncate(advice, 256)})
+
+
+def _is_new_error(case: Case, error: Complaint) -> bool:
+    """Return False for a log line that is no error, has stopped, or was as frequent before the outage."""
+    if error.source is not Source.LOG:
+        return True
+    return is_error_line(error.citation.value) and extract_features(case, error).isdisjoint({"steady", "over"})
+
+
+def _find_cited_outage(case: Case, finding: Finding) -> Outage | None:
+    return next((outage for outage in find_outages(case) if outage.cite() in finding.evidence), None)
+
+
+def _assemble(case: Case, outage: Outage | None, cause: str) -> Brief:
+    symptom = ""
+    if outage is not None:
+        symptom = outage.symptom.describe() if outage.workload.ref == str(case.evidence.target) else outage.describe()
+    return Brief(symptom=citing.redact_and_truncate(symptom, 256), cause=citing.redact_and_truncate(cause, 1024))

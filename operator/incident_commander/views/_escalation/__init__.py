@@ -1,0 +1,138 @@
+"""The message of an escalated Incident, which `show`, the console and all notifications share. Pure."""
+
+from __future__ import annotations
+
+import re
+
+from incident_commander.api._failure import OutageMode
+from incident_commander.api.causes import Cause
+from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.evaluation import is_measured
+from incident_commander.api.incident import AlertStatus, Incident, Phase
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
+from incident_commander.api.stored_text import read_brief, strip_check_names, strip_shared_cause_advice
+from incident_commander.history._current import describe_correction, list_rejected_plans
+from incident_commander.history.reports.verdicts import get_closure, get_outage_end, has_changes
+from incident_commander.history.words._next_step import find_suspect
+from incident_commander.history.words.headline import describe_operator_change
+from incident_commander.history.words.story import describe_status
+from incident_commander.history.words.text import format_count, join_sentences, shorten_clauses
+from incident_commander.planning._advice import advise_by_default
+from incident_commander.ports.destination import Escalation
+from incident_commander.views._escalation.steps import list_next_steps
+from incident_commander.views.blockers import describe_blocker
+
+_MAX_PROBLEM_LENGTH, MAX_PART_LENGTH, _MAX_STEPS_LENGTH = 300, 600, 1000
+_SERVING_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod", "Service", "Ingress"})
+_OUTAGES = {OutageMode.DOWN: "it is down: all of its pods fail", OutageMode.DEGRADED: "some of its pods fail"}
+_RESULTS = (ConditionType.VERIFIED, ConditionType.EXECUTED, ConditionType.CONSENSUS_REACHED)
+_EXPLANATIONS: dict[str, str] = {
+    Reason.ESCALATED: "that contains the problem, but does not fix its cause",
+    Reason.SHARED_CAUSE: "it does not fix one workload while several fail together",
+    Reason.SHARED_APPROVAL: "another Incident already asks for approval of the same fix",
+}
+
+
+def build_escalation(incident: Incident, program: str = "kubectl incident") -> Escalation | None:
+    """Return the unredacted message, or None if the Incident is not escalated or a user has closed it."""
+    status = incident.status
+    if status.phase is not Phase.ESCALATED or get_closure(incident) is not None:
+        return None
+    reason = next((entry.reason for entry in reversed(status.timeline) if entry.phase), "")
+    own_namespace = re.compile(rf"\b([A-Z][a-z][A-Za-z]*)/{re.escape(incident.metadata.namespace or '')}/")
+
+    def render(sentences: list[str], limit: int = MAX_PART_LENGTH) -> str:
+        return shorten_clauses(own_namespace.sub(r"\1/", join_sentences(sentences)), limit)
+
+    cause, done = render(_describe_cause(incident, reason)), render(_describe_work(incident, reason))
+    advice, *steps = filter(None, list_next_steps(incident, reason, program, done))
+    opening, _, rest = advice.partition(". ")
+    advice = rest if rest and opening.lower() in cause.lower() else advice
+    return Escalation(
+        problem=render(_describe_problem(incident), _MAX_PROBLEM_LENGTH),
+        cause=cause,
+        done=done,
+        next=render([advice, *steps], _MAX_STEPS_LENGTH),
+    )
+
+
+def _describe_problem(incident: Incident) -> list[str]:
+    """State the measured symptom, or else the alert."""
+    spec, status = incident.spec, incident.status
+    symptom = next(filter(None, (read_brief(hypothesis).symptom for hypothesis in status.hypotheses)), "")
+    alert = min(spec.alerts, key=lambda alert: alert.status is not AlertStatus.FIRING, default=None)
+    if not symptom and alert is not None:
+        text = alert.annotations.get("summary") or alert.annotations.get("description") or f"{alert.name} fired"
+        symptom = f"{text.strip().rstrip('.')} (alert at {alert.starts_at:%H:%M}Z)"
+    symptom = symptom or spec.description.partition("\n")[0] or "this Incident has no alert or description"
+    if end := get_outage_end(incident):
+        return [symptom, f"the symptom ended at {end:%H:%M}Z"]
+    return [symptom, _describe_availability(incident)]
+
+
+def _describe_availability(incident: Incident) -> str:
+    """State whether the target still served at the diagnosis, unless a fix may have changed that."""
+    status, target = incident.status, incident.spec.target_ref
+    if status.execution.attempts or target is None:
+        return ""
+    if target.kind not in _SERVING_KINDS:
+        return "the effect on users is not known"
+    own = (h for h in status.hypotheses if h.object is None or h.object.namespace == target.namespace)
+    facts = next((h.facts for h in own if h.facts.get("controller") == target.short_ref), {})
+    ready, desired = facts.get("readyReplicas", ""), facts.get("desiredReplicas", "")
+    if not (ready.isdecimal() and desired.isdecimal()):
+        return _OUTAGES.get(status.failure.identity.mode, "") if status.failure else ""
+    if ready == "0":
+        return "it is down: no pod is ready"
+    if int(ready) < int(desired):
+        return f"it runs at reduced capacity: {ready} of {desired} pods are ready"
+    return f"it still has {format_count(int(ready), 'ready pod')}"
+
+
+def _describe_cause(incident: Incident, reason: str) -> list[str]:
+    status, alerts = incident.status, incident.spec.alerts
+    if correction := describe_correction(incident):
+        return [correction]
+    if status.related is not None and reason != Reason.SHARED_APPROVAL:
+        return [status.related.message]
+    suspect = find_suspect(status.hypotheses)
+    if reason == Reason.SHARED_CAUSE:
+        planned = find_condition(status.conditions, ConditionType.PLANNED)
+        shared = strip_shared_cause_advice(planned.message if planned else status.message)
+        return [shared, f"second suspect: {_explain(incident, suspect)}" if suspect else ""]
+    if alerts and incident.spec.target_ref is None and not any(map(is_measured, alerts)):
+        return ["the alert's query failed or returned no data, so its data source may be down"]
+    if suspect is not None:
+        certainty = "possible" if suspect.confidence < MIN_CONFIDENCE else "likely"
+        return [f"{certainty} ({suspect.confidence}%): {_explain(incident, suspect)}"]
+    unknown = (read_brief(hypothesis) for hypothesis in status.hypotheses if hypothesis.cause is Cause.UNKNOWN)
+    return ["not identified", *(brief.cause for brief in unknown)]
+
+
+def _explain(incident: Incident, hypothesis: Hypothesis) -> str:
+    """Return the cause, with its object if neither the text nor the Incident's target names it."""
+    text, ref = read_brief(hypothesis).cause or hypothesis.summary, hypothesis.object
+    is_named = ref is None or ref.short_ref == incident.status.target or ref.name in text.partition(";")[0]
+    return text if is_named else f"in {ref}, {text}"
+
+
+def _describe_work(incident: Incident, reason: str) -> list[str]:
+    """State what the operator changed, and why it stopped."""
+    status = incident.status
+    change = describe_operator_change(incident, "") or "the operator changed nothing"
+    if reason in _EXPLANATIONS:
+        return [change, _EXPLANATIONS[reason]]
+    if reason not in (Reason.ESCALATION_PLANNED, Reason.NO_PLAN, Reason.CAUSE_UNKNOWN):
+        advice = "".join(advise_by_default(incident, top) for top in status.hypotheses[:1])
+        return [change, describe_status(incident, with_related=False).removesuffix(advice)]
+    for condition in filter(None, (find_condition(status.conditions, name) for name in _RESULTS)):
+        if condition.status == "False":
+            result = strip_check_names(condition.message, status.verification.checks if status.verification else ())
+            return [change, f"verification failed: {result}" if condition.type == ConditionType.VERIFIED else result]
+    if has_changes(incident) or describe_blocker(incident):
+        return [change]
+    if rejected := list_rejected_plans(incident):
+        return [change, f"Runbook {rejected[0].runbook} was ruled out: {rejected[0].message}"]
+    why = "it is not sure of the cause" if reason == Reason.CAUSE_UNKNOWN else "it has no fix that it may apply"
+    return [f"{change}, because {why}"]

@@ -1,0 +1,127 @@
+"""The next steps for on-call after an escalation. Pure."""
+
+from __future__ import annotations
+
+import shlex
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.incident import Incident, Outcome
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import ActionName
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
+from incident_commander.api.stored_text import mentions_command, read_brief, strip_rejected_plans
+from incident_commander.history._attempts import has_undoable_change
+from incident_commander.history._current import describe_correction
+from incident_commander.history.attention import list_follow_ups, list_revert_commands
+from incident_commander.history.reports.verdicts import get_outage_end, has_changes, is_mitigated
+from incident_commander.history.words._next_step import find_suspect
+from incident_commander.history.words.commands import format_commands
+from incident_commander.history.words.git import describe_git_follow_up
+from incident_commander.planning._advice import is_default_advice, select_advice
+from incident_commander.views.blockers import describe_blocker
+
+_KINDS_WITH_LOGS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Pod", "Job", "Service"})
+_MAX_COMMANDS_LENGTH = 400
+
+
+def list_next_steps(incident: Incident, reason: str, program: str, done: str) -> list[str]:
+    """Return the steps, most urgent first. ``done`` is the text before them, whose commands are not repeated."""
+    name = f"{incident.metadata.name} -n {incident.metadata.namespace}"
+    blocker, in_git = describe_blocker(incident, program), describe_git_follow_up(incident)
+    steps = [*_advise(incident, reason, program), *([in_git] if in_git else list_follow_ups(incident)), blocker]
+    if has_undoable_change(incident) and incident.is_liftable(incident.status.execution.attempts[-1]):
+        return [*steps, f"`{program} undo {name} --lift` ends the temporary fix"]
+    if is_mitigated(incident):
+        steps.append(f"when you have finished, run `{program} close {name}`")
+    elif not blocker and reason != Reason.SHARED_APPROVAL:
+        steps.append(suggest_proposal(incident, program))
+    if has_undoable_change(incident) and f"undo {name}" not in done:
+        steps.append(f"`{program} undo {name}` reverts the change")
+    return steps
+
+
+def suggest_proposal(incident: Incident, program: str) -> str:
+    """Mention ``propose`` if the installation accepts proposed fixes, or return an empty string."""
+    is_possible = incident.status.proposals_enabled and incident.spec.target_ref is not None
+    return f"to have a fix of your own applied and verified, use `{program} propose`" if is_possible else ""
+
+
+def _advise(incident: Incident, reason: str, program: str) -> list[str]:
+    """Return the advice for the cause that the message names."""
+    status, target, scope = incident.status, incident.spec.target_ref, f"-n {incident.metadata.namespace}"
+    if reason == Reason.UNDO_FAILED:
+        return [f"check the target and revert the change manually. {_point_to_diff(incident, program)}"]
+    if describe_correction(incident):
+        return ["fix the real cause"]
+    if status.related is not None:
+        verb = "approve" if reason == Reason.SHARED_APPROVAL else "show"
+        return [f"start with the other Incident: `{program} {verb} {status.related.name} {scope}`"]
+    if reason == Reason.SHARED_CAUSE:
+        reverts = " and ".join(f"`{command}`" for command in list_revert_commands(incident))
+        return ["check the shared dependency first", reverts and f"if it is healthy, run {reverts}"]
+    if status.outcome is Outcome.EXPIRED:
+        commands = format_commands(status.plan) if status.plan else ""
+        how = commands if 0 < len(commands) <= _MAX_COMMANDS_LENGTH else _point_to_diff(incident, program)
+        again = f", or request a new one with `{program} trigger {status.target} {scope}`" if status.target else ""
+        return [f"apply the plan manually ({how}){again}"]
+    if advice := _get_runbook_advice(incident, reason):
+        return [advice]
+    suspect = find_suspect(status.hypotheses)
+    if suspect is None:
+        brief = next((read_brief(h) for h in status.hypotheses if h.cause is Cause.UNKNOWN), None)
+        return [(brief.advice if brief else "") or _suggest_inspection((brief.suspect if brief else None) or target)]
+    if has_changes(incident):  # The diagnosis's own advice is often the fix that was just tried.
+        if get_outage_end(incident) is not None or is_mitigated(incident):
+            return ["check whether the service is healthy now", suspect.facts.get("lasting", "")]
+        return [suspect.facts.get("nextRemedy") or _suggest_inspection(suspect.object or target)]
+    is_foreign = suspect.object and target and suspect.object.namespace not in (None, target.namespace)
+    return [
+        "confirm the cause first" if suspect.confidence < MIN_CONFIDENCE else "",
+        *_advise_on(suspect, target),
+        "its StorageClass does not allow expansion yet" if suspect.facts.get("expandable") == "false" else "",
+        "the cause is in another namespace, so involve its owners" if is_foreign else "",
+    ]
+
+
+def _get_runbook_advice(incident: Incident, reason: str) -> str:
+    """Return the message of the Runbook's Escalate step, unless it is only the general advice for the cause."""
+    status = incident.status
+    if reason == Reason.ESCALATED and status.plan is not None:
+        return next((step.summary for step in status.plan.steps if step.action is ActionName.ESCALATE), "")
+    if reason != Reason.ESCALATION_PLANNED:
+        return ""
+    planned = find_condition(status.conditions, ConditionType.PLANNED)
+    advice = strip_rejected_plans(planned.message if planned and planned.reason == reason else status.message)
+    return "" if any(is_default_advice(advice, incident, h) for h in status.hypotheses) else advice
+
+
+def _advise_on(hypothesis: Hypothesis, target: TargetRef | None) -> list[str]:
+    """Return the most specific advice. General advice gets a command to start with."""
+    ref = hypothesis.object or target
+    if (advice := select_advice(hypothesis)) is None:
+        return [_suggest_inspection(ref)]
+    if advice.command:
+        later = advice.permanent_fix and f"before the next release: {advice.permanent_fix}"
+        return [f"{advice.text}: `{advice.command}`", later]
+    if ref is None or "remedy" in hypothesis.facts or mentions_command(advice.text):
+        return [advice.text]
+    return [advice.text, f"start with {_format_kubectl('describe', ref)}"]
+
+
+def _suggest_inspection(ref: TargetRef | None) -> str:
+    if ref is None:
+        return "check the alert's query and labels to find the affected workload"
+    if ref.kind in _KINDS_WITH_LOGS:
+        return f"look for new errors with {_format_kubectl('logs', ref)}, then check the services that it calls"
+    return f"check its status and Events with {_format_kubectl('describe', ref)}"
+
+
+def _format_kubectl(verb: str, ref: TargetRef) -> str:
+    scope = ("-n", ref.namespace) if ref.namespace else ()
+    return f"`{shlex.join(('kubectl', verb, f'{ref.kind.lower()}/{ref.name}', *scope))}`"
+
+
+def _point_to_diff(incident: Incident, program: str) -> str:
+    return f"`{program} show {incident.metadata.name} -n {incident.metadata.namespace} -o wide` lists the fields"
