@@ -5795,6 +5795,10 @@ spec:
                         description: Time the destination accepted or rejected the report.
                         type: string
                         format: date-time
+                      adviceAt:
+                        description: Time of the last investigation whose advice was sent.
+                        type: string
+                        format: date-time
                       insightsAt:
                         description: >-
                           Time of the newest model output or memory search that the destination accepted or rejected.

@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Pods of ${object.kind} ${object.name} are waiting for claim ${facts.claim}, whose volume no available node can attach. Check the claim: kubectl describe pvc -n ${object.namespace} ${facts.claim}
+          Pods of ${object.kind} ${object.name} are waiting for claim ${facts.claim}. Check the claim, and create it if it is missing: kubectl describe pvc -n ${object.namespace} ${facts.claim}

@@ -11,7 +11,9 @@ from decimal import Decimal
 from rich.console import Console
 
 from incident_commander.adapters.destinations.content import Stage, build_content
+from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
+from incident_commander.api.meta import format_time
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import UNDATED, Pattern
 from incident_commander.api.policy import Mode
@@ -25,7 +27,7 @@ from incident_commander.llm.ledger import Ledger
 from incident_commander.llm.models import Models
 from incident_commander.llm.playback import replay_explanation
 from incident_commander.notifier.insights import InsightDelivery
-from incident_commander.ports import Notice, Question, Reply, Similar
+from incident_commander.ports import Notice, PatchType, Question, Reply, Similar
 from incident_commander.views.detail import build_detail
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
@@ -136,3 +138,22 @@ async def test_budgets_apply_a_failed_search_is_retried_and_webhooks_get_no_foll
     assert [insight.label for insight in build_detail(site.system.incidents()[0]).insights] == ["Similar incident"]
     assert not any(provider.asked for provider in site.providers.values())
     assert [notice.event for notice in site.notices] == ["ApprovalRequired"]
+
+
+async def test_the_investigators_advice_follows_once_even_after_newer_insights() -> None:
+    site = ChatInstallation()
+    await site.run_past_page(120)
+    (incident,) = site.system.incidents()
+    investigation = dict.fromkeys(("question", "engine", "model", "partial"), "x") | {"cost": "0", "tokens": 0}
+    investigation |= {"claims": [], "dropped": [], "steps": [], "at": format_time(incident.status.started_at)}
+    patch = {"status": {"investigation": investigation | {"advice": {"text": "Remove the lock file."}}}}
+    await site.world.cluster().patch(
+        kinds.INCIDENT,
+        *incident.key.split("/"),
+        patch,
+        patch_type=PatchType.MERGE,
+        subresource="status",
+        field_manager="test",
+    )
+    await site.run_past_page(60)
+    assert sum("Remove the lock file." in build_content(notice).text() for notice in site.notices) == 1

@@ -769,6 +769,8 @@ class DestinationStatus(Model):
     """Serial number of a timeline entry that could not be delivered, if any."""
     reported: Timestamp | None = None
     """Time the destination accepted or rejected the report."""
+    advice_at: Timestamp | None = None
+    """Time of the last investigation whose advice was sent."""
     insights_at: Timestamp | None = None
     """Time of the newest model output or memory search that the destination accepted or rejected."""
     recovery_at: Timestamp | None = None

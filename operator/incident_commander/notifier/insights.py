@@ -40,6 +40,8 @@ _BATCH_DELAY = timedelta(seconds=20)
 _MAX_AGE = timedelta(minutes=30)
 _RETRY_SECONDS = 120.0
 _MAX_TEXT_LENGTH = 300
+_ADVICE_AT = "adviceAt"
+"""An investigation is dated by its start, so a quicker insight would move a shared cursor past it."""
 _SHOWN_PROMPTS = ("explain/", "guidance/", "recall/")
 
 _log = structlog.get_logger("incident_commander.notifier")
@@ -64,7 +66,7 @@ class InsightDelivery:
 
     def interest(self, body: Mapping[str, Any]) -> datetime | None:
         """Return the time of the next undelivered follow-up, or None."""
-        return self._find_recovery(body) or self._find_insight(body)
+        return self._find_recovery(body) or self._find_insight(body, _ADVICE_AT) or self._find_insight(body)
 
     def _find_recovery(self, body: Mapping[str, Any]) -> datetime | None:
         """Return when the condition Recovered changed, if that is news. After verification, the outcome is sent."""
@@ -82,7 +84,7 @@ class InsightDelivery:
         is_wanted = is_new and state.get("page") != PageState.DIGESTED and self._is_chat
         return at if is_wanted else None
 
-    def _find_insight(self, body: Mapping[str, Any]) -> datetime | None:
+    def _find_insight(self, body: Mapping[str, Any], cursor: str = "insightsAt") -> datetime | None:
         status = fields.mapping(body, "status")
         state = fields.mapping(status, "told", self._name)
         if not state.get("at") or state.get("page") in (PageState.RESOLVED, PageState.DIGESTED):
@@ -90,9 +92,10 @@ class InsightDelivery:
         answers = fields.items(status, "explanation", "answers")
         results = [a for a in answers if a.get("used") and fields.text(a, "prompt").startswith(_SHOWN_PROMPTS)]
         results += [status["memory"]] if fields.items(status, "memory", "matches") else []
-        results += [status["investigation"]] if fields.mapping(status, "investigation", "advice") else []
+        if cursor == _ADVICE_AT:
+            results = [status["investigation"]] if fields.mapping(status, "investigation", "advice") else []
         oldest = self._clock.now() - _MAX_AGE
-        since = max(oldest, fields.moment(state, "insightsAt") or oldest)
+        since = max(oldest, fields.moment(state, cursor) or oldest)
         return max((at for result in results if (at := fields.moment(result, "at")) and at > since), default=None)
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
@@ -107,16 +110,18 @@ class InsightDelivery:
         if (changed_at := self._find_recovery(body)) and any(route.follow_up for route in routes):
             return await self._send(incident, _build_recovery_notice(incident, now), "recoveryAt", changed_at)
         # By default only destinations that accept files get insights: a webhook may treat any message as a page.
-        by_default, newest = isinstance(self._destination, TakesFiles), self._find_insight(body)
+        cursor = _ADVICE_AT if self._find_insight(body, _ADVICE_AT) else "insightsAt"
+        by_default, newest = isinstance(self._destination, TakesFiles), self._find_insight(body, cursor)
         if newest is None or not any(by_default if route.insights is None else route.insights for route in routes):
             return None
         if now < newest + _BATCH_DELAY:
             return (newest + _BATCH_DELAY - now).total_seconds()
-        return await self._send(incident, _build_notice(incident, now), "insightsAt", newest)
+        return await self._send(incident, _build_notice(incident, now, cursor), cursor, newest)
 
     async def _send(self, incident: Incident, notice: Notice, cursor: str, newest: datetime) -> float | None:
         """Send a follow-up, and store its time in the field ``cursor`` of the destination's status."""
-        key = f"{incident.metadata.uid}/{notice.event}/{newest:%Y%m%dT%H%M%SZ}"
+        topic = "Advice" if cursor == _ADVICE_AT else notice.event
+        key = f"{incident.metadata.uid}/{topic}/{newest:%Y%m%dT%H%M%SZ}"
         try:
             await self._destination.send(notice, key, incident.status.told[self._name].thread)
         except NotDelivered as error:
@@ -159,12 +164,12 @@ def _build_recovery_notice(incident: Incident, now: datetime) -> Notice:
     return replace(notice, message=message, evidence=(), blast_radius="", changes=())
 
 
-def _build_notice(incident: Incident, now: datetime) -> Notice:
+def _build_notice(incident: Incident, now: datetime, cursor: str) -> Notice:
     """Build a follow-up that lists model output and similar incidents, without the plan or decision buttons."""
     insights = list_insights(incident)
-    if (investigation := incident.status.investigation) and (advice := investigation.advice):
+    if cursor == _ADVICE_AT and (investigation := incident.status.investigation) and (advice := investigation.advice):
         text = f"Use Runbook {advice.runbook}. {advice.text}" if advice.runbook else advice.text
-        insights.insert(0, Insight(label="Model's advice (unchecked)", text=text, sources=[investigation.model]))
+        insights = [Insight(label="Model's advice (unchecked)", text=text, sources=[investigation.model])]
     lines = (
         f"{item.label}: {shorten_clauses(item.text, _MAX_TEXT_LENGTH)} ({', '.join(item.sources)})"
         for item in redact_for_audience(insights, incident)

@@ -28,7 +28,7 @@ _SERVING_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Rollout",
 _OUTAGES = {OutageMode.DOWN: "it is down: all of its pods fail", OutageMode.DEGRADED: "some of its pods fail"}
 _RESULTS = (ConditionType.VERIFIED, ConditionType.EXECUTED, ConditionType.CONSENSUS_REACHED)
 _EXPLANATIONS: dict[str, str] = {
-    Reason.ESCALATED: "that contains the problem, but does not fix its cause",
+    Reason.APPROVAL_EXPIRED: "its plan was not approved in time",
     Reason.SHARED_CAUSE: "it does not fix one workload while several fail together",
     Reason.SHARED_APPROVAL: "another Incident already asks for approval of the same fix",
 }
@@ -63,9 +63,13 @@ def _describe_problem(incident: Incident) -> list[str]:
     symptom = next(filter(None, (read_brief(hypothesis).symptom for hypothesis in status.hypotheses)), "")
     alert = min(spec.alerts, key=lambda alert: alert.status is not AlertStatus.FIRING, default=None)
     if not symptom and alert is not None:
-        text = alert.annotations.get("summary") or alert.annotations.get("description") or f"{alert.name} fired"
+        text = (
+            alert.annotations.get("summary")
+            or alert.annotations.get("description")
+            or f"{alert.name or 'an alert'} fired"
+        )
         symptom = f"{text.strip().rstrip('.')} (alert at {alert.starts_at:%H:%M}Z)"
-    symptom = symptom or spec.description.partition("\n")[0] or "this Incident has no alert or description"
+    symptom = symptom or spec.description.partition("\n")[0] or "this Incident was opened without an alert"
     if end := get_outage_end(incident):
         return [symptom, f"the symptom ended at {end:%H:%M}Z"]
     return [symptom, _describe_availability(incident)]
@@ -121,6 +125,8 @@ def _describe_work(incident: Incident, reason: str) -> list[str]:
     """State what the operator changed, and why it stopped."""
     status = incident.status
     change = describe_operator_change(incident, "") or "the operator changed nothing"
+    if reason == Reason.ESCALATED and has_changes(incident):
+        return [change, "that contains the problem, but does not fix its cause"]
     if reason in _EXPLANATIONS:
         return [change, _EXPLANATIONS[reason]]
     if reason not in (Reason.ESCALATION_PLANNED, Reason.NO_PLAN, Reason.CAUSE_UNKNOWN):

@@ -78,7 +78,7 @@ def _advise(incident: Incident, reason: str, program: str) -> list[str]:
         return [suspect.facts.get("nextRemedy") or _suggest_inspection(suspect.object or target)]
     is_foreign = suspect.object and target and suspect.object.namespace not in (None, target.namespace)
     return [
-        "confirm the cause first" if suspect.confidence < MIN_CONFIDENCE else "",
+        "confirm the cause before you act" if suspect.confidence < MIN_CONFIDENCE else "",
         *_advise_on(suspect, target),
         "its StorageClass does not allow expansion yet" if suspect.facts.get("expandable") == "false" else "",
         "the cause is in another namespace, so involve its owners" if is_foreign else "",
