@@ -225,7 +225,8 @@ def select_preceding_changes(versions: Sequence[Version], incident: Incident) ->
     before = [edit for edit in list_edits(versions, scope[1]) if edit.version.at <= opened]
     target, recent = str(incident.spec.target_ref), (get_onset(incident) or opened) - _NEAR_ONSET
     visible = select_visible_edits(before, incident)
-    for installed in [edit.version.at for edit in visible if edit.ref == target and edit.change_type == "Created"]:
+    created = [edit.version for edit in visible if edit.ref == target and edit.change_type == "Created"]
+    for installed in (version.at for version in created if version.namespace):  # A new node is no installation.
         visible = [e for e in visible if e.change_type != "Created" or e.version.at > installed + _INSTALLATION_TIME]
     return sorted(visible, key=lambda edit: (edit.version.at < recent, edit.ref != target))
 

@@ -75,7 +75,8 @@ def _advise(incident: Incident, reason: str, program: str) -> list[str]:
     if has_changes(incident):  # The diagnosis's own advice is often the fix that was just tried.
         if get_outage_end(incident) is not None or is_mitigated(incident):
             return ["check whether the service is healthy now", suspect.facts.get("lasting", "")]
-        return [suspect.facts.get("nextRemedy") or _suggest_inspection(suspect.object or target)]
+        inspection = f"check for a second cause: {_suggest_inspection(suspect.object or target)}"
+        return [suspect.facts.get("nextRemedy") or inspection]
     is_foreign = suspect.object and target and suspect.object.namespace not in (None, target.namespace)
     return [
         "confirm the cause before you act" if suspect.confidence < MIN_CONFIDENCE else "",
