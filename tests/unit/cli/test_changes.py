@@ -130,8 +130,8 @@ def test_an_incident_shows_what_was_changed_before_it():
     said = " ".join(night.says("web", command="show").split())
     assert "Changed 1m before, ConfigMap/shop/settings changed by kubectl edit: data.app.yaml line 2" in said
     assert "size: 0 → size: 10" not in said
-    assert "created" in night.says()
-    assert "created" not in said, "the installation is no change"
+    assert "Deployment/shop/web  created" in night.says()
+    assert "Deployment/shop/web created" not in said, "the installation is no change"
 
 
 def test_a_bundle_takes_the_journal_along(tmp_path, monkeypatch):

@@ -13,7 +13,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
 from incident_commander.api.stored_text import read_brief, strip_check_names, strip_shared_cause_advice
 from incident_commander.history._current import describe_correction, list_rejected_plans
-from incident_commander.history.reports.verdicts import get_closure, get_outage_end, has_changes
+from incident_commander.history.reports.verdicts import get_closure, get_outage_end, has_changes, is_mitigated
 from incident_commander.history.words._next_step import find_suspect
 from incident_commander.history.words.headline import describe_operator_change
 from incident_commander.history.words.story import describe_status
@@ -70,7 +70,9 @@ def _describe_problem(incident: Incident) -> list[str]:
         )
         symptom = f"{text.strip().rstrip('.')} (alert at {alert.starts_at:%H:%M}Z)"
     symptom = symptom or spec.description.partition("\n")[0] or "this Incident was opened without an alert"
-    if end := get_outage_end(incident):
+    # After a failed fix, a resolved alert may only be the pause before a relapse.
+    has_failed_fix = has_changes(incident) and not is_mitigated(incident)
+    if end := (status.problem and status.problem.recovered_at) or (not has_failed_fix and get_outage_end(incident)):
         return [symptom, f"the symptom ended at {end:%H:%M}Z"]
     return [symptom, _describe_availability(incident)]
 

@@ -15,7 +15,7 @@ from incident_commander.api.stored_text import mentions_command, read_brief, str
 from incident_commander.history._attempts import has_undoable_change
 from incident_commander.history._current import describe_correction
 from incident_commander.history.attention import list_follow_ups, list_revert_commands
-from incident_commander.history.reports.verdicts import get_outage_end, has_changes, is_mitigated
+from incident_commander.history.reports.verdicts import has_changes, is_mitigated
 from incident_commander.history.words._next_step import find_suspect
 from incident_commander.history.words.commands import format_commands
 from incident_commander.history.words.git import describe_git_follow_up
@@ -73,7 +73,7 @@ def _advise(incident: Incident, reason: str, program: str) -> list[str]:
         brief = next((read_brief(h) for h in status.hypotheses if h.cause is Cause.UNKNOWN), None)
         return [(brief.advice if brief else "") or _suggest_inspection((brief.suspect if brief else None) or target)]
     if has_changes(incident):  # The diagnosis's own advice is often the fix that was just tried.
-        if get_outage_end(incident) is not None or is_mitigated(incident):
+        if is_mitigated(incident):
             return ["check whether the service is healthy now", suspect.facts.get("lasting", "")]
         inspection = f"check for a second cause: {_suggest_inspection(suspect.object or target)}"
         return [suspect.facts.get("nextRemedy") or inspection]
