@@ -130,8 +130,6 @@ def test_an_incident_shows_what_was_changed_before_it():
     said = " ".join(night.says("web", command="show").split())
     assert "Changed 1m before, ConfigMap/shop/settings changed by kubectl edit: data.app.yaml line 2" in said
     assert "size: 0 → size: 10" not in said
-    assert "Deployment/shop/web  created" in night.says()
-    assert "Deployment/shop/web created" not in said, "the installation is no change"
 
 
 def test_a_bundle_takes_the_journal_along(tmp_path, monkeypatch):
@@ -161,3 +159,17 @@ def test_a_namespaces_table_omits_cluster_rbac_that_none_of_its_workloads_use():
     assert "bank" not in table
     for options in (["-A"], ["clusterrole"], ["-o", "json"]):
         assert "bank" in night.says(*options)
+
+
+def test_an_incident_omits_the_installation_of_its_target():
+    night = Night()
+    spec = night.world.api.get(DEPLOYMENT, "shop", "web")["spec"] | {"replicas": 0}
+    night.world.api.create(DEPLOYMENT, "shop", {"metadata": {"name": "cart"}, "spec": spec}, manager="helm")
+    night.world.clock.advance(300)
+    night.world.api.create(CONFIG_MAP, "shop", {"metadata": {"name": "later"}, "data": {"a": "b"}}, manager="helm")
+    night.world.clock.advance(60)
+    metadata = {"name": "cart", "creationTimestamp": kube_time(night.world.clock.now())}
+    target = DEPLOYMENT.body(namespace="shop", name="cart")
+    night.world.apply(INCIDENT, "shop", {"metadata": metadata, "spec": {"targetRef": target}})
+    page = night.says("cart", command="show")
+    assert (page.count("created by"), "later created" in page) == (1, True)
