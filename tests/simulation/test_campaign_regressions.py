@@ -259,3 +259,8 @@ def test_a_proposed_fix_can_arrive_while_another_awaits_its_merge():
     trial = add_proposer(random.Random(1), trial, "AwaitingMerge", operator_faults=False)
     trace = run_without_violations(trial)
     assert "submitted in AwaitingMerge" in trace, trace
+
+
+def test_a_proposed_rollout_is_refused_early_in_a_warm_up():
+    trace = run_without_violations(generate_trial(8100017, Inputs(proposers=True)))
+    assert "Refused: WarmingUp" in trace, trace

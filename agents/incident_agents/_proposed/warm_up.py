@@ -6,6 +6,7 @@ from contextlib import suppress
 from datetime import datetime
 from itertools import pairwise
 
+from incident_agents.diagnosis._attribution.caveats import is_recovering
 from incident_commander.api.incident import AlertStatus, Incident
 from incident_commander.errors import MetricsUnavailable, Refusal
 from incident_commander.evidence._symptoms.gather import measure_symptoms
@@ -23,7 +24,8 @@ async def require_warmed_up(metrics: Metrics, incident: Incident, now: datetime)
     with suppress(MetricsUnavailable):
         tenant = Tenant.of(incident.metadata.namespace or "", [], [])
         symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
-        fading = {symptom.fingerprint for symptom in symptoms if is_warming_up(symptom, now)}
+        is_untouched = not incident.status.execution.attempts
+        fading = {symptom.fingerprint for symptom in symptoms if is_warming_up(symptom, now, is_untouched=is_untouched)}
         if alerts and all(alert.fingerprint in fading for alert in alerts):
             raise Refusal(
                 "WarmingUp",
@@ -32,9 +34,15 @@ async def require_warmed_up(metrics: Metrics, incident: Incident, now: datetime)
             )
 
 
-def is_warming_up(symptom: Symptom, now: datetime) -> bool:
-    """Return True if slowness has fallen in each of the last minutes. One drop, as after an undo, is not enough."""
+def is_warming_up(symptom: Symptom, now: datetime, *, is_untouched: bool = False) -> bool:
+    """Return True if slowness has fallen in each of the last minutes. One drop, as after an undo, is not enough.
+
+    Slowness that is too recent for this test is judged as in a diagnosis, unless a fix may explain its fall.
+    """
     times = (now.timestamp() - 60 * age for age in range(_MIN_FALLING_MINUTES + 1))
     levels = [next((value for at, value in reversed(symptom.points) if at <= time), 0.0) for time in times]
     is_falling = all(later < (1 - _MIN_FALL_PER_MINUTE) * earlier for later, earlier in pairwise(levels))
+    if is_untouched and (step := symptom.step):
+        is_recent = now.timestamp() - step.first_bad_at < symptom.window_seconds + 60 * (_MIN_FALLING_MINUTES + 1)
+        is_falling = is_falling or (is_recent and is_recovering(symptom, step))
     return symptom.quantity in _SLOWNESS and symptom.sign > 0 and is_falling

@@ -36,8 +36,13 @@ def iter_caveats(symptom: Symptom, step: Step) -> Iterator[str]:
         seconds = max(symptom.scrape_seconds, symptom.points[-1][0] - step.last_normal_at)
         if rate * share * seconds < _MIN_AFFECTED_REQUESTS:
             yield f"fewer than {_MIN_AFFECTED_REQUESTS} requests were affected"
-    if _is_fading(symptom, step) or _is_declining_steadily(symptom, step):
+    if is_recovering(symptom, step):
         yield "it is already recovering, as after a warm-up"
+
+
+def is_recovering(symptom: Symptom, step: Step) -> bool:
+    """Return True if the series is still falling from its peak."""
+    return _is_fading(symptom, step) or _is_declining_steadily(symptom, step)
 
 
 def iter_restart_effects(outage: Outage, restarted: Workload) -> Iterator[str]:
