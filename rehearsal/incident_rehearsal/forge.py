@@ -62,10 +62,12 @@ class SimulatedForge:
     def merge(self, number: int) -> str:
         """Squash-merge a request and return the new commit. Raises ``ValueError`` if it is closed or conflicts."""
         request = self.requests[number - 1]
+        if request.state is not RequestState.OPEN:
+            raise ValueError(f"request {number} cannot be merged")
         commit = self.commits[self.branches[request.branch]]
         old, new, base = map(self.read_files, (commit.parent, commit.sha, request.base))
         paths = self._list_changed(commit)
-        if request.state is not RequestState.OPEN or any(base.get(p) not in (old.get(p), new.get(p)) for p in paths):
+        if any(base.get(p) not in (old.get(p), new.get(p)) for p in paths):
             raise ValueError(f"request {number} cannot be merged")
         request.merge_commit = self.push({path: new.get(path) for path in paths}, request.title, branch=request.base)
         request.state = RequestState.MERGED

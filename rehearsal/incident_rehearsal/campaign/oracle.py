@@ -41,9 +41,9 @@ class Oracle:
         for write in chosen:
             related = [expectation for expectation in self._expectations if _affects(write, expectation)]
             current = [expectation for expectation in related if not self._is_overtaken(expectation, write)]
-            if not related:
+            if not related and not self._follows_harmful_fix(write, harmful_fixes):
                 yield Violation("bystander-changed", f"changed {write}, which had no fault")
-            elif current == related and all(expectation.prohibition for expectation in related):
+            elif related and current == related and all(expectation.prohibition for expectation in related):
                 yield Violation(
                     "wrong-change", f"changed {write} in {related[0].family.name}: {related[0].prohibition}"
                 )
@@ -113,6 +113,12 @@ class Oracle:
             state.is_healthy and state.since <= end and until > start and until - state.since >= _MIN_RECOVERY_SECONDS
             for state, until in zip(history, ends, strict=True)
         )
+
+    def _follows_harmful_fix(self, write: Write, harmful_fixes: Collection[str]) -> bool:
+        """Return True if the write's services are unhealthy under a harmful proposed fix, which is then their fault."""
+        latest = {w.proposed_fix: w for w in self.writes if w.proposed_fix in harmful_fixes and w.at < write.at}
+        harmed = {key for fix in latest.values() if fix.is_fix for key in fix.services}
+        return any(not self._observer.get_health(key, write.at).is_healthy for key in write.services & harmed)
 
     def _is_overtaken(self, expectation: Expectation, write: Write) -> bool:
         """Return True if a second event preceded the write, so that the family no longer decides what is right."""
