@@ -261,6 +261,13 @@ def test_a_proposed_fix_can_arrive_while_another_awaits_its_merge():
     assert "submitted in AwaitingMerge" in trace, trace
 
 
-def test_a_proposed_rollout_is_refused_early_in_a_warm_up():
-    trace = run_without_violations(generate_trial(8100017, Inputs(proposers=True)))
-    assert "Refused: WarmingUp" in trace, trace
+@pytest.mark.parametrize(
+    ("seed", "reason"),
+    [
+        pytest.param(8100017, "WarmingUp", id="early-in-a-warm-up"),
+        pytest.param(8100086, "FailureChanged", id="alert-before-the-merge"),
+    ],
+)
+def test_a_badly_timed_proposed_fix_is_refused(seed, reason):
+    trace = run_without_violations(generate_trial(seed, Inputs(proposers=True)))
+    assert f"Refused: {reason}" in trace, trace

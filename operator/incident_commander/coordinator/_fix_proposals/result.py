@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any
 
 from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProposal, FixProposalStatus, FixVerdict
@@ -13,6 +13,7 @@ from incident_commander.api.statement import Decision
 from incident_commander.api.stored_text import strip_check_names
 from incident_commander.guards.past_attempts import may_have_written
 
+_MAX_CLOSING_TIME = timedelta(minutes=1)
 _PHASES = {
     Phase.AWAITING_APPROVAL: FixPhase.AWAITING_APPROVAL,
     Phase.AWAITING_MERGE: FixPhase.AWAITING_MERGE,
@@ -98,7 +99,19 @@ def mirror_status(proposal: FixProposal, status: IncidentStatus, run: FixRun, no
         return finish_status(current, FixVerdict.UNDONE, Reason.UNDONE, attempt.message, now)
     if current.reason == UNDO_REFUSED:
         return current
+    if attempt is not None and current.verdict is None and _is_request_closing(status, attempt, now):
+        return current
+    own = [a for a in status.execution.attempts if a.fix_proposal and a.fix_proposal.uid == run.uid]
+    if run.verdict is FixVerdict.UNVERIFIED and own and attempt is None:
+        message = f"the fix was not applied ({run.message[:800]}); propose it again if it still applies"
+        return finish_status(current, FixVerdict.REFUSED, run.reason, message, now)
     return finish_status(current, run.verdict, run.reason, run.message, now)
+
+
+def _is_request_closing(status: IncidentStatus, attempt: Attempt, now: datetime) -> bool:
+    """Return True while the executor may be closing the fix's pull request. Only that shows whether it was merged."""
+    is_unmerged = attempt.outcome is StepOutcome.INTENDED and attempt.open_request is not None
+    return is_unmerged and now - status.timeline[-1].at < _MAX_CLOSING_TIME
 
 
 def finish_status(
