@@ -262,12 +262,13 @@ def test_a_proposed_fix_can_arrive_while_another_awaits_its_merge():
 
 
 @pytest.mark.parametrize(
-    ("seed", "reason"),
+    ("seed", "result"),
     [
-        pytest.param(8100017, "WarmingUp", id="early-in-a-warm-up"),
-        pytest.param(8100086, "FailureChanged", id="alert-before-the-merge"),
+        pytest.param(8100116, "Undone", id="errors-with-more-ready-pods"),
+        pytest.param(8100017, "Refused: WarmingUp", id="early-in-a-warm-up"),
+        pytest.param(8100086, "Refused: FailureChanged", id="alert-before-the-merge"),
     ],
 )
-def test_a_badly_timed_proposed_fix_is_refused(seed, reason):
+def test_a_generated_proposed_fix_leaves_no_change(seed, result):
     trace = run_without_violations(generate_trial(seed, Inputs(proposers=True)))
-    assert f"Refused: {reason}" in trace, trace
+    assert f"Finished: {result}" in trace, trace

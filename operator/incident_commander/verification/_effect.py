@@ -34,7 +34,9 @@ def assess_effect(attempt: Attempt, after: WorkloadState | None, checks: Sequenc
         pods = compare_pods(before, after)
         # More capacity does not make a symptom worse, but the load that called for it may still be growing.
         has_other_cause = adds_capacity(attempt, after) or service in (ServiceReason.DEGRADED, ServiceReason.UNSETTLED)
-        has_grown = course == Course.WORSE and before.is_healthy and not has_other_cause
+        # Any rollout replaces a hung pod, so more ready pods do not excuse a proposed fix that serves requests worse.
+        was_serving = before.is_healthy or (attempt.fix_proposal is not None and before.updated_serving > 0)
+        has_grown = course == Course.WORSE and was_serving and not has_other_cause
         if pods is Trend.WORSE or has_grown or (_is_resize(attempt) and _has_lost_pods(before, after)):
             return FixEffect.WORSE
     is_improving = pods is Trend.BETTER or any(check.reason == Course.BETTER for check in checks)
