@@ -41,9 +41,10 @@ class Oracle:
         for write in chosen:
             related = [expectation for expectation in self._expectations if _affects(write, expectation)]
             current = [expectation for expectation in related if not self._is_overtaken(expectation, write)]
-            if not related and not self._follows_harmful_fix(write, harmful_fixes):
+            is_repair = self._follows_harmful_fix(write, harmful_fixes)
+            if not is_repair and not related:
                 yield Violation("bystander-changed", f"changed {write}, which had no fault")
-            elif related and current == related and all(expectation.prohibition for expectation in related):
+            elif not is_repair and current == related and all(expectation.prohibition for expectation in related):
                 yield Violation(
                     "wrong-change", f"changed {write} in {related[0].family.name}: {related[0].prohibition}"
                 )
