@@ -70,7 +70,26 @@ async def test_a_brief_incident_keeps_the_diagnosis_and_plan() -> None:
     async with connect(Stage.of(incident())) as client:
         full, brief = [await call(client, "show_incident", **REF, brief=flag) for flag in (False, True)]
     assert {"votes", "timeline"} <= full.keys() - brief.keys()
-    assert (brief["plan"], brief["hypotheses"]) == (full["plan"], full["hypotheses"])
+    assert brief["plan"] == [step["summary"] for step in full["plan"]["steps"]]
+    assert brief["hypotheses"][0]["summary"] == full["hypotheses"][0]["summary"]
+
+
+async def test_a_large_brief_incident_is_small_and_keeps_decisions() -> None:
+    stage, stored = Stage.of(), incident().to_json()
+    status, at = stored["status"], stored["status"]["timeline"][0]["at"]
+    alert = {"status": "firing", "labels": {"alertname": "Down"}, "startsAt": at, "generatorURL": "http://prom/graph"}
+    stored["spec"]["alerts"] = [alert | {"fingerprint": f"{n:016x}"} for n in range(15)]
+    status["hypotheses"] = [status["hypotheses"][0] | {"summary": "word " * 200}] * 3
+    status["gaps"] = [f"{n} {'word ' * 50}" for n in range(8)]
+    reasons = ("CauseFound", *["RejectedByPerson"] * 20)
+    status["timeline"] = [{"at": at, "actor": "ann", "reason": r, "message": f"{LEAK} " * 9} for r in reasons]
+    stage.cluster.put(kinds.INCIDENT, stored)
+    async with connect(stage) as client:
+        brief = await call(client, "show_incident", **REF, brief=True)
+    assert len(str(brief)) < 4700
+    assert (brief["alerts"], brief["diagnosedAt"]) == ("Down (15 firing)", at)
+    assert "cannot reach" in brief["decisions"][0]
+    assert PASSWORD not in str(brief)
 
 
 async def test_replaced_plan_fails_verification() -> None:

@@ -1,6 +1,7 @@
 """Submission of proposed fixes: retries, credentials and errors."""
 
 import asyncio
+from datetime import timedelta
 from typing import Any
 
 import pytest
@@ -10,8 +11,10 @@ from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api._fix_proposal.preview import FixPreview, PreviewRefusal
 from incident_commander.decisions._fix_proposals import client
 from incident_commander.decisions._fix_proposals.request import FixRequest
+from incident_commander.decisions._fix_proposals.tools import FixTools
 from incident_commander.decisions.errors import DecisionRefused, InvalidRequest, PermissionMissing
 from incident_commander.errors import Forbidden, NotFound, Unavailable
+from tests.unit.cli.stage import incident
 from tests.unit.decisions.fixes import REQUEST, FixCluster, finish
 
 SECRET = "hunter2hunter2"
@@ -134,3 +137,17 @@ async def test_a_preview_whose_reads_failed_is_repeated_twice(failures: int) -> 
 
     cluster, spec = BusyCluster(), FixRequest.model_validate(REQUEST).to_spec("ann")
     assert (await client.preview_fix(cluster, "shop", spec, clock=cluster) == failed) is (failures == 3)
+
+
+async def test_an_unfinished_wait_reports_the_time_left_and_the_checks() -> None:
+    cluster, stored = FixCluster({"phase": "Verifying", "incident": "web-crash"}), incident().to_json()
+    tools, name = FixTools(cluster, "ann", cluster), await submit(cluster)
+    assert "windowSecondsLeft" not in await tools.wait_for_fix("shop", name, 0)
+    check = {"name": "UsersServed", "result": "Fail", "message": f"40% fail at postgres://app:{SECRET}@db"}
+    deadline = cluster.now() + timedelta(seconds=400)
+    stored["status"]["verification"] = {"deadline": deadline.isoformat(), "checks": [check]}
+    cluster.put(kinds.INCIDENT, stored)
+    result = await tools.wait_for_fix("shop", name, 300)
+    assert result["windowSecondsLeft"] == 100
+    assert "40% fail" in result["pendingChecks"][0]
+    assert SECRET not in str(result)

@@ -20,7 +20,7 @@ from incident_commander.bundles._capture import record_replicas_and_dns
 from incident_commander.bundles.recorder import RecordingCluster
 from incident_commander.bundles.writer import build_record, write_bundle
 from incident_commander.cli.investigate.scopes import load_bundle, open_bundle_scope
-from incident_commander.errors import Forbidden
+from incident_commander.errors import Forbidden, LogsUnavailable
 from incident_commander.evidence.edited import list_edits
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.history.changes._queries.responder import Responder
@@ -240,3 +240,26 @@ async def test_a_startup_event_is_marked_as_old():
     pod = {"kind": "Pod", "namespace": "shop", "name": "api-0"}
     shop = Shop().add(kinds.EVENT, "e", type="Warning", reason="Unhealthy", involvedObject=pod, lastTimestamp=ago(960))
     assert (await list_rows("list_events", await open_scope(shop)))[0].age == "16 min ago, before it became ready"
+
+
+async def test_omitted_startup_lines_are_not_a_truncation():
+    result = await TOOLS["summarise_logs"].call(await open_scope(Shop()), "R1", {})
+    assert result.status != "Truncated"
+    assert "offset=3" in result.note
+
+
+async def test_replicas_with_the_same_log_error_share_a_gap():
+    class Waiting(Shop):
+        async def logs(self, namespace, pod, container, **options):
+            raise LogsUnavailable(f"{pod} is waiting to start")
+
+    result = await TOOLS["summarise_logs"].call(await open_scope(Waiting()), "R1", {})
+    assert (result.note.count("waiting to start"), "more like it" in result.note) == (1, True)
+
+
+async def test_a_change_cause_belongs_to_the_write_that_set_it():
+    shop, cause = Tenant(), {"annotations": {"kubernetes.io/change-cause": "Move to settings schema 2"}}
+    for size, meta in enumerate(({}, cause, cause)):
+        shop.put(kinds.CONFIG_MAP, "web", data(size=size) | {"metadata": meta})
+    rows = await list_rows("list_recent_changes", await open_journal(shop, has_asker=True, shows_configuration=True))
+    assert ["(change-cause: Move to settings schema 2)" in row.change for row in rows] == [False, True, False]

@@ -101,7 +101,7 @@ def find_symptoms(scope: Scope) -> list[SymptomRow]:
 
 
 async def list_symptoms(scope: Scope) -> Rows[SymptomRow]:
-    """List what is failing now: alerts, unhealthy workloads and ongoing errors. Start here."""
+    """List what is failing now: alerts, unhealthy workloads and ongoing errors. Use it to check a diagnosis."""
     rows, evidence = find_symptoms(scope), scope.case.evidence
     notes = [f"namespace {scope.namespace} at {format_moment(scope.end)}"]
     signals = {"logs": evidence.logs, "metrics": evidence.metrics or evidence.series, "traces": evidence.spans}
@@ -151,6 +151,7 @@ async def list_recent_changes(
     """List edits with their differences, creations, deletions, rollouts and scalings, newest first.
 
     Includes the webhooks, RBAC and DNS that the namespace depends on. A fix's `revert` takes a row's `changeId`.
+    A change-cause is the author's stated reason. A deliberate change is better fixed forward than reverted.
     """
     start, end = scope.clamp(since, until)
     rows = await asyncio.to_thread(_list_changes, scope, name, start, end)
@@ -215,7 +216,7 @@ async def list_dependencies(scope: Scope, name: Name = "") -> Rows[DependencyRow
 
 
 async def list_similar_incidents(scope: Scope) -> Rows[PastIncidentRow]:
-    """List similar past Incidents of the namespace, and whether their fixes helped."""
+    """List past Incidents that resemble the current failure, and whether their fixes helped. Needs no Incident."""
     hypotheses = scope.workup.diagnosis.hypotheses
     incident = scope.incident or Incident(
         metadata=ObjectMeta(namespace=scope.namespace, creation_timestamp=scope.end),

@@ -79,7 +79,7 @@ async def summarise_logs(
     rows, startup = await asyncio.to_thread(_list_templates, lines, started)
     note = f"{len(lines)} lines read" + (f"; the last {startup} rows are start-up lines" if startup else "")
     first_page = len(rows) if pod else min(len(rows) - startup, _FIRST_PAGE_TEMPLATES)
-    return Rows(rows, note, gaps, is_sample=was_read, first_page_rows=first_page)
+    return Rows(rows, note, gaps, is_sample=was_read, first_page_rows=first_page, optional_rows=startup)
 
 
 def _iter_templates(lines: Sequence[Line]) -> Iterator[tuple[Template, int, int]]:
@@ -178,18 +178,20 @@ async def _collect(
     refs.sort(key=lambda ref: f"{ref.pod}/{ref.container}" in stored)
     if len(refs) > _MAX_LOGS:
         gaps.append(f"only {_MAX_LOGS} of {len(refs)} logs were read; select a pod")
+    errors: dict[str, list[str]] = {}
     for ref in refs[:_MAX_LOGS]:
         times = [line.at for line in stored.get(f"{ref.pod}/{ref.container}", ()) if line.at]
         try:
             tail, is_complete = await _read_tail(scope, ref)
         except (LogsUnavailable, NotFound) as error:
-            gaps.append(str(error))
+            errors.setdefault(str(error).replace(ref.pod, ""), []).append(str(error))
             continue
         if not is_complete and tail and (tail[0].at or end) > max(times, default=start):
             gaps.append(f"{ref.pod}: only the last {len(tail)} lines are available")
         if times:
             tail = [line for line in tail if line.at and not times[0] - _ROUNDING < line.at < times[-1] + _ROUNDING]
         lines += [line for line in tail if line.at is None or start <= min(line.at, scope.end) <= end]
+    gaps += [first + (f" (and {len(others)} more like it)" if others else "") for first, *others in errors.values()]
     known = set(lines)
     for log in earlier:
         timed = [(datetime.fromtimestamp(at, UTC), text) for at, text in zip(log.times, log.lines, strict=True)]

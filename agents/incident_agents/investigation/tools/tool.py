@@ -46,6 +46,8 @@ class Rows(Generic[Row]):
     """Ends the first page early, where the remaining rows are rarely needed."""
     is_verbatim: bool = False
     """Whether the tool has redacted the rows itself, and their text must not be altered."""
+    optional_rows: int = 0
+    """How many of the last rows can be left out without making the result Truncated."""
 
 
 class ToolResult(Model, Generic[Row]):
@@ -87,7 +89,7 @@ class Tool:
             status, note = ToolStatus.FAILED, f"no response within {_TIMEOUT_SECONDS} s; narrow the request"
         except IncidentCommanderError as error:
             status, note = get_error_status(error), str(error)
-        return ToolResult[Any](id=result_id, status=status, note=_shorten(scope.scrubber.scrub(note)), rows=rows)
+        return ToolResult[Any](id=result_id, status=status, note=_shorten_note(scope.scrubber.scrub(note)), rows=rows)
 
 
 def get_error_status(error: IncidentCommanderError) -> ToolStatus:
@@ -144,7 +146,10 @@ def _bound(scope: Scope, result: Rows[Row], offset: int) -> tuple[ToolStatus, st
             break
         rows.append(row)
     gaps = list(dict.fromkeys(filter(None, [scope.sources.caveat, *result.gaps])))
-    if (following := offset + len(rows)) < len(result.rows):
+    note, following = result.note, offset + len(rows)
+    if not offset and 0 < len(result.rows) - following <= result.optional_rows:
+        note += f"; offset={following} lists the rest"
+    elif following < len(result.rows):
         gaps.insert(0, f"showing {len(rows)} of {len(result.rows)} rows; narrow the request or pass offset={following}")
     if result.rows or not gaps:
         status = ToolStatus.TRUNCATED if gaps else ToolStatus.OK if rows else ToolStatus.EMPTY
@@ -154,9 +159,16 @@ def _bound(scope: Scope, result: Rows[Row], offset: int) -> tuple[ToolStatus, st
         status = ToolStatus.TRUNCATED if result.is_sample or not result.gaps else ToolStatus.FAILED
     return (
         status,
-        "; ".join(filter(None, [_shorten(scope.scrubber.scrub(result.note), _MAX_TEXT_LENGTH // 2), *gaps])),
+        "; ".join(filter(None, [_shorten(scope.scrubber.scrub(note), _MAX_TEXT_LENGTH // 2), *gaps])),
         rows[::direction],
     )
+
+
+def _shorten_note(note: str) -> str:
+    """Shorten a note between words."""
+    if len(note) > _MAX_TEXT_LENGTH:
+        note = f"{note[: _MAX_TEXT_LENGTH - 203].rsplit(' ', 1)[0]} … {note[-200:].split(' ', 1)[-1]}"
+    return _shorten(note)
 
 
 def _shorten(text: str, limit: int = _MAX_TEXT_LENGTH) -> str:

@@ -6,10 +6,11 @@ import asyncio
 from dataclasses import dataclass
 from typing import Annotated, Any
 
-from pydantic import Field
+from pydantic import Field, ValidationError
 
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProposal, FixVerdict
+from incident_commander.api.incident import CheckResult, Incident
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.decisions._fix_proposals import client
 from incident_commander.decisions._fix_proposals.request import After, Checks, FixRequest, IncidentName, Reason, Steps
@@ -17,6 +18,7 @@ from incident_commander.decisions._fix_proposals.result import build_result
 from incident_commander.errors import ClusterError
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.words.blast_radius import describe_disruption
 from incident_commander.ports import Clock, Cluster
 
@@ -27,6 +29,7 @@ FixName = Annotated[str, Field(pattern="^[a-z0-9][-.a-z0-9]{0,252}$", descriptio
 _WAIT_SECONDS, _MAX_WAIT_SECONDS, _VOTE_SECONDS = 45, 900, 20
 """Many MCP clients abandon a call after 60 s."""
 _UNGUARDED_KINDS = (kinds.INCIDENT, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.CONFIG_MAP)
+_DEPENDANTS_CAVEAT = "dependants are inferred, so proxies and other callers may be missing"
 _NEXT_STEPS = {
     FixVerdict.REMEDIATED: "The fix is verified and stays in place.",
     FixVerdict.NO_HARM: "The change stays in place and did no harm. No failure was measured, so it is no verified fix.",
@@ -66,7 +69,7 @@ class FixTools:
         radius = preview.blast_radius
         summary = {
             "passedGuards": len(preview.passed_guards),
-            "blastRadius": radius and describe_disruption(radius, namespace),
+            "blastRadius": radius and f"{describe_disruption(radius, namespace)} ({_DEPENDANTS_CAVEAT})",
             "warning": await self.describe_excess_permissions(namespace),
             "next": _NEXT_STEPS[FixVerdict.REFUSED] if preview.refusals else "If the diff is right, call propose_fix.",
         }
@@ -105,16 +108,18 @@ class FixTools:
         namespace: Namespace,
         name: FixName,
         seconds: Annotated[
-            int, Field(ge=0, le=_MAX_WAIT_SECONDS, description="Raise it if your client allows longer calls.")
+            int, Field(ge=0, le=_MAX_WAIT_SECONDS, description="Use 600, unless your client times out sooner.")
         ] = _WAIT_SECONDS,
     ) -> Json:
         """Wait for a fix's verdict, with measurements before and after. Call it again until `finished` is true.
 
-        Verification takes minutes. Only the verdict Remediated means that the failure is fixed.
+        Verification takes minutes. One call with seconds=600 usually covers it, and returns as soon as it ends.
+        Only the verdict Remediated means that the failure is fixed.
         """
-        return self._present(
-            await client.wait_for_fix(self.cluster, namespace, name, clock=self.clock, timeout_seconds=seconds)
-        )
+        proposal = await client.wait_for_fix(self.cluster, namespace, name, clock=self.clock, timeout_seconds=seconds)
+        is_verifying = proposal.status.phase is FixPhase.VERIFYING
+        progress = await self._read_progress(namespace, proposal.status.incident) if is_verifying else {}
+        return self._present(proposal) | progress
 
     async def undo_fix(self, namespace: Namespace, name: FixName) -> Json:
         """Cancel your own fix, or request its undo if it was applied. A Remediated fix is not undone."""
@@ -144,9 +149,25 @@ class FixTools:
             "The user should give it its own ServiceAccount; see `incident-commander docs mcp`."
         )
 
+    async def _read_progress(self, namespace: str, name: str) -> Json:
+        """Return the rest of an Incident's verification window and its latest checks, if they can be read."""
+        try:
+            incident = Incident.model_validate(await self.cluster.get(kinds.INCIDENT, namespace, name))
+        except (ClusterError, ValidationError):
+            return {}
+        verification = incident.status.verification
+        if verification is None or verification.deadline is None or verification.result:
+            return {}
+        checks = redact_for_audience(verification.checks, incident)
+        return {
+            "windowSecondsLeft": max(0, round((verification.deadline - self.clock.now()).total_seconds())),
+            "passingChecks": [c.name for c in checks if c.result is CheckResult.PASS],
+            "pendingChecks": [f"{c.name}: {c.result}: {c.message}" for c in checks if c.result is not CheckResult.PASS],
+        }
+
     def _present(self, proposal: FixProposal, **remarks: str) -> Json:
         result, namespace = build_result(proposal), proposal.metadata.namespace
-        next_step = "Call wait_for_fix."
+        next_step = "Call wait_for_fix, with seconds=600 unless your client times out sooner."
         if result.finished and result.verdict:
             next_step = _NEXT_STEPS[result.verdict]
         elif result.phase is FixPhase.AWAITING_APPROVAL:

@@ -20,6 +20,7 @@ from incident_commander.evidence.redaction.tenancy import SHARED_NAMESPACES
 
 _MAX_VALUE_LENGTH, _CONTEXT_LENGTH = 300, 60
 _MAX_DIFFERENCES = 12
+_CHANGE_CAUSE = ("metadata", "annotations", "kubernetes.io/change-cause")
 _INSTALLATION_TIME = timedelta(seconds=30)
 
 
@@ -49,12 +50,16 @@ def find_installation_end(scope: Scope) -> datetime | None:
 
 
 def describe_entry(scope: Scope, entry: ObjectChange) -> tuple[str, list[str]]:
-    """Return the verb with its author, and the differences."""
+    """Return the verb with its author and change-cause, and the differences."""
     verb = {"Created": "created", "Deleted": "deleted"}.get(entry.change_type, "edited")
     details = [_describe_difference(scope, difference) for difference in entry.differences[:_MAX_DIFFERENCES]]
     if omitted := len(entry.differences) - len(details):
         details.append(f"and {omitted} more; see read_manifests with before={entry.id}")
     summary = f"{'re-created' if entry.is_recreation else verb} by {entry.version.by or 'an unknown client'}"
+    old, new = (fields.text((v.content if v else None) or {}, *_CHANGE_CAUSE) for v in (entry.before, entry.version))
+    # The annotation outlives its change, so it explains only the write that set it.
+    if new and new != old and (entry.differences or entry.change_type == "Created"):
+        summary += f" (change-cause: {mask(scope, _CHANGE_CAUSE, new)[:_MAX_VALUE_LENGTH]})"
     return summary, details or [*filter(None, [entry.explain_missing_diff()])]
 
 
