@@ -29,10 +29,11 @@ def decode(response):
     return FixPreview.model_validate_json(zlib.decompress(decrypt(response, KEY)))
 
 
-async def preview(shop, step, **spec):
+async def preview(shop, *steps, **spec):
     name = f"preview-{len(list(shop.world.api.store.scan(FIX_PROPOSAL)))}"
-    shop.submit(step, name=name, previewKey=PUBLIC_KEY, **spec)
+    shop.submit(*steps, name=name, previewKey=PUBLIC_KEY, **spec)
     assert await shop.system.engine.run(seconds=3, until=lambda: bool(shop.status(name).preview))
+    assert shop.status(name).phase == "Finished"
     return decode(shop.status(name).preview)
 
 

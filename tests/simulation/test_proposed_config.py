@@ -1,9 +1,18 @@
 """A proposed ConfigMap patch, followed by a restart of its reader."""
 
+import json
+
+import pytest
+
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixVerdict
+from incident_commander.api._fix_proposal import FixPhase, FixVerdict
+from incident_commander.decisions.errors import StaleRequest
+from incident_commander.decisions.preflight import check_undo
+from incident_commander.history.words.plans import describe_manual_undo
 from incident_rehearsal.behaviour import Behaviour
-from tests.simulation.test_fix_proposals import Shop
+from incident_rehearsal.scenarios.scenario import Service
+from tests.simulation.test_fix_previews import preview
+from tests.simulation.test_fix_proposals import Shop, set_mode
 
 PATCH = {"target": {"kind": "ConfigMap", "name": "settings"}, "patch": "data: {COLOUR: blue}"}
 RESTART = {"target": {"kind": "Deployment", "name": "web"}, "action": "RestartRollout"}
@@ -26,3 +35,57 @@ async def test_the_undo_restores_the_data_before_it_replaces_the_pods():
     assert shop.world.api.get(kinds.CONFIG_MAP, "shop", "settings")["data"] == {"COLOUR": "red"}
     shop.submit(RESTART, PATCH, name="reversed")
     assert (await shop.finish("reversed")).reason == "StepOrder"
+
+
+@pytest.mark.parametrize(
+    ("fatal", "restarts", "verdict"),
+    [("blue", ["web"], "Unverified"), ("blue", ["web", "worker"], "Undone"), ("green", ["web", "worker"], "NoHarm")],
+)
+async def test_every_reader_must_start_with_the_new_data(fatal, restarts, verdict):
+    def run(context):
+        return Behaviour(exit_after=1.0) if context.env["COLOUR"] == fatal else Behaviour()
+
+    shop = Shop()
+    Service(shop.world, "shop", "worker", run, ("1",), 2, config="settings").deploy()
+    steps = [PATCH, *(RESTART | {"target": {"kind": "Deployment", "name": name}} for name in restarts)]
+    notes = str((await preview(await shop.wait(300), *steps)).notes)
+    status = await shop.apply(*steps)
+    assert status.verdict == verdict, status.message
+    for text in (notes, status.message):
+        assert ("(--restart deployment/worker)" in text) == (verdict == "Unverified"), text
+
+
+@pytest.mark.parametrize("old", [{"A": "1"}, {"A": "1", "MODE": "fast"}])
+async def test_an_overwritten_fix_reports_what_is_still_applied(old):
+    def run(context):
+        return Behaviour(exit_after=1.0) if context.env.get("MODE") == "broken" else Behaviour()
+
+    shop, env = Shop(), [{"name": "A", "value": "3"}, {"name": "MODE", "value": "broken"}]
+    Service(shop.world, "shop", "api", run, ("1",), 2, env=old).deploy()
+    patch = json.dumps({"spec": {"template": {"spec": {"containers": [{"name": "api", "env": env}]}}}})
+    await (await shop.wait(300)).propose({"target": {"kind": "Deployment", "name": "api"}, "patch": patch})
+    shop.decide("Approve")
+    await shop.until(lambda: shop.status().phase is FixPhase.VERIFYING)
+    spec = json.dumps(shop.world.api.get(kinds.DEPLOYMENT, "shop", "api")["spec"]).replace('"3"', '"other"')
+    shop.world.edit(kinds.DEPLOYMENT, "shop", "api", spec=json.loads(spec))
+    status = await shop.finish()
+    with pytest.raises(StaleRequest, match="env/A/value is") as refusal:
+        await check_undo(shop.world.cluster(), shop.incident.status.execution.attempts[-1])
+    without_a = {"spec": json.loads(spec)}
+    del without_a["spec"]["template"]["spec"]["containers"][0]["env"][0]
+    moved = describe_manual_undo([(shop.incident.status.execution.attempts[-1].steps[0], without_a)])
+    for text in (status.message, refusal.value.advice, moved):
+        remainder = text.partition("kubectl edit deployment/api -n shop")[2]
+        assert ("env MODE" in remainder, "env A" in remainder) == (True, False), text
+    assert shop.world.api.get(kinds.DEPLOYMENT, "shop", "api")["spec"] == json.loads(spec)
+
+
+async def test_the_escalation_names_the_steps_that_a_colleague_did_not_overwrite():
+    shop = await Shop().wait(300)
+    await shop.propose(PATCH, set_mode("broken"))
+    shop.decide("Approve")
+    await shop.until(lambda: shop.status().phase is FixPhase.VERIFYING)
+    shop.world.set_config("shop", "settings", {"COLOUR": "green"})
+    await shop.finish()
+    assert shop.pager.open
+    assert "run kubectl edit deployment/web -n shop (the undo: env MODE broken → fast)" in shop.incident.status.message

@@ -53,13 +53,12 @@ def undo_patch(record: StepRecord, current: Object) -> JSONPatch:
         raise Refusal("NotUndoable", f"{record.action} on {record.target} has no undo")
     require_target(record, current)
     changed = next((op for op in record.operations if not has_recorded_value(current, op)), None)
-    if changed is not None and not is_untouched(record, current):
+    if changed is not None and _are_pins_unchanged(record, current) and not is_untouched(record, current):
         path, actual, written = _find_first_difference(changed.path, read(current, changed.path), decode(changed.value))
         raise Refusal(
             Reason.CHANGED_SINCE,
-            f"{record.target}: {path} is {_format_value(path, actual)}, but {_format_value(path, written)} was "
-            "written; it was changed externally and is not reverted. Compare it with status.execution and revert "
-            "manually if needed",
+            f"{record.target}: {_name_items(current, path)} is {_format_value(path, actual)}, but "
+            f"{_format_value(path, written)} was written; it was changed externally and is not reverted",
         )
     operations = {op.path for op in record.operations}
     pins = [f for f in record.pre_image if f.path not in operations]
@@ -145,6 +144,13 @@ def _serialize_operation(operation: Operation) -> dict[str, object]:
     if operation.op is not Op.REMOVE:
         out["value"] = decode(operation.value)
     return out
+
+
+def _name_items(current: Object, path: str) -> str:
+    """Replace a pointer's list indexes with the items' names, as in ``env/MODE/value``."""
+    parts = path.split("/")
+    names = (read(current, "/".join([*parts[: index + 1], "name"])) for index in range(len(parts)))
+    return "/".join(n if part.isdigit() and isinstance(n, str) else part for part, n in zip(parts, names, strict=True))
 
 
 def _format_field(current: Object, path: str) -> str:

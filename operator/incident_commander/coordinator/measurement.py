@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 
@@ -40,6 +41,7 @@ from incident_commander.evidence.kube.owners import Objects, find, list_pods
 from incident_commander.evidence.kube.revisions import list_revisions
 from incident_commander.evidence.lookback import measure_alert_lookback, measure_lookback
 from incident_commander.evidence.runway import read_runway
+from incident_commander.history.words.plans import describe_manual_undo
 from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
@@ -47,7 +49,12 @@ from incident_commander.verification._new_outage import has_lasting_outage, is_p
 from incident_commander.verification._service.served import USERS_SERVED, ServedReason
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
-from incident_commander.verification.delivery import is_awaiting_first_pod, is_fix_untested
+from incident_commander.verification.delivery import (
+    describe_untested_readers,
+    is_awaiting_first_pod,
+    is_fix_untested,
+    list_untested_readers,
+)
 from incident_commander.verification.observation import (
     CHANGE_IN_PLACE,
     WORKLOAD_HEALTHY,
@@ -117,6 +124,7 @@ async def observe(
             runway = await read_runway(cluster, metrics, clock, incident)
             checks.insert(0, check_runway(incident.status.forecast, runway, attempt.started_at))
         observation = replace(observation, checks=tuple(checks), alert_lookback=measure_alert_lookback(alerts))
+        observation = replace(observation, untested_readers=await _observe_readers(cluster, incident, attempt, since))
     elif not observation.failed_permanently:
         if not observation.is_complete:
             return observation
@@ -216,6 +224,23 @@ async def _is_improving(metrics: Metrics, check: PromQLCheck, since: datetime, n
             if is_improving(before, after[len(after) // 2 :], sign, is_backlog=not measure_lookback(check.query)):
                 return True
     return False
+
+
+async def _observe_readers(
+    cluster: Cluster, incident: Incident, attempt: Attempt | None, since: datetime | None
+) -> str:
+    """Describe the workloads that have not started with a proposed fix's ConfigMap data, if any."""
+    plan = incident.status.plan
+    steps = [step for step in plan.steps if step.target.kind == "ConfigMap"] if plan and plan.is_proposed_fix else []
+    if not steps or attempt is None or since is None:
+        return ""
+    try:
+        objects = {kind.resource: await cluster.list(kind, steps[0].target.namespace) for kind in WORKLOAD_KINDS}
+    except ClusterError as error:
+        return f"the ConfigMap's readers could not be listed: {error}"
+    is_synced = attempt.delivery is Delivery.PULL_REQUEST
+    written_at = since - MAX_RECORDING_DELAY if is_synced else attempt.started_at.replace(microsecond=0)
+    return describe_untested_readers([r for step in steps for r in list_untested_readers(step, objects, written_at)])
 
 
 async def _observe_bystanders(
@@ -323,7 +348,11 @@ async def _check_change_in_place(cluster: Cluster, attempt: Attempt) -> Observat
             message = (
                 f"{find_reverting_manager(step, current) or 'another client'} changed {step.target} after {step.action}"
             )
-            return replace(_build_change_observation(CheckResult.INCONCLUSIVE, message), changed_since=message)
+            observation = replace(_build_change_observation(CheckResult.INCONCLUSIVE, message), changed_since=message)
+            with suppress(ClusterError, Refusal):
+                live = [(other, await fetch_object(cluster, written_address(other))) for other in written]
+                observation = replace(observation, manual_undo="" if attempt.is_in_git else describe_manual_undo(live))
+            return observation
         if not applied:
             return _build_change_observation(
                 CheckResult.FAIL, f"another client reverted {step.action} on {step.target}"

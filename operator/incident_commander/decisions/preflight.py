@@ -6,6 +6,7 @@ They are advisory: objects that the user may not read are skipped, and the execu
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from datetime import datetime
 
 from incident_agents.preflight import RulebookReader
@@ -19,9 +20,11 @@ from incident_commander.api._jobs import JobStage
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Attempt, Certificate, Incident
 from incident_commander.api.plan import Plan, Verb
+from incident_commander.api.reasons import Reason
 from incident_commander.consensus.certificate import explain_invalid_certificate
 from incident_commander.decisions.errors import PlanRefused, StaleRequest
 from incident_commander.errors import Forbidden, NotFound, Refusal
+from incident_commander.history.words.plans import describe_manual_undo
 from incident_commander.ports import Cluster
 
 _OUTDATED_ADVICE = "the Incident gets a new plan shortly, or ends with the reason; check it before approving again"
@@ -96,4 +99,10 @@ async def check_undo(cluster: Cluster, attempt: Attempt) -> None:
             continue
         except Refusal as refusal:
             advice = "compare status.execution with the live object, and revert the change manually"
+            if refusal.reason == Reason.CHANGED_SINCE:
+                with suppress(Forbidden, Refusal):
+                    live = [
+                        (s, await fetch_object(cluster, written_address(s))) for s in attempt.steps if s.undo_possible
+                    ]
+                    advice = describe_manual_undo(live) or advice
             raise StaleRequest(f"the undo would be refused: {refusal}", advice, "") from None

@@ -7,11 +7,12 @@ from dataclasses import dataclass, replace
 
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
+from incident_commander.api.plan import Step
 from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence._workloads.calls import find_configured_calls
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.mounts import get_sources, pod_spec
+from incident_commander.evidence.kube.mounts import get_sources, keys_read, pod_spec
 from incident_commander.evidence.kube.owners import Objects, list_claims, list_owner_chain, scale_target
 from incident_commander.evidence.kube.revisions import Revision, list_revisions
 from incident_commander.evidence.kube.selectors import matches_selector
@@ -69,6 +70,19 @@ def find_dependants(target: Object, objects: Objects) -> list[Dependant]:
         return group_by_owner(filter(None, [scale_target(target, objects)]), Dependency.SCALE_TARGET, objects)
     owners = group_by_owner([target], Dependency.OWNER, objects)
     return [owner for owner in owners if reference(owner.workload) != reference(target)]
+
+
+def find_key_readers(step: Step, objects: Objects) -> list[Dependant]:
+    """Return the workloads that read a ConfigMap key which the step changes."""
+    paths = [op.path.split("/")[2:] for op in step.operations if not op.path.startswith("/metadata")]
+
+    def is_reader(obj: Object) -> bool:
+        keys = keys_read(pod_spec(obj), (kinds.CONFIG_MAP, step.target.name))
+        return any(keys is None or keys.intersection(path or keys) for path in paths)
+
+    local = (obj for obj in _active_workloads(objects) if fields.namespace(obj) == step.target.namespace)
+    is_config = step.target.kind == "ConfigMap"
+    return group_by_owner(filter(is_reader, local), Dependency.READER, objects) if is_config else []
 
 
 def find_operands(resource: Object, objects: Objects) -> list[Dependant]:

@@ -27,6 +27,7 @@ from incident_commander.guards.breaker import get_scope_breaker
 from incident_commander.guards.claim import describe_claim
 from incident_commander.guards.gather import read_breaker
 from incident_commander.guards.past_attempts import WRITE_NOT_FOUND
+from incident_commander.history.words.plans import describe_manual_undo
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Object
 from incident_commander.ports.freshness import require_fresh_reads
 from incident_commander.verification.observation import was_reverted
@@ -291,6 +292,7 @@ async def _undo_step(
     cluster: Cluster, step: StepRecord, reverted_earlier: bool, history: ChangeHistory | None
 ) -> tuple[StepOutcome, str, str, str | None]:
     """Undo one step, retrying on conflicts. Return the outcome, reason, message and any external reverter."""
+    current = None
     try:
         ref = written_address(step)
         for _ in range(UNDO_TRIES):
@@ -309,7 +311,8 @@ async def _undo_step(
             except (Conflict, NotFound, AlreadyExists):
                 continue
     except Refusal as refusal:
-        return StepOutcome.UNDO_FAILED, refusal.reason, str(refusal), None
+        advice = describe_manual_undo([(step, current)]) if refusal.reason == Reason.CHANGED_SINCE else ""
+        return StepOutcome.UNDO_FAILED, refusal.reason, f"{refusal}. {advice}".removesuffix(". "), None
     except (Invalid, Forbidden) as error:
         return StepOutcome.UNDO_FAILED, error.reason, str(error), None
     return StepOutcome.UNDO_FAILED, "TargetBusy", f"undo failed after {UNDO_TRIES} write conflicts", None

@@ -112,7 +112,10 @@ def summarize_impacts(plan: Plan, impacts: Sequence[StepImpact]) -> BlastRadius:
     affected: dict[str, AffectedWorkload] = {}
     dependants = (dependant for impact in impacts for dependant in impact.dependants)
     for dependant in sorted(dependants, key=lambda entry: entry.dependency is Dependency.CALLER):
-        if (ref := reference(dependant.workload)) not in written:
+        ref = reference(dependant.workload)
+        # The health check covers only the plan's object, so other restarted readers are verified as dependants.
+        is_other_reader = plan.fix_proposal and dependant.dependency is Dependency.READER and ref != str(plan.object)
+        if ref not in written or is_other_reader:
             affected.setdefault(ref, _record_dependant(dependant, plan))
     return BlastRadius(
         dependants=list(affected.values())[:MAX_DEPENDANTS] or None,

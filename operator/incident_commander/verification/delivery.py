@@ -9,8 +9,9 @@ from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt, StepRecord
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import VerificationPlan
+from incident_commander.api.plan import Step, VerificationPlan
 from incident_commander.evidence.config_state import has_started_since, readiness_changed_at
+from incident_commander.evidence.dependants import Dependant, find_key_readers
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import keys_read, pod_spec
 from incident_commander.evidence.kube.owners import Objects, find, list_pods
@@ -18,6 +19,7 @@ from incident_commander.evidence.kube.pod_history import may_have_served
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander.ports import Object
 
+_MAX_NAMED_READERS = 5
 _VOLUME_SYNC_DELAY = timedelta(seconds=90)
 """The kubelet's sync period with jitter. A container that restarts sooner may still read the old file."""
 
@@ -74,6 +76,27 @@ def list_stale_readers(attempt: Attempt, step: StepRecord, candidates: Sequence[
         return is_service and has_loaded and not is_replaced and (keys is None or bool(keys & changed))
 
     return list(filter(is_stale, candidates))
+
+
+def list_untested_readers(step: Step, objects: Objects, since: datetime) -> list[Dependant]:
+    """Return the readers of a ConfigMap step's keys that have started no pod successfully since its write."""
+
+    def is_tested(pod: Object) -> bool:
+        return (pods.is_ready(pod) or pods.phase(pod) == "Succeeded") and has_started_since(pod, since)
+
+    return [reader for reader in find_key_readers(step, objects) if not any(map(is_tested, reader.pods))]
+
+
+def describe_untested_readers(readers: Sequence[Dependant]) -> str:
+    """Name the readers and the restarts that would test them. Return an empty string if there are none."""
+    has_pods = {f"{reader.workload['kind']}/{fields.name(reader.workload)}": bool(reader.pods) for reader in readers}
+    names = list(has_pods)[:_MAX_NAMED_READERS]
+    more = f" and {len(has_pods) - len(names)} more" if len(has_pods) > len(names) else ""
+    restartable = (n for n in names if has_pods[n] and n.startswith(("Deployment/", "StatefulSet/", "DaemonSet/")))
+    flags = " ".join(f"--restart {name.lower()}" for name in restartable)
+    advice = f"test it with RestartRollout ({flags})" if flags else "check that pod when it starts"
+    message = f"the new ConfigMap data is untested in {', '.join(names)}{more}, whose next pod may fail; {advice}"
+    return message if names else ""
 
 
 def is_awaiting_first_pod(members: Sequence[Object]) -> bool:

@@ -43,6 +43,10 @@ class Observation:
     failed_permanently: bool = False
     changed_since: str = ""
     """The client that overwrote the change, or made it before the executor did, and now owns the fields."""
+    manual_undo: str = ""
+    """With ``changed_since``: the fields that are still applied, and how to revert them."""
+    untested_readers: str = ""
+    """Describes the workloads that have not started with a proposed fix's ConfigMap data."""
     progress: RolloutProgress = RolloutProgress.FAILING
     """The trend of an unhealthy workload."""
     released_by: str = ""

@@ -79,6 +79,17 @@ def test_fix_proposal_file_is_submitted_as_the_caller_and_withdrawn(status: dict
     assert (cluster.fixes[0]["spec"]["author"], cluster.fixes[0]["spec"]["withdrawn"]) == (cluster.user, True)
 
 
+def test_the_output_distinguishes_an_undo_from_a_refused_one() -> None:
+    def show(status: dict) -> str:
+        return words(run(FixCluster(status), f"{PATCH} -y --timeout 0s").out)
+
+    after = {"target": {"name": "Deployment/web", "requests": [{"source": "http", "seconds": 60, "requests": 120}]}}
+    assert "Undoing: it failed" in show({"phase": "Undoing", "message": "undoing: it failed"})
+    assert "WITH THE FIX" in show(finish("Undone", after=after))
+    refused = show(finish("NoHarm", reason="UndoRefused", after=after))
+    assert ("still applied" in refused, "NoHarm" in refused, "BEFORE" in refused) == (True, False, False)
+
+
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [

@@ -73,7 +73,8 @@ def propose(
     follows the same fix.
 
     Exits with 0 if the fix is verified or did no harm, 6 at the timeout, 8 if it is applied but not verified, 9 if it
-    is refused, 10 if it is rejected or withdrawn, and 11 if it is undone.
+    is refused, 10 if it is rejected or withdrawn, and 11 if it is undone. --withdraw itself exits with 0 once the fix
+    is cancelled or undone, and with 9 if it stays applied.
     """
     from incident_commander.cli._propose import arguments, work
 

@@ -7,6 +7,7 @@ import sys
 from rich.console import Console
 from rich.table import Column, Table
 
+from incident_commander.api._fix_proposal import UNDO_REFUSED, FixVerdict
 from incident_commander.api._fix_proposal.preview import FixPreview
 from incident_commander.cli.render.text import styled
 from incident_commander.decisions._fix_proposals.result import FixProposalResult
@@ -42,8 +43,13 @@ def print_preview(out: Console, preview: FixPreview, namespace: str) -> None:
 
 def print_verdict(out: Console, result: FixProposalResult) -> None:
     """Print the measurements, the failed checks and the verdict."""
+    if result.reason == UNDO_REFUSED:  # The verdict and its measurements predate the withdrawal.
+        out.print(styled(f"Not withdrawn ({result.reason}): {result.message}", "bold"))
+        out.print("The change is still applied. Ask an approver to undo it, or propose the old values as a new fix.")
+        return
     if result.measurements:
-        columns = (Column(title, overflow="fold") for title in ("WORKLOAD", "METRIC", "BEFORE", "AFTER"))
+        after = "WITH THE FIX (NOW UNDONE)" if result.verdict is FixVerdict.UNDONE else "AFTER"
+        columns = (Column(title, overflow="fold") for title in ("WORKLOAD", "METRIC", "BEFORE", after))
         table = Table(*columns, box=None, pad_edge=False)
         for row in result.measurements:
             table.add_row(*(styled(cell or "no data") for cell in (row.workload, row.metric, row.before, row.after)))

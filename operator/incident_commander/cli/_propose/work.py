@@ -89,7 +89,8 @@ async def _follow(ctx: CommandContext, name: str, seconds: float) -> FixProposal
         nonlocal shown
         state = build_result(proposal)
         awaits_approval = state.phase is FixPhase.AWAITING_APPROVAL and not proposal.spec.withdrawn
-        line = f"{state.phase}: {state.message}" if state.message and not awaits_approval else state.phase.value
+        message = state.message.removeprefix(f"{state.phase.lower()}: ")
+        line = f"{state.phase}: {message}" if message and not awaits_approval else state.phase.value
         if line == shown or state.phase is FixPhase.FINISHED:
             return
         shown = line

@@ -129,6 +129,9 @@ def follow_fix(view: View, transition: Transition) -> Transition:
         is_quiet = run.interrupted and after.phase in (Phase.PLANNING, Phase.VOTING)
         return _keep_page(before, transition) if is_quiet else transition
     run, attempt = judge_run(after, run), find_written_attempt(after, run)
+    if after.phase is Phase.DIAGNOSING and (seen := view.observation) and seen.manual_undo:
+        message = f"{run.message}. The fix was not undone because {seen.changed_since}. {seen.manual_undo}"
+        run = run.model_copy(update={"message": message[:1024]})
     if all(entry.reason != Reason.PROPOSER_REPLACED for entry in after.timeline):
         after = after.model_copy(update={"proposer": None})  # The standby only gave a second opinion.
     transition = replace(transition, status=after.model_copy(update={"fix_proposal": None, "fix_run": run}))

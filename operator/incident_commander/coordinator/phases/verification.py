@@ -220,17 +220,8 @@ def _explain_inconclusive(plan: Plan, observation: Observation, verdict: Verdict
         return f"{_IDLE} ({verdict.message})" if observation.failing else _IDLE
     if plan.is_proposed_fix and verdict.result is CheckResult.PASS and observation.result(USERS_SERVED) is None:
         return _IDLE if observation.scaled_to_zero else "another client changed the workload during verification"
-    configs = [step.target.short_ref for step in plan.steps if step.target.kind == "ConfigMap"]
-    if (
-        configs
-        and verdict.result is CheckResult.PASS
-        and _was_healthy(observation)
-        and not observation.has_new_ready_pod
-    ):
-        return (
-            f"running pods may not have loaded the new {configs[0]}, and none has started with it, so the next "
-            "restart may fail; propose a RestartRollout"
-        )
+    if observation.untested_readers and verdict.result is CheckResult.PASS and _was_healthy(observation):
+        return observation.untested_readers
     if observation.progress is RolloutProgress.BLOCKED and observation.unhealthy_with_change:
         return verdict.message
     if relapse and observation.released_by:
@@ -273,7 +264,9 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
             draft.condition(ConditionType.RECOVERED, True, Reason.RECOVERED, "all verification checks passed")
         # The outcome's entry lists the individual checks.
         draft.record(Reason.VERIFIED, "all verification checks passed", event=False)
-        return finish_verified(view, draft, verdict.message)
+        untested = view.observation and view.observation.untested_readers
+        message = f"{verdict.message[:600]}. However, {untested}"[:1024] if untested else verdict.message
+        return finish_verified(view, draft, message)
     if verdict.result is CheckResult.INCONCLUSIVE:
         draft.condition(ConditionType.VERIFIED, None, Reason.VERIFICATION_INCONCLUSIVE, verdict.message)
         message = (
@@ -339,9 +332,9 @@ def _handle_external_change(
     draft.condition(ConditionType.VERIFIED, None, Reason.CHANGED_SINCE, verdict.message)
     if failures := overdue or format_checks(failing):
         message = (
-            f"the target is still unhealthy ({failures}). The fix was not undone because {verdict.message}. Review "
-            "that change"
-        )
+            f"the target is still unhealthy ({failures[:400]}). The fix was not undone because {verdict.message}. "
+            f"{observation.manual_undo or 'Review that change'}"
+        )[:1024]
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.CHANGED_SINCE, message, resolved=False).build()
     message = f"{verdict.message}, and all checks pass; no action is needed"
     return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.CHANGED_SINCE, message, resolved=False).build()

@@ -12,6 +12,8 @@ from itertools import accumulate, zip_longest
 from typing import Any
 
 from incident_commander.actions import withheld
+from incident_commander.actions.fields import ABSENT, decode, read, same
+from incident_commander.api.incident import StepRecord
 from incident_commander.api.plan import FieldValue, Op, Operation
 from incident_commander.errors import Refusal
 from incident_commander.evidence.redaction.settings import mask_field, mask_readable_field, split_path
@@ -40,6 +42,37 @@ def list_changes(operations: Sequence[Operation], pre_image: Sequence[FieldValue
         Change(change.path, _mask_value(change.path, change.before), _mask_value(change.path, change.after))
         for change in _list_unmasked_changes(operations, pre_image)
     ]
+
+
+def list_remaining_undo(step: StepRecord, live: object) -> list[Change]:
+    """Return the masked changes of a step's undo, without the fields that another client has written since."""
+    pins = [field for field in step.pre_image if field.path.endswith(_NAME)]
+    names = {pin.path.removesuffix(_NAME): decode(pin.value) for pin in pins}
+    overwritten: list[str] = []
+    for operation in step.operations:
+        actual = _read_by_name(live, operation.path, names)
+        if not same(operation.path, actual, decode(operation.value)):
+            sides = parse_recorded_value(operation.value), _Absent() if actual is ABSENT else actual
+            overwritten += (change.path for change in _diff_values(_to_dotted_path(operation.path, names), *sides))
+
+    def overlaps(*paths: str) -> bool:
+        return all(a == b for a, b in zip(*map(split_path, paths), strict=False))
+
+    written = [FieldValue(path=operation.path, value=operation.value) for operation in step.operations]
+    undo = list_changes(step.undo_operations, [*pins, *written])
+    return [change for change in undo if not any(overlaps(change.path, path) for path in overwritten)]
+
+
+def _read_by_name(value: object, pointer: str, names: Mapping[str, object]) -> object:
+    """Read a field, following named list entries that have moved."""
+    at = ""
+    for part in pointer.split("/")[1:]:
+        at += f"/{part}"
+        if at in names and isinstance(value, list):
+            value = next((entry for entry in value if read(entry, _NAME) == names[at]), ABSENT)
+        else:
+            value = read(value, f"/{part}")
+    return value
 
 
 def list_line_changes(

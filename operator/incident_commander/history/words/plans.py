@@ -15,7 +15,7 @@ from incident_commander.api.statement import Decision
 from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.history.words._writes import get_written_object as get_written_object
 from incident_commander.history.words.blast_radius import describe_blast_radius
-from incident_commander.history.words.differences import Change, list_changes, parse_recorded_value
+from incident_commander.history.words.differences import Change, list_changes, list_remaining_undo, parse_recorded_value
 
 _MAX_LISTED, _MAX_VALUE_LENGTH = 5, 60
 """The number of fields or steps listed, and the displayed length of a value."""
@@ -138,6 +138,16 @@ def undo_rows(attempt: Attempt) -> Iterator[Row]:
         else:
             description = "cannot be undone; it stays as it is"
         yield "" if index else "Undo", f"{get_written_object(step)}: {description}"
+
+
+def describe_manual_undo(steps: Sequence[tuple[StepRecord, object]]) -> str:
+    """Explain how to revert the patched fields that no other client has changed. Each step has its live object."""
+    edits = []
+    for step, live in steps:
+        if live and step.verb is Verb.PATCH and not is_restart_only(changes := list_remaining_undo(step, live)):
+            flag = f" -n {step.target.namespace}" if step.target.namespace else ""
+            edits.append(f"kubectl edit {step.target.short_ref.lower()}{flag} (the undo: {describe_changes(changes)})")
+    return f"Part of the fix is still applied. To revert it, run {' and '.join(edits)}" if edits else ""
 
 
 def is_restart_only(field_changes: Sequence[Change]) -> bool:

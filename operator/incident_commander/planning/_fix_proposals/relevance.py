@@ -9,12 +9,12 @@ from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.incident import AlertStatus, Incident
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import Plan, Step, Verb
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.reasons import VoteReason
 from incident_commander.errors import Refusal
 from incident_commander.evidence.collect.scope import BASELINE_LEAD
-from incident_commander.evidence.dependants import find_dependants
-from incident_commander.evidence.evidence import Evidence, build_target_ref
+from incident_commander.evidence.dependants import Dependant, find_dependants, find_key_readers
+from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.kube.authors import last_alteration
 from incident_commander.evidence.relevance import assess_relevance
@@ -28,8 +28,17 @@ def list_other_objects(plan: Plan, situations: Mapping[str, Situation]) -> list[
     subject = situations.get(str(plan.object))
     own = {str(ref) for ref in (plan.object, *(_list_workloads(subject) if subject else ()))}
     writes = (step for step in plan.steps if step.verb is not Verb.NONE and not step.is_custom_fix)
+    if plan.fix_proposal:  # Restarting a reader is part of the ConfigMap's change, which is judged itself.
+        readers = {reference(reader.workload) for reader in list_config_readers(plan, situations)}
+        writes = (s for s in writes if s.action is not ActionName.RESTART_ROLLOUT or str(s.target) not in readers)
     changed = ([step.target, *_list_affected(plan, step, situations[str(step.target)])] for step in writes)
     return [refs for refs in changed if own.isdisjoint(map(str, refs))]
+
+
+def list_config_readers(plan: Plan, situations: Mapping[str, Situation]) -> list[Dependant]:
+    """Return the workloads that read a ConfigMap key which the plan changes."""
+    steps = (step for step in plan.steps if step.target.kind == "ConfigMap")
+    return [reader for step in steps for reader in find_key_readers(step, situations[str(step.target)].related)]
 
 
 def explain_link(

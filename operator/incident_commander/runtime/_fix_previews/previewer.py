@@ -23,12 +23,15 @@ from incident_commander.coordinator._fix_proposals.controller import admit_propo
 from incident_commander.coordinator._fix_proposals.limits import explain_wait
 from incident_commander.coordinator._fix_proposals.transitions import start_fix
 from incident_commander.coordinator.view import CoordinatorSettings, View
+from incident_commander.evidence.evidence import reference
 from incident_commander.guards.chain import BEFORE_APPROVAL
 from incident_commander.history.words.plans import describe_verification
 from incident_commander.planning._approval.permissions import list_required_permissions
+from incident_commander.planning._fix_proposals.relevance import list_config_readers
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, Object
 from incident_commander.settings import Settings
 from incident_commander.verification._service.served import USERS_SERVED
+from incident_commander.verification.delivery import describe_untested_readers
 from incident_commander.verification.observation import CHANGE_IN_PLACE
 from incident_commander.views._proposed_fix import build_whole_diff
 
@@ -87,13 +90,9 @@ def _build_preview(
     ]
     if plan.delivery is not None:
         notes.append(f"delivered through Git ({plan.delivery}), if the edit can be proven in the repository")
-    if not any(step.changes_pod_template for step in plan.steps):
-        notes += [
-            f"running pods may not load the new {step.target.short_ref}, which would leave it unverified, and an undo "
-            "would not replace pods that start with it; add a RestartRollout step for its readers"
-            for step in plan.steps
-            if step.target.kind == "ConfigMap"
-        ]
+    restarted = {str(step.target) for step in plan.steps if step.changes_pod_template}
+    if readers := [r for r in list_config_readers(plan, rulebook.situations) if reference(r.workload) not in restarted]:
+        notes.append(f"the fix may end as Unverified: {describe_untested_readers(readers)}")
     verification = plan.verification
     if not incident.spec.alerts:
         verification = verification.model_copy(update={"alert_resolved": False})

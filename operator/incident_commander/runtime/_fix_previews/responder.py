@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 
 from pydantic import ValidationError
 
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixPhase, FixProposal
 from incident_commander.api._fix_proposal.preview import PREVIEW_UNAVAILABLE, FixPreview, PreviewRefusal
 from incident_commander.errors import ClusterError, Conflict, NotFound, Refusal
 from incident_commander.evidence.kube import fields
@@ -107,7 +107,8 @@ class PreviewResponder:
             response = encrypt(packed, bytes.fromhex(fields.text(stored, "spec", "previewKey")))
         except ValueError:
             response = "spec.previewKey is not a valid X25519 public key"
-        key, body = (fields.namespace(stored), fields.name(stored)), {"status": {"preview": response}}
+        key = fields.namespace(stored), fields.name(stored)
+        body = {"status": {"phase": FixPhase.FINISHED.value, "preview": response}}
         await self._cluster.patch(FIX_PROPOSAL, *key, body, patch_type=PatchType.MERGE, subresource="status")
 
 
