@@ -33,7 +33,7 @@ def redact_for_audience(output: T, incident: Incident) -> T:
     # A bare name without a hyphen, such as "api", is also an ordinary word.
     patterns = [re.escape(name) for _, name in sorted(foreign) if "-" in name and name not in own_names]
     for namespace in sorted({namespace for namespace, _ in foreign}):
-        patterns += [rf"{namespace}/[\w./-]*\w", rf"(?:(?<=-n )|(?<=namespace )){namespace}"]
+        patterns += [rf"{namespace}/[\w./-]*\w", rf"(?:(?<=-n )|(?<=[Nn]amespace )){namespace}"]
     names = re.compile(rf"(?<![\w.-])(?:{'|'.join(patterns)})(?![\w-])")
     return redact(map_text(output, lambda text: text if text.startswith("http") else names.sub(OTHER_NAMESPACE, text)))
 

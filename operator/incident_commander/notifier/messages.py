@@ -28,7 +28,7 @@ from incident_commander.evidence.kube.fields import parse_moment
 from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.history._attempts import AttemptState, get_attempt_state, has_undoable_change
 from incident_commander.history._current import describe_correction
-from incident_commander.history.attention import find_waiting_page, list_revert_commands, needs_attention
+from incident_commander.history.attention import find_waiting_page, needs_attention
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import is_mitigated
 from incident_commander.history.words.blast_radius import describe_blast_radius
@@ -60,6 +60,7 @@ from incident_commander.notifier.pages import (
 from incident_commander.planning._fix_proposals.draft import build_draft_command
 from incident_commander.ports import Notice
 from incident_commander.views._escalation import build_escalation
+from incident_commander.views._escalation.steps import list_open_reverts
 
 _MAX_EVIDENCE_LINES, _MAX_CHANGE_LINES, _MAX_TEXT_LENGTH = 2, 3, 160
 _MAX_CAUSE_LENGTH = 280
@@ -159,9 +160,7 @@ def build_notice(
         impact=_describe_impact(status.impact) or (_describe_readiness(incident) if needs_evidence else "")
         if is_current
         else "",
-        revert_commands=tuple(list_revert_commands(incident))
-        if page_effect(event, entry) is PageState.TRIGGERED
-        else (),
+        revert_commands=tuple(list_open_reverts(incident)) if page_effect(event, entry) is PageState.TRIGGERED else (),
         blast_radius=describe_blast_radius(plan) if open_plan else "",
         links=(*git_links, *expand_links(incident, links)),
         decisions=tuple(_list_decisions(incident, act_by)) if is_current and event != RECOVERED else (),

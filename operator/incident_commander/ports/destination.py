@@ -15,6 +15,8 @@ class Escalation:
     cause: str
     done: str
     next: str
+    subject: str = ""
+    """The name of the cause or alert, for a title."""
 
     @property
     def rows(self) -> tuple[tuple[str, str], ...]:

@@ -96,3 +96,57 @@ def test_a_long_text_loses_whole_clauses_and_commands() -> None:
 def test_a_memory_request_in_millibytes_is_readable() -> None:
     spec = {"containers": [{"resources": {"requests": {"memory": "50755776020480m"}}}]}
     assert _find_largest_request({"kind": "Pod", "metadata": {"name": "web"}, "spec": spec}, "memory")[0] == "47.3Gi"
+
+
+def cite_log(line: str) -> list[Citation]:
+    return [Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1/web", value=line)]
+
+
+def vary(**fields: Any) -> Incident:
+    return escalate(CRASH.model_copy(update={"brief": None} | fields))
+
+
+@pytest.mark.parametrize(
+    ("cause", "ready", "impact"),
+    [
+        (Cause.IMAGE_NOT_FOUND, "3", "existing pods still serve"),
+        (Cause.IMAGE_NOT_FOUND, "0", "is down"),
+        (Cause.MEMORY_LEAK, "3", "drops its requests"),
+    ],
+)
+def test_the_problem_states_what_users_get(cause: Cause, ready: str, impact: str) -> None:
+    facts = {"controller": WEB.short_ref, "readyReplicas": ready, "desiredReplicas": "3"}
+    assert impact in build_escalation(vary(cause=cause, facts=facts)).problem
+
+
+def test_the_cause_has_no_routine_line_and_no_command() -> None:
+    summary = "it exits (a; b), and last logged: ready to serve; meaning: a bug; to tell them apart: sh -c 'df; id'"
+    parts = build_escalation(vary(summary=summary, evidence=cite_log('level=info msg="ready to serve"')))
+    assert parts.cause == "Likely (88%): it exits (a; b). A bug."
+    assert "`sh -c 'df; id'`" in parts.next
+
+
+@pytest.mark.parametrize(
+    ("line", "kept"), [("java.lang.OutOfMemoryError", "Java -Xmx"), ("oom", "Java -Xmx, PHP limit")]
+)
+def test_advice_is_for_the_product_in_the_log(line: str, kept: str) -> None:
+    escalated = vary(facts={"remedy": "Raise it (Java -Xmx, PHP limit)."}, evidence=cite_log(line))
+    assert build_escalation(escalated).next == f"Raise it ({kept})."
+
+
+@pytest.mark.parametrize("remedy", ["Revert it: {}", "Fix the port."])
+def test_a_revert_command_appears_once(remedy: str) -> None:
+    command = "kubectl incident revert 0123456789ab -n shop"
+    page = render_page(vary(facts={"remedy": remedy.format(command), "revertCommand": command}))
+    assert (page.count(command), page.count(f"`{command}`")) == (1, 1)
+
+
+def test_done_keeps_a_warning_but_no_second_figure() -> None:
+    message = "the plan did not help and was undone (the error ratio is 31% (normally 0%)), but no pod serves"
+    done = build_escalation(escalate(reason=Reason.VERIFICATION_FAILED, execution=applied(), message=message)).done
+    assert done.endswith(". The plan did not help, but no pod serves.")
+
+
+@pytest.mark.parametrize("confidence", [50, 88])
+def test_the_title_names_only_a_likely_cause(confidence: int) -> None:
+    assert ("CrashAfterRollout" in render_page(vary(confidence=confidence))) is (confidence == 88)

@@ -120,6 +120,7 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     """Build the content of a notification. With ``buttons``, omit the commands for decisions."""
     title, stage = classify_notice(notice)
     cause = notice.cause if notice.cause != Cause.UNKNOWN else ""
+    cause = notice.escalation.subject if notice.escalation else cause
     subject = ", ".join(filter(None, [cause or notice.alert, notice.target or notice.name]))
     location = f" in {notice.namespace}" if notice.namespace else ""
     location += f" ({notice.cluster})" if notice.cluster else ""
@@ -134,6 +135,8 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
         *lines, next_step = list_escalation_lines(notice.escalation)
         message = "\n".join(lines)
     command_lines = tuple(list_commands(notice)[: 1 + len(notice.revert_commands) if buttons else None])
+    if notice.escalation is not None:
+        command_lines = tuple(command for command in command_lines if f"`{command}`" not in next_step)
     facts = {
         "Plan": [notice.plan],
         "Blast radius": [] if notice.escalation else [notice.blast_radius],

@@ -1144,8 +1144,8 @@ class Cause(enum.StrEnum):
         # Clients retry requests that time out.
         explains=f"{_DATABASE_SYMPTOMS} DependencySlow NetworkLatency TrafficSurge",
         next_steps=(
-            "Find the session that holds the lock (pg_blocking_pids, SHOW ENGINE INNODB STATUS), and terminate only "
-            "that session.",
+            "Find the session that holds the lock (PostgreSQL: pg_blocking_pids, MySQL: SHOW ENGINE INNODB STATUS), "
+            "and terminate only that session.",
         ),
         advice=_DATABASE,
         avoid="killing the database: it would be unavailable during crash recovery",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
 from incident_commander.api.stored_text import parse_series_ref
-from incident_commander.evidence.logs._errors import is_error_line, parse_http_status
+from incident_commander.evidence.logs._errors import has_error_wording, is_error_line, parse_http_status
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.ports.recording import UNNAMED
 
@@ -35,7 +35,16 @@ def describe_source(citation: Citation) -> str:
 
 def quote_error(citation: Citation) -> str:
     """Quote a cited message without its timestamp and logger. A failed request keeps its status."""
-    message, status = extract_message(citation.value, _MAX_QUOTE_LENGTH), parse_http_status(citation.value)
+    message, status = extract_message(citation.value, len(citation.value)), parse_http_status(citation.value)
+    if status and status not in message and not has_error_wording(message):
+        return f"a request that failed with HTTP status {status}"
+    while (
+        citation.kind is CitationKind.EVENT
+        and len(message) > _MAX_QUOTE_LENGTH
+        and len(inner := message.partition(": ")[2]) >= _MIN_OVERLAP
+    ):
+        message = inner  # A wrapped error ends with its root cause.
+    message = message if len(message) <= _MAX_QUOTE_LENGTH else extract_message(message, _MAX_QUOTE_LENGTH)
     return f'"{message}"' + (f" with HTTP status {status}" if status and status not in message else "")
 
 

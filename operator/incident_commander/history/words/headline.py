@@ -129,13 +129,16 @@ def _list_written_steps(incident: Incident) -> list[StepRecord]:
     return []
 
 
-def _describe_steps(steps: Sequence[Step | StepRecord], subject: str = "", *, is_past: bool = False) -> str:
+def _describe_steps(
+    steps: Sequence[Step | StepRecord], subject: str = "", *, is_past: bool = False, with_fields: bool = False
+) -> str:
     """Describe steps as a verb phrase. If the first one changes ``subject``, that object is called "it"."""
     phrases: list[str] = []
     for step in steps[:_MAX_STEPS]:
         traits = ACTION_TRAITS[step.action]
         name = "it" if step.target.short_ref == subject and not phrases else step.target.short_ref
-        sizes = list_changes(step.operations, step.pre_image) if traits.is_sizing else []
+        has_detail = traits.is_sizing or (with_fields and step.action is ActionName.PATCH_OBJECT)
+        sizes = list_changes(step.operations, step.pre_image) if has_detail else []
         detail = f" ({describe_changes(sizes).replace(';', ',')})" if sizes else ""
         changed = f"{step.job.template} for {name}" if step.job else traits.object.format(name)
         if step.action is ActionName.REVERT_CHANGE and step.verb in (Verb.CREATE, Verb.DELETE):
@@ -145,7 +148,7 @@ def _describe_steps(steps: Sequence[Step | StepRecord], subject: str = "", *, is
     return " and ".join(phrases) + more
 
 
-def describe_operator_change(incident: Incident, target: str) -> str:
+def describe_operator_change(incident: Incident, target: str, *, with_fields: bool = False) -> str:
     """Describe what the operator wrote and whether it is still in place. Empty if it wrote nothing."""
     if not (steps := _list_written_steps(incident)):
         return ""
@@ -154,7 +157,7 @@ def describe_operator_change(incident: Incident, target: str) -> str:
         return (
             f"the operator {'tried' if StepOutcome.FAILED in outcomes else 'began'} to {_describe_steps(steps, target)}"
         )
-    change = f"the operator {_describe_steps(steps, target, is_past=True)}"
+    change = f"the operator {_describe_steps(steps, target, is_past=True, with_fields=with_fields)}"
     if StepOutcome.UNDO_FAILED in outcomes:
         return f"{change} and could not undo that"
     if lift := get_lift(incident):

@@ -37,14 +37,14 @@ def build_readable_timeline(incident: Incident) -> list[TimelineEntry]:
     return sorted(entries, key=lambda entry: entry.at)
 
 
-def describe_status(incident: Incident, *, with_related: bool = True) -> str:
+def describe_status(incident: Incident) -> str:
     """Return the status message without rejected plans and the names of verification checks.
 
     An escalation opens with what a related Incident has found.
     """
     status = incident.status
     message = _strip_checks(strip_rejected_plans(status.message), incident)
-    if not with_related or status.related is None or status.phase is not Phase.ESCALATED:
+    if status.related is None or status.phase is not Phase.ESCALATED:
         return message
     return f"{status.related.message} This Incident: {message}"[:1024]
 

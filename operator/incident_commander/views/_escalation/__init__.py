@@ -4,28 +4,29 @@ from __future__ import annotations
 
 import re
 
-from incident_commander.api._failure import OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.evaluation import is_measured
-from incident_commander.api.incident import AlertStatus, Incident, Phase
+from incident_commander.api.incident import AlertStatus, CheckResult, Incident, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
-from incident_commander.api.stored_text import read_brief, strip_check_names, strip_shared_cause_advice
+from incident_commander.api.stored_text import read_brief, strip_shared_cause_advice
 from incident_commander.history._current import describe_correction, list_rejected_plans
 from incident_commander.history.reports.verdicts import get_closure, get_outage_end, has_changes, is_mitigated
 from incident_commander.history.words._next_step import find_suspect
 from incident_commander.history.words.headline import describe_operator_change
-from incident_commander.history.words.story import describe_status
-from incident_commander.history.words.text import format_count, join_sentences, shorten_clauses
+from incident_commander.history.words.text import join_sentences, shorten_clauses
 from incident_commander.planning._advice import advise_by_default
 from incident_commander.ports.destination import Escalation
+from incident_commander.verification.cause import SERVICE_RESTORED
+from incident_commander.views._escalation.clauses import read_cause, read_verdict, split_clauses
+from incident_commander.views._escalation.impact import describe_impact
 from incident_commander.views._escalation.steps import list_next_steps
 from incident_commander.views.blockers import describe_blocker
 
-_MAX_PROBLEM_LENGTH, MAX_PART_LENGTH, _MAX_STEPS_LENGTH = 300, 600, 1000
-_SERVING_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod", "Service", "Ingress"})
-_OUTAGES = {OutageMode.DOWN: "it is down: all of its pods fail", OutageMode.DEGRADED: "some of its pods fail"}
+_MAX_PROBLEM_LENGTH, MAX_PART_LENGTH, _MAX_STEPS_LENGTH = 400, 700, 1000
+_BROAD_CAUSES = (Cause.APP_NOT_ANSWERING, Cause.MEMORY_LEAK)
+"""Causes that are inferred from behaviour. A remedy means that a more exact reason was found."""
 _RESULTS = (ConditionType.VERIFIED, ConditionType.EXECUTED, ConditionType.CONSENSUS_REACHED)
 _EXPLANATIONS: dict[str, str] = {
     Reason.APPROVAL_EXPIRED: "its plan was not approved in time",
@@ -54,6 +55,7 @@ def build_escalation(incident: Incident, program: str = "kubectl incident") -> E
         cause=cause,
         done=done,
         next=render([advice, *steps], _MAX_STEPS_LENGTH),
+        subject=_select_subject(incident, reason),
     )
 
 
@@ -61,6 +63,7 @@ def _describe_problem(incident: Incident) -> list[str]:
     """State the measured symptom, or else the alert."""
     spec, status = incident.spec, incident.status
     symptom = next(filter(None, (read_brief(hypothesis).symptom for hypothesis in status.hypotheses)), "")
+    impact = describe_impact(incident, is_measured=bool(symptom))
     alert = min(spec.alerts, key=lambda alert: alert.status is not AlertStatus.FIRING, default=None)
     if not symptom and alert is not None:
         text = (
@@ -74,26 +77,16 @@ def _describe_problem(incident: Incident) -> list[str]:
     has_failed_fix = has_changes(incident) and not is_mitigated(incident)
     if end := (status.problem and status.problem.recovered_at) or (not has_failed_fix and get_outage_end(incident)):
         return [symptom, f"the symptom ended at {end:%H:%M}Z"]
-    return [symptom, _describe_availability(incident)]
+    return [symptom, impact]
 
 
-def _describe_availability(incident: Incident) -> str:
-    """State whether the target still served at the diagnosis, unless a fix may have changed that."""
-    status, target = incident.status, incident.spec.target_ref
-    if status.execution.attempts or target is None:
-        return ""
-    if target.kind not in _SERVING_KINDS:
-        return "the effect on users is not known"
-    own = (h for h in status.hypotheses if h.object is None or h.object.namespace == target.namespace)
-    facts = next((h.facts for h in own if h.facts.get("controller") == target.short_ref), {})
-    ready, desired = facts.get("readyReplicas", ""), facts.get("desiredReplicas", "")
-    if not (ready.isdecimal() and desired.isdecimal()):
-        return _OUTAGES.get(status.failure.identity.mode, "") if status.failure else ""
-    if ready == "0":
-        return "it is down: no pod is ready"
-    if int(ready) < int(desired):
-        return f"it runs at reduced capacity: {ready} of {desired} pods are ready"
-    return f"it still has {format_count(int(ready), 'ready pod')}"
+def _select_subject(incident: Incident, reason: str) -> str:
+    """Return the cause's name for the title only if the message presents it as likely, and otherwise the alert."""
+    status, suspect = incident.status, find_suspect(incident.status.hypotheses)
+    if suspect is None or status.related or reason == Reason.SHARED_CAUSE or describe_correction(incident):
+        return status.alert
+    is_refined = suspect.cause in _BROAD_CAUSES and "remedy" in suspect.facts
+    return status.alert if is_refined or suspect.confidence < MIN_CONFIDENCE else suspect.cause.value
 
 
 def _describe_cause(incident: Incident, reason: str) -> list[str]:
@@ -101,43 +94,53 @@ def _describe_cause(incident: Incident, reason: str) -> list[str]:
     if correction := describe_correction(incident):
         return [correction]
     if status.related is not None and reason != Reason.SHARED_APPROVAL:
-        return [status.related.message]
+        return split_clauses(status.related.message)
     suspect = find_suspect(status.hypotheses)
     if reason == Reason.SHARED_CAUSE:
         planned = find_condition(status.conditions, ConditionType.PLANNED)
         shared = strip_shared_cause_advice(planned.message if planned else status.message)
-        return [shared, f"second suspect: {_explain(incident, suspect)}" if suspect else ""]
+        return [shared, *(_explain(incident, suspect, "second suspect") if suspect else ())]
     if alerts and incident.spec.target_ref is None and not any(map(is_measured, alerts)):
         return ["the alert's query failed or returned no data, so its data source may be down"]
     if suspect is not None:
         certainty = "possible" if suspect.confidence < MIN_CONFIDENCE else "likely"
-        return [f"{certainty} ({suspect.confidence}%): {_explain(incident, suspect)}"]
+        return _explain(incident, suspect, f"{certainty} ({suspect.confidence}%)")
     unknown = (read_brief(hypothesis) for hypothesis in status.hypotheses if hypothesis.cause is Cause.UNKNOWN)
-    return ["not identified", *(brief.cause for brief in unknown)]
+    return ["not identified", *(lead for brief in unknown for lead in split_clauses(brief.cause))]
 
 
-def _explain(incident: Incident, hypothesis: Hypothesis) -> str:
+def _explain(incident: Incident, hypothesis: Hypothesis, label: str) -> list[str]:
     """Return the cause, with its object if neither the text nor the Incident's target names it."""
-    text, ref = read_brief(hypothesis).cause or hypothesis.summary, hypothesis.object
-    is_named = ref is None or ref.short_ref == incident.status.target or ref.name in text.partition(";")[0]
-    return text if is_named else f"in {ref}, {text}"
+    (first, *rest), _ = read_cause(hypothesis)
+    ref = hypothesis.object
+    if ref is None or ref.short_ref == incident.status.target or ref.name in first:
+        return [f"{label}: {first}", *rest]
+    if ref.namespace not in (None, incident.metadata.namespace):  # A notification hides its name.
+        return [f"{label}: {first}", *rest, f"the fault is in {ref}"]
+    return [f"{label}: in {ref}, {first}", *rest]
 
 
 def _describe_work(incident: Incident, reason: str) -> list[str]:
     """State what the operator changed, and why it stopped."""
     status = incident.status
-    change = describe_operator_change(incident, "") or "the operator changed nothing"
+    change = describe_operator_change(incident, "", with_fields=True) or "the operator changed nothing"
+    change = change.replace("://", "[:]//")  # A proposer chose the values, so they must not become links.
     if reason == Reason.ESCALATED and has_changes(incident):
         return [change, "that contains the problem, but does not fix its cause"]
+    if reason == Reason.CAUSE_REMAINS:
+        checks = status.verification.checks if status.verification else []
+        if any(check.name == SERVICE_RESTORED and check.result is CheckResult.FAIL for check in checks):
+            return [change, "that fix stays applied, but the service is not restored"]
+        return [change, "that fix stays applied and the symptom stopped, but a lasting recovery is not confirmed"]
     if reason in _EXPLANATIONS:
         return [change, _EXPLANATIONS[reason]]
     if reason not in (Reason.ESCALATION_PLANNED, Reason.NO_PLAN, Reason.CAUSE_UNKNOWN):
         advice = "".join(advise_by_default(incident, top) for top in status.hypotheses[:1])
-        return [change, describe_status(incident, with_related=False).removesuffix(advice)]
+        return [change, *read_verdict(incident, advice)]
     for condition in filter(None, (find_condition(status.conditions, name) for name in _RESULTS)):
         if condition.status == "False":
-            result = strip_check_names(condition.message, status.verification.checks if status.verification else ())
-            return [change, f"verification failed: {result}" if condition.type == ConditionType.VERIFIED else result]
+            is_unverified = condition.type == ConditionType.VERIFIED
+            return [change, *(["the fix failed verification"] if is_unverified else split_clauses(condition.message))]
     if has_changes(incident) or describe_blocker(incident):
         return [change]
     if rejected := list_rejected_plans(incident):

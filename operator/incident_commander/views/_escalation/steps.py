@@ -6,7 +6,7 @@ import shlex
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.incident import Incident, Outcome
+from incident_commander.api.incident import CheckResult, Incident, Outcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
@@ -15,14 +15,17 @@ from incident_commander.api.stored_text import mentions_command, read_brief, str
 from incident_commander.history._attempts import has_undoable_change
 from incident_commander.history._current import describe_correction
 from incident_commander.history.attention import list_follow_ups, list_revert_commands
-from incident_commander.history.reports.verdicts import has_changes, is_mitigated
+from incident_commander.history.reports.verdicts import get_applied_attempt, has_changes, is_mitigated
 from incident_commander.history.words._next_step import find_suspect
 from incident_commander.history.words.commands import format_commands
 from incident_commander.history.words.git import describe_git_follow_up
 from incident_commander.planning._advice import is_default_advice, select_advice
+from incident_commander.verification.cause import CAUSE_GONE, SERVICE_RESTORED
+from incident_commander.views._escalation.clauses import read_cause, select_product, split_clauses
 from incident_commander.views.blockers import describe_blocker
 
 _KINDS_WITH_LOGS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Pod", "Job", "Service"})
+_REVERTS = (ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE)
 _MAX_COMMANDS_LENGTH = 400
 
 
@@ -31,6 +34,8 @@ def list_next_steps(incident: Incident, reason: str, program: str, done: str) ->
     name = f"{incident.metadata.name} -n {incident.metadata.namespace}"
     blocker, in_git = describe_blocker(incident, program), describe_git_follow_up(incident)
     steps = [*_advise(incident, reason, program), *([in_git] if in_git else list_follow_ups(incident)), blocker]
+    if reverts := [f"`{command}`" for command in list_open_reverts(incident) if command not in " ".join(steps)]:
+        steps.append(f"to revert the suspected change, run {' and '.join(reverts)}")
     if has_undoable_change(incident) and incident.is_liftable(incident.status.execution.attempts[-1]):
         return [*steps, f"`{program} undo {name} --lift` ends the temporary fix"]
     if is_mitigated(incident):
@@ -38,8 +43,17 @@ def list_next_steps(incident: Incident, reason: str, program: str, done: str) ->
     elif not blocker and reason != Reason.SHARED_APPROVAL:
         steps.append(suggest_proposal(incident, program))
     if has_undoable_change(incident) and f"undo {name}" not in done:
-        steps.append(f"`{program} undo {name}` reverts the change")
+        steps.append(f"`{program} undo {name}` reverts the change that the operator made")
+    for command in list_open_reverts(incident):
+        steps = [step if f"`{command}" in step else step.replace(command, f"`{command}`") for step in steps]
     return steps
+
+
+def list_open_reverts(incident: Incident) -> list[str]:
+    """Return the revert commands, unless a proposed fix has already returned to an earlier state."""
+    attempt = get_applied_attempt(incident)
+    is_reverted = attempt and attempt.fix_proposal and any(step.action in _REVERTS for step in attempt.steps)
+    return [] if is_reverted and is_mitigated(incident) else list_revert_commands(incident)
 
 
 def suggest_proposal(incident: Incident, program: str) -> str:
@@ -60,7 +74,10 @@ def _advise(incident: Incident, reason: str, program: str) -> list[str]:
         return [f"start with the other Incident: `{program} {verb} {status.related.name} {scope}`"]
     if reason == Reason.SHARED_CAUSE:
         reverts = " and ".join(f"`{command}`" for command in list_revert_commands(incident))
-        return ["check the shared dependency first", reverts and f"if it is healthy, run {reverts}"]
+        return [
+            f"find the other failing workloads with `{program} list -A`, and check the shared dependency first",
+            reverts and f"if it is healthy, revert the second suspect with {reverts}",
+        ]
     if status.outcome is Outcome.EXPIRED:
         commands = format_commands(status.plan) if status.plan else ""
         how = commands if 0 < len(commands) <= _MAX_COMMANDS_LENGTH else _point_to_diff(incident, program)
@@ -68,6 +85,8 @@ def _advise(incident: Incident, reason: str, program: str) -> list[str]:
         return [f"apply the plan manually ({how}){again}"]
     if advice := _get_runbook_advice(incident, reason):
         return [advice]
+    if reason == Reason.CAUSE_REMAINS and (remainder := _find_remainder(incident)):
+        return split_clauses(f"fix what remains: {remainder}")
     suspect = find_suspect(status.hypotheses)
     if suspect is None:
         brief = next((read_brief(h) for h in status.hypotheses if h.cause is Cause.UNKNOWN), None)
@@ -75,15 +94,27 @@ def _advise(incident: Incident, reason: str, program: str) -> list[str]:
     if has_changes(incident):  # The diagnosis's own advice is often the fix that was just tried.
         if is_mitigated(incident):
             return ["check whether the service is healthy now", suspect.facts.get("lasting", "")]
-        inspection = f"check for a second cause: {_suggest_inspection(suspect.object or target)}"
+        tried = status.execution.attempts
+        if all(a.fix_proposal and not any(step.action in _REVERTS for step in a.steps) for a in tried):
+            return [*_advise_on(suspect, target), "skip what the proposed fix already tried"]
+        inspection = f"that cause may not be the only one: {_suggest_inspection(suspect.object or target)}"
         return [suspect.facts.get("nextRemedy") or inspection]
     is_foreign = suspect.object and target and suspect.object.namespace not in (None, target.namespace)
+    _, check = read_cause(suspect)
+    caution = "confirm the cause before you act" if suspect.confidence < MIN_CONFIDENCE else ""
     return [
-        "confirm the cause before you act" if suspect.confidence < MIN_CONFIDENCE else "",
+        f"first tell the possible causes apart with `{check}`" if check else caution,
         *_advise_on(suspect, target),
-        "its StorageClass does not allow expansion yet" if suspect.facts.get("expandable") == "false" else "",
         "the cause is in another namespace, so involve its owners" if is_foreign else "",
     ]
+
+
+def _find_remainder(incident: Incident) -> str:
+    """Return what a diagnosis found after the fix, unless that only restates the symptom of an unknown cause."""
+    plan, verification = incident.status.plan, incident.status.verification
+    names = (SERVICE_RESTORED,) if plan is None or plan.cause is Cause.UNKNOWN else (SERVICE_RESTORED, CAUSE_GONE)
+    checks = verification.checks if verification else []
+    return next((check.message for check in checks if check.name in names and check.result is CheckResult.FAIL), "")
 
 
 def _get_runbook_advice(incident: Incident, reason: str) -> str:
@@ -103,12 +134,16 @@ def _advise_on(hypothesis: Hypothesis, target: TargetRef | None) -> list[str]:
     ref = hypothesis.object or target
     if (advice := select_advice(hypothesis)) is None:
         return [_suggest_inspection(ref)]
+    text, is_specific = select_product(advice.text, hypothesis), advice.template in hypothesis.cause.record.next_steps
+    if hypothesis.facts.get("expandable") == "false":
+        text = "delete or archive data through the application, or move it to a larger claim" if is_specific else text
+        return [text, "expanding this claim first needs allowVolumeExpansion in its StorageClass"]
     if advice.command:
-        later = advice.permanent_fix and f"before the next release: {advice.permanent_fix}"
-        return [f"{advice.text}: `{advice.command}`", later]
-    if ref is None or "remedy" in hypothesis.facts or mentions_command(advice.text):
-        return [advice.text]
-    return [advice.text, f"start with {_format_kubectl('describe', ref)}"]
+        later = advice.permanent_fix and f"before the next release: {select_product(advice.permanent_fix, hypothesis)}"
+        return [f"{text}: `{advice.command}`", later]
+    if ref is None or "remedy" in hypothesis.facts or is_specific or mentions_command(text):
+        return [text]
+    return [text, f"start with {_format_kubectl('describe', ref)}"]
 
 
 def _suggest_inspection(ref: TargetRef | None) -> str:

@@ -237,9 +237,13 @@ def _check_memory_setting(pod: Object, container: pods.Container, limit: int) ->
         for match in _MEMORY_SETTING.finditer(text):
             size = _parse_setting_bytes(match, limit)
             if size * 10 >= limit * 9:
+                effect = (
+                    "exceeds that limit"
+                    if size > limit
+                    else "leaves too little of that limit for the rest of the process"
+                )
                 return MemoryConsumer(
-                    f"{match[0]} allows {format_memory(size)}, which leaves too little of that limit for the rest of "
-                    "the process",
+                    f"{match[0]} allows {format_memory(size)}, which {effect}",
                     f"Reduce {match[0]} to at most 75% of the memory limit, or raise the limit to "
                     f"{_format_limit_with_headroom(size)}.",
                     (citing.cite_object(pod, f"{container.spec_path}.{path}"),),

@@ -298,7 +298,7 @@ def _describe_multi_attach(case: Case, workload: Workload, holder: Object) -> tu
             f"{problem} and terminates only when the new pod is ready (rolling update)",
             (
                 f"Set strategy Recreate for {workload.short_ref}: its volume is ReadWriteOnce. For now, delete the old "
-                "pod: "
+                "pod (a short outage): "
                 f"kubectl delete pod {name} -n {workload.namespace}"
             ),
             False,

@@ -1,0 +1,64 @@
+"""Selection of what on-call needs from signed summaries and status messages, which are stored as text. Pure."""
+
+from __future__ import annotations
+
+import re
+
+from incident_commander.api.incident import CheckResult, Incident
+from incident_commander.api.statement import CitationKind, Hypothesis
+from incident_commander.api.stored_text import read_brief, strip_check_names, strip_rejected_plans
+from incident_commander.evidence.logs._errors import has_error_wording, is_error_line
+from incident_commander.evidence.logs.gist import extract_message
+
+_PARENTHESES = r"\((?:[^()]|\([^()]*\))*\)"
+_SEPARATOR = re.compile(rf"""{_PARENTHESES}|"[^"]*"|`[^`]*`|(; )""")
+_VERDICT = re.compile(rf"(did not help|service worse|still unhealthy)(?: and was undone)?(?: {_PARENTHESES})?")
+_PRODUCT_OPTIONS = re.compile(r"(?<=\()(?:[A-Z]\w+:? [^(),;]+[,;] )+[A-Z]\w+:? [^(),;]+(?=\))")
+_CONTEXT_LENGTH, _MIN_PRODUCT_PREFIX = 8, 6
+
+
+def split_clauses(text: str, quoted: str = "") -> list[str]:
+    """Split at semicolons, except in parentheses, quotes, commands and excerpts of ``quoted``."""
+    ends = [m.start() for m in _SEPARATOR.finditer(text) if m[1]]
+    ends = [end for end in ends if text[max(0, end - _CONTEXT_LENGTH) : end + _CONTEXT_LENGTH] not in quoted]
+    clauses = (text[start + 2 : end] for start, end in zip([-2, *ends], [*ends, len(text)], strict=True))
+    return [re.sub("^impact: ", "as a result, ", clause.removeprefix("meaning: ")) for clause in clauses]
+
+
+def read_cause(hypothesis: Hypothesis) -> tuple[list[str], str]:
+    """Return the sentences of the cause without routine log lines, and the command that confirms it, if any."""
+    text, _, check = (read_brief(hypothesis).cause or hypothesis.summary).partition("; to tell them apart: ")
+    lines = [citation.value for citation in hypothesis.evidence if citation.kind is CitationKind.LOG]
+    for line in filter(None, lines):
+        message = extract_message(line, len(line))
+        text = text.replace(line, message)
+        if not has_error_wording(message):
+            text = text.replace(f"; it logs: {message}", "")
+            text = text if is_error_line(line) else text.replace(f", and last logged: {message}", "")
+    return split_clauses(text, " ".join([*lines, *map(extract_message, lines)])), check
+
+
+def read_verdict(incident: Incident, advice: str) -> list[str]:
+    """Return why the operator stopped, without the failed checks, ``advice`` and the undo command."""
+    status = incident.status
+    checks = status.verification.checks if status.verification else []
+    text = strip_check_names(strip_rejected_plans(status.message), checks).removesuffix(advice)
+    if status.verification and status.verification.result is CheckResult.FAIL and status.verification.message:
+        for limit in (700, 500):  # The coordinator's limits for this detail.
+            detail = strip_check_names(status.verification.message[:limit], checks)
+            text = text.replace(f" ({detail})", "").replace(f": {detail}", "")
+    text = _VERDICT.sub(r"\1", re.sub(r"^proposed fix \S+: ", "", text))
+    return split_clauses(text.replace(f". To revert the change, run {incident.undo_command}", ""))
+
+
+def select_product(advice: str, hypothesis: Hypothesis) -> str:
+    """Reduce a list such as ``(Java -Xmx, PHP memory_limit)`` to the products that the cited logs name, if any."""
+    logs = " ".join(f"{c.ref} {c.value}" for c in hypothesis.evidence if c.kind is CitationKind.LOG)
+    words = set(re.findall(r"[a-z]+", logs.lower()))
+    prefixes = tuple(word for word in words if len(word) >= _MIN_PRODUCT_PREFIX)
+
+    def is_named(option: str) -> bool:
+        product = option.split()[0].rstrip(":").lower()
+        return product in words or product.startswith(prefixes)
+
+    return _PRODUCT_OPTIONS.sub(lambda m: ", ".join(filter(is_named, re.split("[,;] ", m[0]))) or m[0], advice)

@@ -1,0 +1,70 @@
+"""What an escalated failure means for users, from the facts of its diagnosis. Pure."""
+
+from __future__ import annotations
+
+from incident_commander.api._failure import OutageMode
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
+from incident_commander.api.statement import Hypothesis
+from incident_commander.history.reports.verdicts import get_applied_attempt
+from incident_commander.history.words._next_step import find_suspect
+
+_ROUTING_KINDS = frozenset({"Service", "Ingress"})
+_WORKLOAD_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod"})
+_OUTAGES = {
+    OutageMode.DOWN: "it is down: all of its pods fail",
+    OutageMode.DEGRADED: "it runs at reduced capacity: some of its pods fail",
+}
+_RESTARTS = frozenset({Cause.CRASH_LOOP, Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
+_SLOWDOWNS = frozenset({Cause.CPU_THROTTLED, Cause.CPU_SATURATED, Cause.DISK_SATURATED, Cause.DEPENDENCY_SLOW})
+_STALLS = frozenset({Cause.APP_NOT_ANSWERING, Cause.ROLLOUT_STUCK, Cause.VOLUME_CLAIM_PENDING})
+
+
+def describe_impact(incident: Incident, *, is_measured: bool) -> str:
+    """State what users got at the diagnosis. Ready pods are not mentioned beside a measured symptom."""
+    status, target = incident.status, incident.spec.target_ref
+    if target is None:
+        return ""
+    suspect, is_workload = find_suspect(status.hypotheses), target.kind in _WORKLOAD_KINDS
+    if suspect and target.kind in ("Job", "CronJob") and get_applied_attempt(incident) is None:
+        return "the job's work is not done, so its results are missing or out of date"
+    own = (h for h in status.hypotheses if h.object is None or h.object.namespace == target.namespace)
+    source = next((h for h in own if h.facts.get("controller") == target.short_ref), None if is_workload else suspect)
+    facts = source.facts if source else {}
+    ready, desired = facts.get("readyReplicas", ""), facts.get("desiredReplicas", "")
+    is_counted, subject = (
+        ready.isdecimal() and desired.isdecimal(),
+        "it" if is_workload else facts.get("controller", "it"),
+    )
+    if status.execution.attempts:
+        return f"before the fix, {subject} was down: no pod was ready" if ready == "0" else ""
+    if ready == "0":
+        return f"{subject} is down: no pod is ready"
+    if is_counted and int(ready) < int(desired):
+        return f"{subject} runs at reduced capacity: {ready} of {desired} pods are ready"
+    if not is_measured and suspect and suspect.cause in _SLOWDOWNS:
+        return "users get slow responses or timeouts"
+    if is_measured or target.kind in _ROUTING_KINDS:
+        return ""
+    if suspect and suspect.cause is Cause.VOLUME_FULL:
+        return "users cannot save data once no space is left"
+    is_flapping = status.failure is not None and status.failure.identity.mode is OutageMode.DOWN
+    if source and is_counted and not is_flapping:
+        return _describe_ready_workload(source, f"{ready} of {desired} ready")
+    if is_workload:
+        return _OUTAGES.get(status.failure.identity.mode, "") if status.failure else ""
+    if target.kind == "Node":
+        return "workloads with pods on this node may lose capacity, or be down if they have no other replica"
+    return "the effect on users is not known"
+
+
+def _describe_ready_workload(hypothesis: Hypothesis, count: str) -> str:
+    cause, facts = hypothesis.cause, hypothesis.facts
+    if cause in _RESTARTS:
+        return f"its pods serve users ({count}), but a pod that restarts drops its requests"
+    if cause.record.startup_only or (cause in _STALLS and facts.get("recentRollout") == "true"):
+        return f"the existing pods still serve users ({count}), but new pods do not become ready"
+    if dependent := facts.get("dependent"):
+        calls = "its calls to a dependency" if dependent == facts.get("controller") else f"calls from {dependent}"
+        return f"{calls} fail or are slow, although its pods are up ({count})"
+    return f"its pods are up ({count}), but requests may fail or be slow"
