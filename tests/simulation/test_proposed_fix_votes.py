@@ -164,6 +164,8 @@ async def test_unusable_proposals_are_refused_with_a_reason(shop):
         ("KindNotSupported", [patch("Secret/web", data={})], {}),
         ("ActionNotProposable", [step(action="RunJob", parameters={"template": "reset"})], {}),
         ("UnknownParameter", [step(action="RestartRollout", parameters={"action": "SetField"})], {}),
+        ("UnknownParameter", [step(action="ScaleWorkload", parameters={"replicas": "4", "undo": "Manual"})], {}),
+        ("ActionNotProposable", [step(action="SetField", parameters={"undo": "Manual"})], {}),
         ("BadParameter", [step("Deployment/../web", action="RestartRollout")], {}),
         ("TargetNotFound", [step("Deployment/gone", action="RestartRollout")], {}),
         ("NothingRemembered", [step(revert="0123456789ab")], {}),

@@ -8,7 +8,9 @@ from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
 from incident_commander.decisions.preflight import check_guards
 from incident_commander.errors import Unavailable
+from incident_commander.notifier.messages import build_notice
 from incident_commander.ports import PatchType
+from incident_commander.views.plan import build_plan_view
 from incident_rehearsal import gitops
 from incident_rehearsal.faults import Fault
 from incident_rehearsal.prometheus.rules import Rule
@@ -16,14 +18,18 @@ from tests.simulation.test_blast_radius import RehearsedSystem, Shop, World, bui
 from tests.unit.executor.stage import EXECUTOR
 from tests.unit.executor.test_set_field import (
     CLUSTER,
+    FENCE,
+    FENCED,
     FLUX,
     LISTED,
+    MANUAL,
     RESOURCE,
     RESTART,
     SCALE,
     TRIGGER,
     add_cluster,
     annotate,
+    build_offer,
     count_patches,
 )
 
@@ -95,6 +101,31 @@ async def test_an_approved_write_is_judged_on_the_symptom(parameters, labels, lo
     database.load = load
     status = await database.reach()
     assert (status.outcome, count_patches(database.world)) == (outcome, patches), status.message
+
+
+@pytest.mark.parametrize("exports_metrics", [True, False])
+async def test_only_a_user_lifts_a_fence(exports_metrics):
+    database = Database(FENCE | MANUAL, **build_offer(**MANUAL)["metadata"])
+    world = database.world
+
+    def read_page(event):
+        incident = database.system.incidents()[0]
+        return build_notice(incident, incident.status.timeline[-1].serial, event, world.clock.now())
+
+    plan = (await database.overload()).plan
+    assert "never undone automatically" in build_plan_view(plan).steps[0].summary
+    assert "never undone automatically" in read_page("ApprovalRequired").wanted
+    database.approve()
+    await database.reach(Phase.VERIFYING)
+    if not exports_metrics:
+        world.prometheus.exporters["database"] = list
+    status = await database.reach()
+    assert (status.phase, count_patches(world)) == (Phase.ESCALATED, 1), status.message
+    print(read_page("Escalated").escalation)
+    assert "never undone automatically" in read_page("Escalated").escalation.done
+    database.decide(database.system.incidents()[0], undo={"requester": "ana", "planDigest": plan.digest})
+    await database.wait(30)
+    assert FENCED not in world.api.get(CLUSTER, "shop", "db")["metadata"]["annotations"]
 
 
 async def test_a_field_in_git_is_only_proposed():

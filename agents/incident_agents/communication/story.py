@@ -65,7 +65,7 @@ def _describe_next_step(plan: Plan, policy: RemediationPolicy | None) -> str:
     if get_mode(policy) is Mode.OBSERVE:
         return "Next: no automatic change is made; apply the fix manually."
     is_request = plan.delivery is Delivery.PULL_REQUEST
-    can_undo = not is_request and any(step.undo.possible for step in plan.steps)
+    can_undo = not (is_request or plan.has_manual_undo) and any(step.undo.possible for step in plan.steps)
     verification = f"verified for {window}{' and rolled back if it does not help' if can_undo else ''}"
     if needs_approval(get_mode(policy), plan) and policy is not None:
         limit = format_duration(policy.spec.approval.expires_after_seconds)

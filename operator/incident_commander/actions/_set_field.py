@@ -27,13 +27,14 @@ class SetField(Action):
 
     ``type`` is String (default), Integer or Boolean, each with a ``value``, or Timestamp, the time of the plan.
     A trigger is an annotation that starts a one-off operation, such as a restart. It has no undo.
+    With ``undo: Manual``, only a user can undo the step. The default is Automatic.
     See [custom resources](../custom-resource-fixes.md).
     """
 
     name = ActionName.SET_FIELD
     kinds = frozenset[str]()
     on_any_kind = True
-    takes = Parameters(at_least_one=tuple(KEY_PATTERNS), optional=("type", "value"))
+    takes = Parameters(at_least_one=tuple(KEY_PATTERNS), optional=("type", "value", "undo"))
 
     def step(self, request: StepRequest) -> Step:
         """Build the patch. The caller checks the administrator's list and the owner's offer."""
@@ -78,6 +79,10 @@ def iter_parameter_errors(parameters: Mapping[str, str], *, is_template: bool = 
         yield f"cannot set {key!r}; write a field like /spec/instances or an annotation like cnpg.io/hibernation"
     if "trigger" not in parameters and (value_type == "Timestamp" or key == ANNOTATION_RESTARTED_AT):
         yield "sets a timestamp only as a trigger, because restoring the old one would repeat the operation"
+    if parameters.get("undo") not in (None, "Automatic", "Manual"):
+        yield f"takes undo: Automatic or Manual, not {parameters['undo']!r}"
+    elif "undo" in parameters and "trigger" in parameters:
+        yield "cannot undo a trigger; remove the parameter undo"
     if (pattern := _VALUE_PATTERNS.get(value_type)) is None:
         yield f"has no type {value_type!r}; use one of {', '.join(_VALUE_PATTERNS)}"
     elif not pattern and value:

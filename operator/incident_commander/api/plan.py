@@ -26,6 +26,7 @@ MAX_STEPS = 28
 """Maximum steps in a plan: four from the Runbook, plus one per pod of a drained node."""
 
 MAX_PROMQL_CHECKS = 8
+MANUAL_UNDO_NOTE = "never undone automatically, even if verification fails"
 
 
 class ActionName(enum.StrEnum):
@@ -264,6 +265,11 @@ class Step(Model):
         return self.action is ActionName.SET_FIELD and "trigger" in self.parameters
 
     @property
+    def has_manual_undo(self) -> bool:
+        """Whether only a user may undo the step, as when it fences a database."""
+        return self.sets_field and self.parameters.get("undo") == "Manual"
+
+    @property
     def replaces_stuck_pod(self) -> bool:
         """Whether the planner added the step to deliver the fix to a failing pod. The executor may skip it."""
         return self.action is ActionName.DELETE_POD and self.name == name_replacement_step(self.target)
@@ -385,6 +391,11 @@ class Plan(Model):
     def job(self) -> PlannedJob | None:
         """The Job template that the plan runs, if any."""
         return next((step.job for step in self.steps if step.job), None)
+
+    @property
+    def has_manual_undo(self) -> bool:
+        """Whether a step forbids the automatic undo."""
+        return any(step.has_manual_undo for step in self.steps)
 
     @property
     def rests_on_logs(self) -> bool:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.api.incident import Attempt, CheckResult, Incident, Phase, StepOutcome
-from incident_commander.api.plan import Verb
+from incident_commander.api.plan import MANUAL_UNDO_NOTE, Verb
 from incident_commander.history.attention import needs_attention
 from incident_commander.history.reports.verdicts import get_closure, get_verification_result
 from incident_commander.history.words.differences import list_changes
@@ -43,7 +43,9 @@ def describe_release_effect(incident: Incident) -> str:
         case Phase.RESOLVED | Phase.CLOSED:
             return f"It has ended: {incident.status.outcome}."
         case Phase.VERIFYING:
-            return "Verification continues, and the fix is undone if it fails and an undo is safe."
+            is_manual = incident.status.plan is not None and incident.status.plan.has_manual_undo
+            undo = MANUAL_UNDO_NOTE if is_manual else "undone if it fails and an undo is safe"
+            return f"Verification continues, and the fix is {undo}."
         case Phase.AWAITING_MERGE:
             return "It still waits for a change in git."
         case Phase.ROLLING_BACK:

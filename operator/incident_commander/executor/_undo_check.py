@@ -50,6 +50,8 @@ async def explain_unsafe_undo(
         return ""
     if plan is None or plan_digest(plan) != attempt.plan_digest:
         return "the Incident's status no longer has the certified plan"
+    if plan.has_manual_undo:
+        return "its Runbook sets undo: Manual"
     workload, change, state, migration = find_workload(incident, plan), StateChange(), None, ""
     plan = plan.model_copy(update={"steps": [step for step in plan.steps if step.name in applied]})
     if workload is not None:

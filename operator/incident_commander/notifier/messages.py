@@ -20,7 +20,7 @@ from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.paging import PageState, Problem
-from incident_commander.api.plan import ActionName, Plan
+from incident_commander.api.plan import MANUAL_UNDO_NOTE, ActionName, Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Citation, CitationKind, Severity
 from incident_commander.api.stored_text import strip_rejected_plans
@@ -293,6 +293,7 @@ def _describe_next_step(
     delivery = f" {describe_delivery(plan.repository_change, plan.delivery)}" if plan and plan.repository_change else ""
     if act_by is not None:
         caution = f" Caution: {plan.approval_reason}." if plan is not None and plan.approval_reason else ""
+        caution += f" This fix is {MANUAL_UNDO_NOTE}." if plan is not None and plan.has_manual_undo else ""
         return f"{reminder}Approve or reject by {format_deadline(act_by, now)}, or the plan expires.{caution}{delivery}"
     if entry.phase is Phase.ROLLING_BACK:
         return "The fix could not be undone in time. Check the target and revert the change manually."
@@ -320,6 +321,7 @@ def _describe_progress(incident: Incident, entry: TimelineEntry, event: str, del
             if all(step.undo.possible or step.replaces_stuck_pod for step in plan.steps)
             else ""
         )
+        undone = f". It is {MANUAL_UNDO_NOTE}" if plan.has_manual_undo else undone
         return delivery.strip() or f"The fix is applied now, then {verification}{undone}."
     return "No action needed yet: diagnosis is in progress." if event == Event.OPENED else ""
 

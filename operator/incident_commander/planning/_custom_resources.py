@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from fnmatch import fnmatchcase
+from typing import Literal
 
 import yaml
 from pydantic import BaseModel, ValidationError
@@ -32,6 +33,7 @@ class _FieldOffer(BaseModel, extra="forbid"):
     runbook: str
     alerts: list[str]
     target: str = "*"
+    undo: Literal["Automatic", "Manual"] = "Automatic"
     parameters: dict[str, ParameterBounds]
 
 
@@ -69,6 +71,8 @@ def explain_unoffered_field(
         return f"is offered for {', '.join(offer.alerts)[:500]}; limit the Runbook's spec.match.alerts to these"
     if target is not None and not fnmatchcase(target, offer.target):
         return f"is offered only to Incidents about {offer.target[:256]}"
+    if step.parameters.get("undo", "Automatic") != offer.undo:
+        return f"is offered with undo: {offer.undo}; set the same undo in the offer and in the step's parameters"
     requirement = "" if value is None else offer.parameters[key].explain_mismatch(value)
     return requirement and f"must {requirement[:300]}, not {value!r}"
 

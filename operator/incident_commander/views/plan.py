@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 from incident_commander.api.gitops import Delivery, PlannedChange
 from incident_commander.api.meta import Model
-from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.api.plan import MANUAL_UNDO_NOTE, ActionName, Plan, Step, Verb
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.git import describe_delivery
@@ -103,7 +103,7 @@ def build_step_view(step: Step, *, is_proposed: bool = False, live: object = Non
         action=step.action,
         verb=step.verb,
         target=f"{step.target}/{step.subresource}" if step.subresource else str(step.target),
-        summary=step.summary,
+        summary=f"{step.summary}; {MANUAL_UNDO_NOTE}" if step.has_manual_undo else step.summary,
         diff=[[DiffLine(mark=mark, text=text) for mark, text in hunk] for hunk in hunks],
         can_undo=step.undo.possible,
         undo_reason=step.undo.reason,

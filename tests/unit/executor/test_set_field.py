@@ -13,6 +13,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import ANNOTATION_OFFER, LABEL_MANAGED
 from incident_commander.api.plan import Plan
+from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook
 from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
@@ -32,6 +33,7 @@ RESOURCE = {"apiVersion": CLUSTER.api_version, "kind": "Cluster", "name": "db"}
 RESTART, FENCED = "example.com/restart", "cnpg.io/fencedInstances"
 SCALE = {"field": "/spec/instances", "type": "Integer", "value": "4"}
 FENCE = {"annotation": FENCED, "value": '["db-2"]'}
+MANUAL = {"undo": "Manual"}
 TRIGGER = {"trigger": RESTART, "type": "Timestamp"}
 LISTED = parse_custom_fields(
     json.dumps({CLUSTER.resource: {"fields": ["/spec/instances"], "annotations": [FENCED], "triggers": [RESTART]}})
@@ -163,6 +165,8 @@ async def test_an_undo_leaves_later_edits_and_triggers_alone(parameters, reason)
         (annotate(ANNOTATION_OFFER, None), "NotOffered"),
         (annotate(ANNOTATION_OFFER, "{"), "InvalidOffer"),
         (build_offer(parameter={}), "InvalidOffer"),
+        (build_offer(**MANUAL), "NotOffered"),
+        (build_offer(undo="never"), "InvalidOffer"),
         (build_offer(runbook="other"), "NotOffered"),
         (build_offer(alerts=["Other"]), "NotOffered"),
         (build_offer(target="Pod/other-*"), "NotOffered"),
@@ -175,6 +179,29 @@ async def test_an_edit_after_the_vote_voids_the_plan(edit, reason):
     site = Site(SCALE)
     await site.prepare()
     await site.patch(edit)
+    assert await site.finish() == (reason, 0)
+
+
+@pytest.mark.parametrize("is_plan_forged", [False, True])
+async def test_the_coordinator_cannot_lift_a_fence(is_plan_forged):
+    site = Site(FENCE | MANUAL)
+    await site.patch(build_offer(**MANUAL))
+    await site.prepare()
+    await site.finish()
+    plan = (await site.incident()).status.plan.model_dump(mode="json", by_alias=True, exclude_none=True)
+    if is_plan_forged:
+        del plan["steps"][0]["parameters"]["undo"]
+    await site.status(phase=Phase.ROLLING_BACK.value, plan=plan)
+    assert await site.finish() == (Reason.NOT_TAKEN_BACK, 1)
+
+
+@pytest.mark.parametrize(("is_in_runbook", "reason"), [(True, "NotOffered"), (False, "RunbookDiffers")])
+async def test_a_manual_undo_needs_both_the_runbook_and_the_offer(is_in_runbook, reason, monkeypatch):
+    site = Site(FENCE | MANUAL)
+    if not is_in_runbook:
+        monkeypatch.setattr(site, "runbook", Site(FENCE).runbook)
+        await site.patch(build_offer(**MANUAL))
+    await site.prepare()
     assert await site.finish() == (reason, 0)
 
 
@@ -218,6 +245,8 @@ async def test_the_resources_pods_can_opt_out(is_direct, label, reason):
         (SCALE | {"value": "4; true"}, "BadParameter"),
         (SCALE | {"type": "Boolean"}, "BadParameter"),
         (SCALE | FENCE, "BadParameter"),
+        (FENCE | {"undo": "manual"}, "BadParameter"),
+        (TRIGGER | MANUAL, "BadParameter"),
         (SCALE | {"field": "/status/targetPrimary"}, "BadParameter"),
         ({"annotation": ANNOTATION_OFFER, "value": "x"}, "BadParameter"),
         ({"annotation": RESTART, "type": "Timestamp"}, "BadParameter"),

@@ -113,7 +113,14 @@ def _can_recover(incident: Incident, plan: Plan) -> bool:
 def _offer_undo(incident: Incident) -> str:
     """Return a sentence with the undo command, or an empty string if the operator cannot undo the fix."""
     is_in_git = any(attempt.is_in_git for attempt in incident.status.execution.attempts[-1:])
-    return f". To revert the change, run {incident.undo_command}" if is_reversible(incident) and not is_in_git else ""
+    if is_in_git or not is_reversible(incident):
+        return ""
+    note = ". This fix is never undone automatically, so check that reverting it is safe"
+    return f"{note if _has_manual_undo(incident) else ''}. To revert the change, run {incident.undo_command}"
+
+
+def _has_manual_undo(incident: Incident) -> bool:
+    return incident.status.plan is not None and incident.status.plan.has_manual_undo
 
 
 def _conclude(view: View, verification: Verification, plan: Plan, verdict: Verdict, helped: bool) -> Transition:
@@ -300,6 +307,9 @@ def _handle_failure(view: View, draft: Draft, verdict: Verdict) -> Transition:
         return escalate(draft, Reason.VERIFICATION_FAILED, message + _offer_undo(incident))
     if effect is FixEffect.BETTER and is_reversible(incident):
         message += f". The change was left in place; fix what remains{_offer_undo(incident)}"
+        return escalate(draft, Reason.VERIFICATION_FAILED, message)
+    if _has_manual_undo(incident) and not (view.observation and CHANGE_IN_PLACE in view.observation.failing):
+        message += f". The change was left in place{_offer_undo(incident)}"
         return escalate(draft, Reason.VERIFICATION_FAILED, message)
     if any(step.is_custom_fix for attempt in attempts for step in attempt.steps) and not is_reversible(incident):
         return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. This custom fix has no undo")

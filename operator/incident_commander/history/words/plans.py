@@ -10,7 +10,17 @@ import yaml
 from incident_commander.actions import withheld
 from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.incident import Attempt, Consensus, Member, StepRecord
-from incident_commander.api.plan import ACTION_TRAITS, ActionName, FieldValue, Op, Plan, Step, Verb, VerificationPlan
+from incident_commander.api.plan import (
+    ACTION_TRAITS,
+    MANUAL_UNDO_NOTE,
+    ActionName,
+    FieldValue,
+    Op,
+    Plan,
+    Step,
+    Verb,
+    VerificationPlan,
+)
 from incident_commander.api.statement import Decision
 from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.history.words._writes import get_written_object as get_written_object
@@ -54,7 +64,7 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
     irreversible = next((step for step in steps if not (step.undo.possible or step.replaces_stuck_pod)), None)
     seconds = plan.verification.window_seconds
     window = f"{seconds} s" if seconds % 60 else f"{seconds // 60} min"
-    undo = f"undone, where safe, if it does not help within {window}"
+    undo = MANUAL_UNDO_NOTE if plan.has_manual_undo else f"undone, where safe, if it does not help within {window}"
     yield "Risk", f"{plan.risk}; {undo if irreversible is None else f'cannot be undone: {irreversible.undo.reason}'}"
 
 
