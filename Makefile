@@ -5,6 +5,10 @@ PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
 STAMP := $(VENV)/.installed
+REQUIRE_VERSION = import sys; sys.version_info >= (3, 11) or \
+	sys.exit("Python 3.11 or newer is needed, this is %d.%d. Select another with PYTHON=python3.11." % sys.version_info[:2])
+REQUIRE_VENV = import importlib.util; importlib.util.find_spec("ensurepip") or \
+	sys.exit("Python cannot create a virtualenv. On Debian or Ubuntu, run `sudo apt install python3.%d-venv` and try again." % sys.version_info[1])
 WITH_NODE = PATH="$(CURDIR)/$(BIN):$$PATH"
 NPM = $(WITH_NODE) npm --prefix console
 NPM_STAMP := console/node_modules/.package-lock.json
@@ -26,10 +30,13 @@ export PYTHONDONTWRITEBYTECODE :=
 help: ## list the targets
 	@awk -F':.*## ' '/^##@ /{print "\n" substr($$0, 5)} /^[a-z0-9-]+:.*## /{printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
+# The stamp outlives an environment whose interpreter was upgraded or whose folder was moved.
+.PHONY: $(shell $(BIN)/python -I -c 'import incident_agents' 2> /dev/null || echo $(STAMP))
+
 $(STAMP): requirements/bootstrap.txt requirements/dev.txt pyproject.toml
 	@echo "==> setting up $(VENV) (once)"
-	@$(PYTHON) -c 'import sys; sys.exit(0 if sys.version_info >= (3, 11) else "Python 3.11 or newer is needed, this is " + sys.version.split()[0])'
-	@[ -x $(BIN)/python ] || $(PYTHON) -m venv $(VENV)
+	@$(BIN)/pip --version > /dev/null 2>&1 && $(BIN)/python -c '$(REQUIRE_VERSION)' 2> /dev/null || \
+	{ $(PYTHON) -c '$(REQUIRE_VERSION); $(REQUIRE_VENV)' && $(PYTHON) -m venv --clear $(VENV); }
 	@$(BIN)/python -m pip install --quiet --disable-pip-version-check --require-hashes -r requirements/bootstrap.txt
 	@$(BIN)/uv pip sync --python $(BIN)/python --compile-bytecode --require-hashes requirements/dev.txt
 	@$(BIN)/uv pip install --python $(BIN)/python --no-deps --no-build-isolation --editable . --quiet
@@ -127,12 +134,17 @@ picture: $(STAMP) ## regenerate docs/demo.svg for the README
 dashboards: $(STAMP) ## regenerate the chart's Grafana dashboards
 	@$(BIN)/python -m generators.dashboards
 
-lock: COMPILE = $(BIN)/uv pip compile --quiet --generate-hashes --no-emit-index-url --no-header $(if $(UPGRADE),--upgrade)
+# Later releases of google-re2 have no wheels for macOS 13 and 14.
+lock: COMPILE = $(BIN)/uv pip compile --quiet --generate-hashes --no-emit-index-url --no-header $(if $(UPGRADE),--upgrade) \
+	--upgrade-package 'google-re2<=1.1.20251105'
 lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selects the newest allowed versions)
 	@$(COMPILE) --universal --python-version 3.11 --extra aws --extra slack --extra postgresql --extra pdf --extra otel --extra memory pyproject.toml -o requirements/base.txt
 	@$(COMPILE) --universal --python-version 3.11 --all-extras pyproject.toml --group dev -o requirements/dev.txt
 	@$(COMPILE) --universal --python-version 3.11 --group pyproject.toml:image -o requirements/image.txt
 	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
+	@for platform in aarch64-apple-darwin {aarch64,x86_64}-manylinux_2_28; do for python in 3.11 3.14; do \
+	echo "==> wheels for Python $$python on $$platform"; MACOSX_DEPLOYMENT_TARGET=13.0 $(BIN)/uv pip install --quiet --dry-run --no-deps \
+	--only-binary :all: --target out/wheels --python-platform $$platform --python-version $$python -r requirements/dev.txt || exit; done; done
 
 ##@ Web console
 
@@ -281,8 +293,13 @@ bench-recovery: $(STAMP) ## measure fault to recovery on the reference stack (SU
 
 ##@ Release
 
-image: ## build the container image with Docker or buildah (IMAGE=name:tag)
-	@if docker info >/dev/null 2>&1; then docker build --tag "$(IMAGE)" $(addprefix --build-arg=,$(IMAGE_ARGS)) .; \
+image: BUILD = build --tag "$(IMAGE)" $(addprefix --platform=,$(PLATFORM)) $(addprefix --build-arg=,$(IMAGE_ARGS)) .
+image: NATIVE = linux/$(subst x86_64,amd64,$(subst aarch64,arm64,$(shell uname -m)))
+image: ## build the container image (IMAGE=name:tag; PLATFORM=linux/amd64 must match the cluster's nodes)
+	@echo "==> building for $(or $(PLATFORM),this machine ($(NATIVE)); set PLATFORM if the nodes differ)"
+	@if docker info >/dev/null 2>&1; then docker $(BUILD); \
+	elif [ -n "$(PLATFORM)" ] && podman info >/dev/null 2>&1; then podman $(BUILD); \
+	elif [ -n "$(filter-out $(NATIVE),$(PLATFORM))" ]; then echo "PLATFORM=$(PLATFORM) needs a running Docker or Podman." >&2; exit 1; \
 	else e2e/cluster/load-image "$(IMAGE)" --build . --only-build $(addprefix --build-arg=,$(IMAGE_ARGS)); fi
 
 release: node ## build all release artefacts of the last commit into dist/ (TAG=v1.2.3 checks the version)

@@ -5,14 +5,14 @@ kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 nodes:
   - role: control-plane
-    image: kindest/node:v1.35.0@sha256:452d707d4862f52530247495d180205e029056831160e22870e37e3f6c1ac31f
+    image: kindest/node:v1.35.8@sha256:07b2536e30b803ed61d1677a79df6115f798ce64c80f9e22f6ed45afd09323c0
     extraMounts:
       - hostPath: e2e/kind/audit-policy.yaml
         containerPath: /etc/kubernetes/audit/policy.yaml
         readOnly: true
       - hostPath: out/kind/audit
         containerPath: /var/log/kubernetes/audit
-    # kind v0.31 generates kubeadm v1beta3 and silently skips patches for any other version.
+    # Below Kubernetes 1.36, kind generates kubeadm v1beta3 and silently skips patches for any other version.
     kubeadmConfigPatches:
       - |
         kind: ClusterConfiguration

@@ -25,6 +25,7 @@ _ADVICE = {
     "podman": "On macOS, run `podman machine start`",
 }
 _MEMORY_FIELDS = {"docker": "{{.MemTotal}}", "podman": "{{.Host.MemTotal}}"}
+_CGROUP_FIELDS = {"docker": "{{.CgroupVersion}}", "podman": "{{.Host.CgroupsVersion}}"}
 _MIN_MEMORY_BYTES = 3.5 * 2**30
 """A virtual machine with 4 GiB reports slightly less."""
 
@@ -52,6 +53,11 @@ async def _check_engine(engine: str) -> str:
         return f"does not respond ({info.err.strip()[-300:]}). {_ADVICE[engine]}"
     if memory < _MIN_MEMORY_BYTES:
         return f"has {memory / 2**30:.1f} GiB of memory. Give its virtual machine at least 4 GiB"
+    cgroups = await run(engine, "info", "--format", _CGROUP_FIELDS[engine], check=False)
+    if cgroups.out.strip() in ("1", "v1"):
+        return (
+            "uses cgroup v1, but the node needs v2. Update its host, or boot it with systemd.unified_cgroup_hierarchy=1"
+        )
     return ""
 
 

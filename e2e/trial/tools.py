@@ -39,15 +39,15 @@ class Tool:
 
 KIND = Tool(
     "kind",
-    "v0.31.0",
+    "v0.33.0",
     ("version",),
-    r"v0\.31\.",  # The node image and the kubeadm patch in e2e/kind/cluster.yaml belong to this release.
+    r"v0\.(3[3-9]|[4-9]\d)\.",  # Earlier releases cannot list clusters with Podman 6.
     "https://github.com/kubernetes-sigs/kind/releases/download/{version}/kind-{system}-{architecture}",
     {
-        "darwin-amd64": "a8b3cf77b2ad77aec5bf710d1a2589d9117576132af812885cad41e9dede4d4e",
-        "darwin-arm64": "88bf554fe9da6311c9f8c2d082613c002911a476f6b5090e9420b35d84e70c5c",
-        "linux-amd64": "eb244cbafcc157dff60cf68693c14c9a75c4e6e6fedaf9cd71c58117cb93e3fa",
-        "linux-arm64": "8e1014e87c34901cc422a1445866835d1e666f2a61301c27e722bdeab5a1f7e4",
+        "darwin-amd64": "5a99f26f57246dc9319dd294803313197a0f34d33c525b3ea8b655db5916ece0",
+        "darwin-arm64": "0c8c7dbe5e23594a198b786c4bc13dacc101fa6196b0cb0b23a1ca44e61f4b4f",
+        "linux-amd64": "aee6151561422756b764a4ae28e7f44cda5af5a9eead3cc9985112b1de8d8e0d",
+        "linux-arm64": "20022bee6cfcd5086cb7234d218e3454e6090022f2a8f55d1fa7fcf42c3867a2",
     },
 )
 KUBECTL = Tool(
@@ -67,7 +67,7 @@ HELM = Tool(
     "helm",
     "v4.2.0",
     ("version", "--short"),
-    r"v4\.",
+    r"v4\.(?!2\.1\b)",  # 4.2.1 hangs on hooks: https://github.com/helm/helm/issues/32214
     "https://get.helm.sh/helm-{version}-{system}-{architecture}.tar.gz",
     {
         "darwin-amd64": "1376ea697140e4db316736e760d5a47d12afc1524dce704476ef06fd7fdeddc6",

@@ -54,6 +54,7 @@ class Workspace:
     def _set_environment(self) -> None:
         for name in [name for name in os.environ if name.startswith(_CLUSTER_OVERRIDES)]:
             del os.environ[name]
+        os.environ.pop("DOCKER_DEFAULT_PLATFORM", None)  # The node and its images must run without emulation.
         path, kubeconfig = f"{self.folder / 'bin'}:{PROGRAMS}", str(self.kubeconfig)
         os.environ.update(KUBECONFIG=kubeconfig, PATH=f"{path}:{os.environ['PATH']}", HELM=f"{self.folder}/bin/helm")
         self.folder.mkdir(parents=True, exist_ok=True)

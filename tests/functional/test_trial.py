@@ -65,7 +65,7 @@ async def helm() -> AsyncIterator[tools.Tool]:
         yield replace(tools.HELM, url=url, sha256={target: hashlib.sha256(content.getvalue()).hexdigest()})
 
 
-@pytest.mark.parametrize(("version", "downloaded"), [("v3.14.0", True), ("v4.1.0", False)])
+@pytest.mark.parametrize(("version", "downloaded"), [("v3.14.0", True), ("v4.2.1+gd591a19", True), ("v4.2.10", False)])
 async def test_only_an_incompatible_tool_is_replaced(
     helm: tools.Tool, tmp_path: Path, version: str, downloaded: bool
 ) -> None:
@@ -104,6 +104,8 @@ def test_a_platform_has_checksums_or_is_rejected(system: str, machine: str, monk
         ({}, "docker is not installed.\n  podman is not installed"),
         ({"docker": "echo 0; echo no daemon >&2"}, "no daemon.*Start Docker"),
         ({"podman": f"echo {2 * 2**30}"}, "podman has 2.0 GiB"),
+        ({"docker": f"case $3 in *Cgroup*) echo 1;; *) {ENOUGH_MEMORY};; esac"}, "docker uses cgroup v1"),
+        ({"podman": f"case $3 in *Cgroup*) echo v1;; *) {ENOUGH_MEMORY};; esac"}, "podman uses cgroup v1"),
     ],
 )
 async def test_an_unusable_engine_is_explained(scripts: dict[str, str], message: str) -> None:
@@ -115,8 +117,8 @@ async def test_an_unusable_engine_is_explained(scripts: dict[str, str], message:
 @pytest.mark.parametrize(("clusters", "verb"), [("kind", "create"), (kind.NAME, "export")])
 async def test_kind_uses_the_working_engine_and_its_own_kubeconfig(tmp_path: Path, clusters: str, verb: str) -> None:
     install(docker="exit 1", podman=ENOUGH_MEMORY)
-    install(kind=f"echo v0.31.0 {clusters}", kubectl="echo v1.35.0", helm="echo v4.2.0")
-    os.environ.update(KUBECONFIG="production", HELM_KUBECONTEXT="production")
+    install(kind=f"echo v0.33.0 {clusters}", kubectl="echo v1.35.0", helm="echo v4.2.0")
+    os.environ.update(KUBECONFIG="production", HELM_KUBECONTEXT="production", DOCKER_DEFAULT_PLATFORM="production")
     workspace = Workspace(tmp_path / "try")
     cluster = await workspace.activate(None, Teller())
     assert cluster is not None

@@ -3,7 +3,7 @@
 README.md:
   "make demo    # three incidents on a simulated cluster":
     runs: tests/unit/cli/test_demo.py
-  "make venv image IMAGE=REGISTRY/incident-commander:0.1.0 && docker push REGISTRY/incident-commander:0.1.0":
+  "make venv":
     runs: tests/chart/test_doctor_values.py
     reason: pushing needs a registry; e2e/lifecycle builds and installs the image
   "export PATH=$PWD/.venv/bin:$PATH":
@@ -73,7 +73,7 @@ docs/developing.md:
   "make test                 # unit and simulation tests":
     runs: .ci/run
 docs/install.md:
-  "make venv image IMAGE=REGISTRY/incident-commander:0.1.0 && docker push REGISTRY/incident-commander:0.1.0":
+  "make venv":
     runs: tests/chart/test_doctor_values.py
     reason: pushing needs a registry; e2e/lifecycle builds and installs the image
   "helm template incident-commander charts/incident-commander -n incident-commander --include-crds --no-hooks \\":

@@ -87,7 +87,7 @@ async def _read_objects(cluster: Cluster) -> Stack:
             unread.append(kind.plural)
             lists = await asyncio.gather(*(read(partial(list_kind, kind, name)) for name in _USUAL_NAMESPACES))
         stack.objects[kind] = [obj for objects in lists if not isinstance(objects, Unread) for obj in objects]
-    for kind, namespace in ((kinds.ENDPOINT_SLICE, "default"), (kinds.NODE, None)):  # Only needed to restrict egress.
+    for kind, namespace in ((kinds.ENDPOINT_SLICE, "default"), (kinds.NODE, None)):  # For egress and the platform.
         optional = await read(partial(list_kind, kind, namespace))
         stack.objects[kind] = [] if isinstance(optional, Unread) else optional
     if unread:

@@ -20,6 +20,7 @@ from incident_commander.evidence.kube.selectors import matches_expression, match
 from incident_commander.ports import Object
 
 _NAME_LABEL = "app.kubernetes.io/name"
+_PLATFORM_LABELS = ("kubernetes.io/os", "kubernetes.io/arch")
 _CHART_LABELS = {
     **{f"app.kubernetes.io/{key}": "incident-commander" for key in ("name", "instance", "part-of")},
     "app.kubernetes.io/managed-by": "Helm",
@@ -77,7 +78,28 @@ def build_setup(stack: Stack, namespace: Object, image: str = "") -> Setup:
     _restrict_egress(setup, stack)
     _add_grafana(setup, stack)
     _add_gitops(setup, stack)
+    _choose_platform(setup, stack)
     return setup
+
+
+def _choose_platform(setup: Setup, stack: Stack) -> None:
+    """Name the platform to build the image for, and keep the pods off nodes that cannot run that image."""
+    platforms, candidates = set(), []
+    for node in stack.objects[kinds.NODE]:
+        system, architecture = (fields.text(node, "metadata", "labels", key) for key in _PLATFORM_LABELS)
+        if system and architecture:
+            platforms.add(f"{system}/{architecture}")
+        if system == "linux" and architecture:
+            is_tainted = any(t.get("effect") != "PreferNoSchedule" for t in fields.items(node, "spec", "taints"))
+            candidates.append((is_tainted, architecture))
+    if not candidates:
+        return
+    _, architecture = min(candidates)
+    setup.components["Nodes"] = f"{', '.join(sorted(platforms))}; build the image with PLATFORM=linux/{architecture}"
+    if len(platforms) > 1:
+        setup.set_value("nodeSelector", dict(zip(_PLATFORM_LABELS, ("linux", architecture), strict=True)))
+        message = f"the nodes have several platforms, so the values select linux/{architecture}"
+        setup.findings.append(warn("Discovery", message, "if your image is for another platform, change nodeSelector"))
 
 
 def _add_server(setup: Setup, stack: Stack, endpoint: Endpoint, name: str, namespace: Object) -> None:

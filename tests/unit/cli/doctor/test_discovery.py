@@ -125,6 +125,26 @@ async def test_edited_values_are_kept_and_the_command_targets_the_same_cluster(t
 
 
 @pytest.mark.parametrize(
+    ("platforms", "architecture", "is_selected"),
+    [
+        (["linux/arm64", "linux/arm64"], "arm64", False),
+        (["linux/arm64", "linux/amd64"], "amd64", True),
+        (["linux/arm64", "linux/amd64/NoSchedule"], "arm64", True),
+        (["linux/arm64", "windows/amd64"], "arm64", True),
+    ],
+)
+async def test_pods_run_only_on_the_platform_of_the_image(platforms, architecture, is_selected):
+    nodes = []
+    for system, arch, *effects in (platform.split("/") for platform in platforms):
+        nodes.append(build("Node", str(len(nodes)), {"taints": [{"effect": effect} for effect in effects]}))
+        nodes[-1]["metadata"]["labels"] = {"kubernetes.io/os": system, "kubernetes.io/arch": arch}
+    setup = await discover(nodes)
+    assert setup.components["Nodes"].endswith(f"PLATFORM=linux/{architecture}")
+    selector = {"kubernetes.io/os": "linux", "kubernetes.io/arch": architecture}
+    assert setup.values.get("nodeSelector") == (selector if is_selected else None)
+
+
+@pytest.mark.parametrize(
     ("node_address", "workload", "expected"),
     [
         ("192.0.2.1", "web", {"apiServerTo": [{"ipBlock": {"cidr": c}} for c in ("192.0.2.1/32", "fd00::1/128")]}),
