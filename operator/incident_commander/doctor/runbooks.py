@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from incident_commander.api import kinds
 from incident_commander.api.causes.facts import KNOWN
+from incident_commander.doctor._lint import lint_runbook
 from incident_commander.doctor.facts import Facts, Unread
 from incident_commander.doctor.finding import Finding, fail, ok, unknown
 from incident_commander.planning.fact_names import unknown_facts
@@ -15,7 +16,7 @@ from incident_commander.planning.step_parameters import wrong_parameters
 
 
 def check_runbooks(facts: Facts) -> Iterator[Finding]:
-    """Check each Runbook's schema, facts, parameters and verification queries."""
+    """Check each Runbook's schema, facts, parameters and queries."""
     stored = facts.list_objects(kinds.RUNBOOK)
     if isinstance(stored, Unread):
         yield unknown("Runbooks", stored.message, "request `list` permission on runbooks.incidentcommander.io")
@@ -32,5 +33,7 @@ def check_runbooks(facts: Facts) -> Iterator[Finding]:
         yield fail("Runbooks", problem, "fix the Runbook: invalid Runbooks are never planned")
     for problem in query_problems:
         yield fail("Runbooks", problem, "fix the query, or the check will be Inconclusive")
-    if not problems and not query_problems:
+    warnings = [warning for runbook in parsed for warning in lint_runbook(runbook)]
+    yield from warnings
+    if not (problems or query_problems or warnings):
         yield ok("Runbooks", f"{len(stored)} in the cluster, all valid")

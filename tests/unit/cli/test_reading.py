@@ -82,7 +82,7 @@ def test_what_is_nested_too_deep_is_refused(tmp_path: Path, text: str) -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ('{"x": ' + "[" * 200_000, "RecursionError"),
+        ('{"x": ' + "[" * 200_000, "nested more than"),
         ('{"x": ' + "9" * 10_000 + "}", "invalid YAML"),
         ("x: &a [1]\ny: *a\n", "aliases are not supported"),
         ("x: " + "&a " * 1000, "invalid YAML"),

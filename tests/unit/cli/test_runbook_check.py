@@ -47,6 +47,20 @@ def test_valid_files_need_no_cluster(check, encoding):
         ("DB:", "DATABASE:", "parameters.DB: is required"),
         ("  match:", "  defaultTarget: StatefulSet/web\n  match:", "spec.defaultTarget: CronJob end-idle is offered"),
         ("restartPolicy: Never", "", "restartPolicy: set it to Never"),
+        ("restartPolicy: Never", "restartPolicy: Always", "restartPolicy: set it to Never"),
+        ('image: "fix:1", ', "", "containers[0].image: Required"),
+        ("name: fix, ", "", "containers[0].name: Field required"),
+        ("name: fix,", "name: Fix_it,", "containers[0].name: use"),
+        ("[end-idle]", "end-idle", "containers[0].command: Input should be a valid list"),
+        ("command:", "comand:", "containers[0].comand: unknown field"),
+        ("command:", "env: [{name: N, value: 1}], command:", "env[0].value: Input should be a valid string"),
+        ("command:", "resources: {limits: {memory: 1GB}}, command:", "limits.memory"),
+        ("command:", "volumeMounts: [{name: sql, mountPath: /a}], command:", "add a volume named 'sql'"),
+        ("containers:", "initContainers: [{name: a}]\n          containers:", "initContainers[0].image"),
+        ("0 0 1 1 *", "never", "spec.schedule"),
+        ("batch/v1", "batch/v1beta1", "apiVersion: must be batch/v1"),
+        ("  match:", "\tmatch:", "line 6, column 1: a tab"),
+        (QUERY, "{{ .Values.query }}", "render the template"),
         ("offer: |", "offer:", "as text"),
         ('threshold: "5"', "threshold: 5", "put it in quotes"),
         ("suspend: true", "suspend: false", "spec.suspend"),
@@ -59,6 +73,44 @@ def test_errors_name_the_file_and_field(check, old, new, expected):
     ran = check("-o", "json", text=MANIFESTS.replace(old, new, 1))
     assert ran.code == 1
     assert any("fix.yaml: " in error and expected in error for error in json.loads(ran.out)["errors"]), ran.out
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        ("sum(", "summ(", "unknown function with name 'summ'"),
+        (QUERY, "rate(idle_total)", "expected type matrix"),
+        (QUERY, 'idle{db=~"("}', "illegal regex"),
+        (QUERY, "(idle[1m])", "range vector"),
+        (QUERY, 'idle{db="{{ $labels.db }}"}', "${alert.labels.NAME}"),
+        (QUERY, 'idle{db=~"$db"}', "${alert.labels.NAME}"),
+        (QUERY, 'idle{code="5.."}', "use =~"),
+        (QUERY, "rate(idle_total[30m])", "windowSeconds to 1830"),
+        (QUERY, "max_over_time(rate(idle_total[1m])[1m:])", "windowSeconds to 150"),
+        (QUERY, "idle offset 10m", "windowSeconds to 630"),
+        ("90}", '90, promql: [{name: b, query: summ(up), operator: ">", threshold: "0"}]}', "verification.promql[0]"),
+        ('DB: "${alert.labels.db}"', 'DB: "{{ $labels.db }}"', "parameters.DB: "),
+    ],
+)
+def test_a_likely_mistake_is_a_warning(check, old, new, expected):
+    ran = check("-o", "json", text=MANIFESTS.partition("---")[0].replace(old, new, 1))
+    assert ran.code == 0, ran
+    (warning,) = json.loads(ran.out)["warnings"]
+    assert expected in warning
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        QUERY,
+        'sum(rate({"app.idle", db=~"a$|b.*"}[1m]))',
+        'label_replace(idle, "a", "${x}", "b", "(?P<x>.*)")',
+        "idle / idle offset 1d",
+    ],
+)
+def test_a_sound_query_has_no_warning(check, query):
+    ran = check(text=MANIFESTS.replace(QUERY, query))
+    assert (ran.code, "WARN" in ran.out) == (0, False), ran
 
 
 def test_a_stored_incident_is_planned_without_writing(check):

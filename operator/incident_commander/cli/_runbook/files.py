@@ -11,7 +11,8 @@ from pathlib import Path
 from incident_commander.actions._job_offer import parse_offer
 from incident_commander.actions._set_field import get_key
 from incident_commander.api.causes.facts import KNOWN
-from incident_commander.api.names import DNS_SUBDOMAIN
+from incident_commander.api.kinds import CRON_JOB
+from incident_commander.api.names import DNS_LABEL, DNS_SUBDOMAIN
 from incident_commander.api.runbook import Runbook, RunbookStep
 from incident_commander.cli.work.failure import CommandError
 from incident_commander.cli.work.files import read_objects
@@ -24,6 +25,7 @@ from incident_commander.planning.runbooks import parse_runbook
 from incident_commander.planning.step_parameters import wrong_parameters
 from incident_commander.planning.template import list_references
 from incident_commander.ports import Object
+from incident_rehearsal.campaign.inputs.validation import explain_rejection
 
 SUFFIXES = (".yaml", ".yml", ".json")
 
@@ -121,6 +123,29 @@ def _iter_field_errors(path: Path, runbook: Runbook, manifests: Manifests) -> It
                 yield f"{resource_path}: {refusal}"
 
 
+def _iter_cron_job_errors(cron_job: Object) -> Iterator[str]:
+    """Yield the fields for which the API server would reject a Job template."""
+    if problem := explain_rejection(CRON_JOB, cron_job):
+        yield problem
+        return
+    schedule = fields.text(cron_job, "spec", "schedule")
+    if not schedule.startswith("@") and len(schedule.split()) < 5:
+        yield 'spec.schedule: a suspended CronJob still needs a valid one, such as "@yearly"'
+    path = "spec.jobTemplate.spec.template.spec"
+    pod = fields.mapping(cron_job, *path.split("."))
+    if pod.get("restartPolicy") not in ("Never", "OnFailure"):
+        yield f"{path}.restartPolicy: set it to Never"
+    volumes = {volume["name"] for volume in fields.items(pod, "volumes")}
+    for group in ("initContainers", "containers"):
+        for index, container in enumerate(fields.items(pod, group)):
+            if not re.fullmatch(DNS_LABEL, container["name"]):
+                yield f"{path}.{group}[{index}].name: use lowercase letters, digits and '-'"
+            if not re.fullmatch(r"\S+", fields.text(container, "image")):
+                yield f"{path}.{group}[{index}].image: name an image, without spaces"
+            for name in sorted({mount["name"] for mount in fields.items(container, "volumeMounts")} - volumes):
+                yield f"{path}.{group}[{index}].volumeMounts: add a volume named {name!r}"
+
+
 def _iter_template_errors(path: Path, runbook: Runbook, manifests: Manifests) -> Iterator[str]:
     """Yield the errors in the Runbook's Job templates, and each use that their offers do not cover."""
     where, alerts = f"{path}: Runbook {runbook.metadata.name}", set(runbook.spec.match.alerts)
@@ -131,6 +156,7 @@ def _iter_template_errors(path: Path, runbook: Runbook, manifests: Manifests) ->
             except Refusal as refusal:
                 yield f"{template_path}: {refusal}"
                 continue
+            yield from (f"{template_path}: {template}: {error}" for error in _iter_cron_job_errors(cron_job))
             if offer.runbook != runbook.metadata.name:
                 yield f"{where}: metadata.name: {template} is offered to Runbook {offer.runbook}; use the same name"
             if not alerts or not alerts <= set(offer.alerts):

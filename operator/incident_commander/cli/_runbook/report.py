@@ -16,6 +16,7 @@ from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import ExitCode
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import CommandContext
+from incident_commander.doctor._lint import lint_runbook
 from incident_commander.planning._custom_fixes import pin_runbook
 
 _MAX_LINE_LENGTH = 2000
@@ -32,9 +33,14 @@ async def check_files(
     else:
         previews = [Preview(notes=manifests.list_unchecked_offers(runbook)) for runbook in runbooks]
     results = list(zip(manifests.runbooks, previews, strict=True))
+    warnings = [
+        f"{path}: {w.message}; {w.advice}" for path, runbook in manifests.runbooks for w in lint_runbook(runbook)
+    ]
     if output is Output.TABLE:
         for (_, runbook), preview in results:
             _print_result(context.out, pin_runbook(runbook), preview)
+        for warning in warnings:
+            context.out.print(styled(f"WARN  {warning}", "yellow", _MAX_LINE_LENGTH), soft_wrap=True)
         for error in manifests.errors:
             context.out.print(styled(f"FAIL  {error}", "red", _MAX_LINE_LENGTH), soft_wrap=True)
     else:
@@ -42,7 +48,7 @@ async def check_files(
             {"file": str(path), "name": runbook.metadata.name, "pinnedName": pin_runbook(runbook), **preview.to_json()}
             for (path, runbook), preview in results
         ]
-        print_data(context.out, {"runbooks": entries, "errors": manifests.errors}, output)
+        print_data(context.out, {"runbooks": entries, "errors": manifests.errors, "warnings": warnings}, output)
     return ExitCode.NO if manifests.errors or (is_planning and not any(p.plan for p in previews)) else None
 
 

@@ -12,7 +12,7 @@ from typing import Any
 import yaml
 
 from incident_commander.bundles.mixed import ObjectLoader
-from incident_commander.bundles.parsing import MARK_BYTES, detect_encoding
+from incident_commander.bundles.parsing import MARK_BYTES, detect_encoding, explain_yaml_error
 from incident_commander.cli.work.failure import CommandError
 from incident_commander.ports import Object
 
@@ -22,6 +22,7 @@ MAX_VALUES = 150_000
 """The limit on keys plus values in a file. A 256 KiB Incident has about 10,000."""
 MAX_DEPTH = 64
 """The deepest path of our resources has about 15 parts."""
+_SYNTAX_HINT = "correct it, or export it again with kubectl -o yaml"
 _EXPORT_HINT = "export one Incident only: `kubectl get incident NAME -n NAMESPACE -o yaml`"
 
 
@@ -47,11 +48,17 @@ def read_documents(path: Path) -> list[Any]:
             content = file.read(MAX_FILE + 1)
         if len(content) > MAX_FILE:
             raise CommandError(tried, f"the file has more than {MAX_FILE} bytes", _EXPORT_HINT)
-        return _parse_documents(content.decode(detect_encoding(content[:MARK_BYTES])), tried)
-    except (OSError, UnicodeDecodeError, RecursionError) as error:
-        raise CommandError(tried, f"{type(error).__name__}: {error}", "specify a YAML or JSON file") from None
+        text = content.decode(detect_encoding(content[:MARK_BYTES]))
+        return _parse_documents(text, tried)
+    except (OSError, UnicodeDecodeError) as error:
+        problem = error.strerror if isinstance(error, OSError) else f"byte {error.start} is not {error.encoding} text"
+        raise CommandError(tried, problem or str(error), "specify a YAML or JSON file") from None
+    except yaml.MarkedYAMLError as error:
+        where = f"line {mark.line + 1}, column {mark.column + 1}: " if (mark := error.problem_mark) else ""
+        raise CommandError(tried, f"invalid YAML: {where}{explain_yaml_error(error, text)}", _SYNTAX_HINT) from None
     except (yaml.YAMLError, ValueError) as error:
-        raise CommandError(tried, f"invalid YAML: {error}", "export it again with kubectl -o yaml") from None
+        problem = str(error).replace('\n  in "<unicode string>",', " at")
+        raise CommandError(tried, f"invalid YAML: {problem}", _SYNTAX_HINT) from None
 
 
 def _parse_documents(text: str, operation: str) -> list[Any]:
@@ -60,6 +67,8 @@ def _parse_documents(text: str, operation: str) -> list[Any]:
             document = json.loads(text)
         except json.JSONDecodeError:
             pass  # It may be a YAML flow mapping.
+        except RecursionError:
+            _enforce_limits(iter([MAX_DEPTH + 1]), operation)
         else:
             _enforce_limits(_iter_json_depths(document), operation)
             return [document]

@@ -14,7 +14,7 @@ import yaml
 from incident_commander.api.kinds import Kind, find_kind
 from incident_commander.bundles import layout
 from incident_commander.bundles.mixed import SUFFIXES, ObjectLoader
-from incident_commander.bundles.parsing import MAX_DEPTH, decode_text
+from incident_commander.bundles.parsing import MAX_DEPTH, decode_text, explain_yaml_error
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
@@ -125,7 +125,9 @@ def read_manifests(path: Path) -> tuple[list[Manifest], list[str]]:
             except yaml.MarkedYAMLError as error:
                 line = error.problem_mark.line + 1 if error.problem_mark else 1
                 advice = _RENDER_ADVICE if "{{" in text else "correct the syntax"
-                raise InputError(f"{file}:{line}", f"invalid YAML or JSON: {error.problem}", advice) from None
+                raise InputError(
+                    f"{file}:{line}", f"invalid YAML or JSON: {explain_yaml_error(error, text)}", advice
+                ) from None
     except OSError as error:
         raise InputError(error.filename or path, str(error.strerror), "check the path and its permissions") from None
     return manifests, skipped

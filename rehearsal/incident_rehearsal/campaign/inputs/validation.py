@@ -104,23 +104,40 @@ def _find_unknown_fields(value: Any, schema: Schema, path: tuple[str | int, ...]
 
 def validate_object(manifest: Manifest, kind: Kind, body: Object) -> list[str]:
     """Raise ``InputError`` for an object that the API server would reject. Return the paths of unknown fields."""
+    try:
+        return _check_object(kind, body)
+    except Invalid as error:
+        raise manifest.build_error(str(error)) from None
+
+
+def explain_rejection(kind: Kind, body: Object) -> str:
+    """Return why ``kubectl apply`` would reject a built-in object, or an empty string."""
+    if body.get("apiVersion") != kind.api_version:
+        return f"apiVersion: must be {kind.api_version}"
+    try:
+        return "; ".join(f"{path}: unknown field" for path in _check_object(kind, body))
+    except Invalid as error:
+        return str(error)
+
+
+def _check_object(kind: Kind, body: Object) -> list[str]:
     if not fields.name(body):
-        raise manifest.build_error("metadata.name: must be a non-empty string")
-    unknown_paths = [] if kind.group == GROUP else _check_types(manifest, kind, body)
-    _check_pod_counts(manifest, body)
+        raise Invalid("metadata.name: must be a non-empty string")
+    unknown_paths = [] if kind.group == GROUP else _check_types(kind, body)
+    _check_pod_counts(body)
     defaulted = copy_json(body)
     normalise_object(kind, defaulted)
     try:
         validate(kind, defaulted, None)
     except Invalid as error:
-        raise manifest.build_error(str(error).split(" is invalid: ", 1)[-1]) from None
+        raise Invalid(str(error).split(" is invalid: ", 1)[-1]) from None
     return unknown_paths
 
 
-def _check_types(manifest: Manifest, kind: Kind, body: Object) -> list[str]:
+def _check_types(kind: Kind, body: Object) -> list[str]:
     """Check a built-in object against the Kubernetes client's model and return the paths of unknown fields.
 
-    Raises ``InputError`` for any other mismatch.
+    Raises ``Invalid`` for any other mismatch.
     """
     unknown_paths = []
     try:
@@ -133,16 +150,16 @@ def _check_types(manifest: Manifest, kind: Kind, body: Object) -> list[str]:
                 unknown_paths.append(path)
             elif not (is_number and _QUANTITY_FIELDS.intersection(detail["loc"][-2:])):
                 problem = "Input should be a mapping" if detail["type"] == "model_type" else detail["msg"]
-                raise manifest.build_error(f"{path}: {problem}") from None
+                raise Invalid(f"{path}: {problem}") from None
     return unknown_paths
 
 
-def _check_pod_counts(manifest: Manifest, body: Object) -> None:
-    """Raise ``InputError`` for an invalid disruption or rollout limit. The client's models accept any string."""
+def _check_pod_counts(body: Object) -> None:
+    """Raise ``Invalid`` for an invalid disruption or rollout limit. The client's models accept any string."""
     for parent in _POD_COUNT_PARENTS:
         for name, value in fields.mapping(body, *parent.split(".")).items():
             if name in _POD_COUNT_FIELDS and value is not None and not re.fullmatch(r"[0-9]+%?", str(value)):
-                raise manifest.build_error(f"{parent}.{name}: must be a non-negative integer or a percentage like 25%")
+                raise Invalid(f"{parent}.{name}: must be a non-negative integer or a percentage like 25%")
 
 
 def _format_path(parts: Sequence[str | int]) -> str:

@@ -497,13 +497,20 @@ class TestRunbooks:
         assert "SetResources has no parameter 'zz'" in unknown.message
         assert "SetResources needs one of memory" in missing.message
 
-    def test_whose_query_cannot_be_parsed_fail(self) -> None:
+    @pytest.mark.parametrize(
+        ("query", "verdict", "message"),
+        [
+            ("sum(up", Verdict.FAIL, "'(' at column 4 is never closed"),
+            ("sum(rat(x{job=api}[5m])) by job", Verdict.WARN, "'job' needs quotes"),
+        ],
+    )
+    def test_whose_query_cannot_be_parsed_are_reported(self, query: str, verdict: Verdict, message: str) -> None:
         wrong = a_runbook("1Gi")
-        check = {"name": "errors", "query": "sum(up", "operator": "<", "threshold": "1"}
+        check = {"name": "errors", "query": query, "operator": "<", "threshold": "1"}
         wrong["spec"]["verification"] = {"promql": [check]}
         finding = self.one(wrong)
-        assert finding.verdict is Verdict.FAIL
-        assert "'(' at column 4 is never closed" in finding.message
+        assert finding.verdict is verdict
+        assert message in finding.message
 
     def test_that_cannot_be_read_fail(self) -> None:
         assert self.one(a_runbook("${fact.container}")).verdict is Verdict.FAIL
