@@ -463,6 +463,8 @@ metrics:
   serviceMonitor:
     # -- Create a ServiceMonitor (requires the Prometheus Operator).
     enabled: false
+    # -- ServiceMonitor, or VMServiceScrape to use the VictoriaMetrics operator instead.
+    kind: ServiceMonitor
     # -- Labels by which your Prometheus selects ServiceMonitors, for example {release: kube-prometheus-stack}.
     additionalLabels: {}
     # -- Scrape interval. Defaults to the Prometheus global interval.
@@ -494,6 +496,8 @@ grafanaDashboard:
 prometheusRule:
   # -- Create a PrometheusRule that monitors Incident Commander itself (requires the Prometheus Operator).
   enabled: false
+  # -- PrometheusRule, or VMRule to use the VictoriaMetrics operator instead.
+  kind: PrometheusRule
   # -- Labels by which your Prometheus selects PrometheusRules, for example {release: kube-prometheus-stack}.
   additionalLabels: {}
   # -- Base URL where you publish docs/runbooks/alerts, used in runbook_url annotations. Defaults to the path in the repository.

@@ -72,6 +72,14 @@ def test_no_process_is_scraped_twice() -> None:
     assert endpoints(*everything) == ["metrics"], "all in one pod show the same metrics on both ports"
 
 
+def test_the_victoriametrics_operator_needs_no_prometheus_crds() -> None:
+    kinds = {"metrics.serviceMonitor": "VMServiceScrape", "prometheusRule": "VMRule"}
+    text = template(*(f"--set={path}.enabled=true,{path}.kind={kind}" for path, kind in kinds.items()))
+    assert "apiVersion: monitoring.coreos.com" not in text
+    for kind in kinds.values():
+        assert f"\napiVersion: operator.victoriametrics.com/v1beta1\nkind: {kind}\nmetadata:" in text
+
+
 def rules(manifest: Manifest) -> list[Any]:
     return [rule for group in manifest["spec"]["groups"] for rule in group["rules"]]
 

@@ -3,8 +3,13 @@
 {{- range $name, $wanted := dict "self" .enabled "workloads" .workloads.enabled }}
 {{- if $wanted }}
 ---
+{{- if eq (toString $.Values.prometheusRule.kind) "VMRule" }}
+apiVersion: operator.victoriametrics.com/v1beta1
+kind: VMRule
+{{- else }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
+{{- end }}
 metadata:
   name: incident-commander-{{ $name }}
   namespace: {{ $.Release.Namespace }}

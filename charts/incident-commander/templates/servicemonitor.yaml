@@ -1,7 +1,12 @@
 {{- with .Values.metrics.serviceMonitor }}
 {{- if .enabled }}
+{{- if eq (toString .kind) "VMServiceScrape" }}
+apiVersion: operator.victoriametrics.com/v1beta1
+kind: VMServiceScrape
+{{- else }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
+{{- end }}
 metadata:
   name: incident-commander
   namespace: {{ $.Release.Namespace }}

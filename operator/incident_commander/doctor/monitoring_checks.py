@@ -104,7 +104,8 @@ def check_prometheus(facts: Facts) -> Iterator[Finding]:
             "Own metrics",
             "Prometheus does not scrape Incident Commander",
             "for its dashboards and alerts, scrape port 8081 of its Pods or set metrics.serviceMonitor.enabled=true; "
-            "kube-prometheus-stack also needs metrics.serviceMonitor.additionalLabels.release=ITS_RELEASE_NAME",
+            "kube-prometheus-stack also needs metrics.serviceMonitor.additionalLabels.release=ITS_RELEASE_NAME, "
+            "and the VictoriaMetrics operator metrics.serviceMonitor.kind=VMServiceScrape",
         )
 
 

@@ -24,7 +24,10 @@ from incident_commander.ports import Cluster, Object
 
 PROMETHEUS_KIND = Kind("monitoring.coreos.com", "v1", "prometheuses", "Prometheus")
 GRAFANA_KIND = Kind("grafana.integreatly.org", "v1beta1", "grafanas", "Grafana")
-_KINDS = (kinds.SERVICE, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.NETWORK_POLICY, PROMETHEUS_KIND, GRAFANA_KIND)
+VM_AGENT_KIND = Kind("operator.victoriametrics.com", "v1beta1", "vmagents", "VMAgent")
+VM_ALERT_KIND = Kind("operator.victoriametrics.com", "v1beta1", "vmalerts", "VMAlert")
+_OPERATOR_KINDS = (PROMETHEUS_KIND, GRAFANA_KIND, VM_AGENT_KIND, VM_ALERT_KIND)
+_KINDS = (kinds.SERVICE, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.NETWORK_POLICY, *_OPERATOR_KINDS)
 _USUAL_NAMESPACES = ("monitoring", "observability", "prometheus", "kube-prometheus-stack")
 _CLUSTER_LABELS = "cluster, cluster_name, k8s_cluster_name"
 _MAX_PROBES = 12

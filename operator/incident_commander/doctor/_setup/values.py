@@ -10,7 +10,7 @@ from ipaddress import ip_network
 from typing import Any
 
 from incident_commander.api import kinds
-from incident_commander.doctor._setup.discovery import GRAFANA_KIND, Stack
+from incident_commander.doctor._setup.discovery import GRAFANA_KIND, VM_AGENT_KIND, VM_ALERT_KIND, Stack
 from incident_commander.doctor._setup.endpoints import Endpoint, list_containers, runs_binary
 from incident_commander.doctor.finding import Finding, skipped, warn
 from incident_commander.doctor.network_policies import find_blocking_policy
@@ -151,21 +151,29 @@ def _replace_default(default_key: str, labels: Mapping[str, str]) -> dict[str, s
 
 
 def _add_monitors(setup: Setup, stack: Stack, namespace: Object) -> None:
-    resource, ignored = stack.find_prometheus_resource(), []
-    for prefix, path in (("serviceMonitor", "metrics.serviceMonitor"), ("rule", "prometheusRule")) if resource else ():
-        labels = _satisfy_selector(fields.value(resource, "spec", f"{prefix}Selector"))
-        scope = fields.value(resource, "spec", f"{prefix}NamespaceSelector")
-        is_own = scope is None and fields.namespace(resource) == setup.namespace
-        if labels is None:
-            ignored.append(f"spec.{prefix}Selector")
-        elif not is_own and not matches_selector(fields.strings(namespace, "metadata", "labels"), scope):
-            ignored.append(f"spec.{prefix}NamespaceSelector")
-        else:
-            setup.set_value(path, {"enabled": True, **({"additionalLabels": labels} if labels else {})})
-    if ignored:
-        name = f"Prometheus {fields.namespace(resource)}/{fields.name(resource)}"
-        message = f"{name} would ignore the chart's ServiceMonitor or rules in namespace {setup.namespace}"
-        setup.findings.append(skipped("Own metrics", message, f"optional: widen its {' and '.join(ignored)}"))
+    """Enable the scrape and rule resources that the Prometheus or VictoriaMetrics operator would select."""
+    ignored: dict[str, list[str]] = {}
+
+    def enable(path: str, resources: list[Object], prefix: str, **values: str) -> None:
+        results = [_match_selectors(resource, prefix, namespace) for resource in resources]
+        if (labels := next((labels for labels, field_path in results if not field_path), None)) is not None:
+            setup.set_value(path, {"enabled": True, **values, **({"additionalLabels": labels} if labels else {})})
+        elif resources:
+            name = f"{resources[0].get('kind')} {fields.namespace(resources[0])}/{fields.name(resources[0])}"
+            ignored.setdefault(name, []).append(results[0][1])
+
+    resource, store = stack.find_prometheus_resource(), stack.prometheus
+    # An agent may also write to a store outside the cluster.
+    is_agent_used = store and (store.product.name == "VictoriaMetrics" or not (resource or store.service))
+    if stack.objects[VM_AGENT_KIND] and is_agent_used:
+        enable("metrics.serviceMonitor", stack.objects[VM_AGENT_KIND], "serviceScrape", kind="VMServiceScrape")
+        enable("prometheusRule", stack.objects[VM_ALERT_KIND], "rule", kind="VMRule")
+    elif resource:
+        enable("metrics.serviceMonitor", [resource], "serviceMonitor")
+        enable("prometheusRule", [resource], "rule")
+    for name, selectors in ignored.items():
+        message = f"{name} would ignore the chart's scrape targets or rules in namespace {setup.namespace}"
+        setup.findings.append(skipped("Own metrics", message, f"optional: widen its {' and '.join(selectors)}"))
     if "metrics" not in setup.values:
         setup.set_value("metrics.scrapeAnnotations", True)
     if stack.lacks_alert_rules:
@@ -174,6 +182,20 @@ def _add_monitors(setup: Setup, stack: Stack, namespace: Object) -> None:
             setup.set_value("prometheusRule.workloads.enabled", True)
             advice = "the values add the chart's workload alerts, which also reach your Alertmanager receivers"
         setup.findings.append(warn("Alert rules", "Prometheus has no alerting rules", advice))
+
+
+def _match_selectors(resource: Object, prefix: str, namespace: Object) -> tuple[dict[str, str], str]:
+    """Return the labels by which a server selects the chart's object, and the field that prevents it, if any."""
+    selector, scope = (fields.value(resource, "spec", f"{prefix}{part}Selector") for part in ("", "Namespace"))
+    if selector is None and resource.get("kind") in (VM_AGENT_KIND.kind, VM_ALERT_KIND.kind):
+        # Unlike Prometheus, these select every object if only the namespaces are given.
+        scope = {} if scope is None and fields.value(resource, "spec", "selectAllByDefault") else scope
+        selector = None if scope is None else {}
+    if (labels := _satisfy_selector(selector)) is None:
+        return {}, f"spec.{prefix}Selector"
+    is_own = scope is None and fields.namespace(resource) == fields.name(namespace)
+    is_selected = is_own or matches_selector(fields.strings(namespace, "metadata", "labels"), scope)
+    return labels, "" if is_selected else f"spec.{prefix}NamespaceSelector"
 
 
 def _satisfy_selector(selector: Object | None) -> dict[str, str] | None:

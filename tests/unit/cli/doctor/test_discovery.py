@@ -71,6 +71,32 @@ async def test_selector_that_cannot_match_is_named(spec):
     assert setup.findings[0].advice.endswith(*spec)
 
 
+TEAM = {"matchLabels": {"team": "a"}}
+
+
+@pytest.mark.parametrize(
+    ("select_all", "selector", "namespaces", "expected"),
+    [
+        (True, None, None, {}),
+        (False, None, {}, {}),
+        (False, TEAM, {}, {"additionalLabels": {"team": "a"}}),
+        (False, None, None, "spec.serviceScrapeSelector"),
+        (True, TEAM, None, "spec.serviceScrapeNamespaceSelector"),
+        (True, None, TEAM, "spec.serviceScrapeNamespaceSelector"),
+    ],
+)
+async def test_the_victoriametrics_operator_gets_its_own_resources(select_all, selector, namespaces, expected):
+    spec = {"serviceScrapeSelector": selector, "serviceScrapeNamespaceSelector": namespaces}
+    agent = build("VMAgent", "vm", spec | {"selectAllByDefault": select_all})
+    alert = build("VMAlert", "vm", {"selectAllByDefault": True})
+    setup = await discover([*server("vmsingle", "victoriametrics/victoria-metrics:v1", port=8428), agent, alert])
+    assert setup.values["prometheusRule"] == {"enabled": True, "kind": "VMRule"}
+    if isinstance(expected, str):
+        assert setup.findings[0].advice.endswith(expected)
+    else:
+        assert setup.values["metrics"] == {"serviceMonitor": {"enabled": True, "kind": "VMServiceScrape", **expected}}
+
+
 async def test_content_decides_among_servers_and_probes_carry_no_credentials():
     web, access = Servers(empty=[]), PrometheusAccess(headers={"X-Key": "secret"})
     objects = server("empty", "prom/prometheus") + server("full", "prom/prometheus", namespace="z")
