@@ -181,7 +181,7 @@ test-jaeger: $(STAMP) ## test trace collection against a real Jaeger (needs Go)
 	@JAEGER="$$(e2e/cluster/binaries jaeger)/all-in-one" $(PYTEST) tests/functional/tracing/check_jaeger.py $(ARGS)
 
 test-request-metrics: $(STAMP) ## count requests through a real HAProxy, Traefik and Prometheus (needs Go, and micromamba or conda)
-	@PATH="$$(e2e/cluster/binaries prometheus):$$PATH" $(PYTEST) tests/functional/request_metrics/check_proxies.py $(ARGS)
+	@PATH="$$(e2e/cluster/binaries prometheus):$$PATH" $(PYTEST) tests/functional/request_metrics/check_*.py $(ARGS)
 
 test-log-store: $(STAMP) ## test the log store against a real VictoriaLogs (needs Go)
 	@VICTORIA_LOGS="$$(e2e/cluster/binaries victoria-logs)/victoria-logs" $(PYTEST) tests/functional/log_store/check_victorialogs.py $(ARGS)

@@ -171,16 +171,16 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 1024
-                      pattern: ^\s*[a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?\s*$
+                      pattern: ^\s*([a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?|\{\s*"[\s\S]*\})\s*$
                     failures:
                       description: Counter of failed requests, for example orders_total{result="error"}.
                       type: string
                       minLength: 1
                       maxLength: 1024
-                      pattern: ^\s*[a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?\s*$
+                      pattern: ^\s*([a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?|\{\s*"[\s\S]*\})\s*$
                     durationSeconds:
                       description: >-
                         Histogram or summary of latency in seconds, without _sum or _count, for example order_duration_seconds.
                       type: string
                       maxLength: 1024
-                      pattern: ^\s*[a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?\s*$
+                      pattern: ^\s*([a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?|\{\s*"[\s\S]*\})\s*$

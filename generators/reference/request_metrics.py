@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from dataclasses import replace
 
 from incident_commander.evidence._requests.catalogue import FAMILIES, HEALTH_PATHS, Family, Identity, Shape
 
@@ -18,6 +19,8 @@ metrics, or what is missing, run `incident-commander doctor -n NAMESPACE`. A sou
 ## Families
 
 Families are in order of preference. Latency is the mean, from `_sum` and `_count`, so bucket boundaries do not matter.
+A native histogram is read if it has no classic series, and the source's name then ends in `/native`. The `utf8-` and
+`untranslated-` families are for Prometheus 3's OTLP strategies `NoUTF8EscapingWithSuffixes` and `NoTranslation`.
 
 | Family | Exporter | Requests | Failures | Latency | Health checks identified by |
 |---|---|---|---|---|---|
@@ -49,7 +52,8 @@ spec:
     durationSeconds: order_duration_seconds
 ```
 
-Each value is a selector, without functions or ranges. It is restricted to the profile's namespace and the workload's
+Each value is a selector, without functions or ranges. Quote a name with dots, as in `'{{"orders.placed"}}'`.
+The selector is restricted to the profile's namespace and the workload's
 pods. If `targets` names exactly one workload and its pods lack the metric, every series with that `namespace` or
 `exported_namespace` is read. A selector that is invalid or matches nothing
 [prevents a `Good` verdict](../release-analysis.md#unreliable-metrics).
@@ -80,10 +84,13 @@ For scraped pods, it applies only the pattern above, to the first label in the t
 - ingress-nginx exports request metrics only with `controller.metrics.enabled`, and omits wildcard hosts. Canary
   Ingresses are skipped.
 - Traefik's `shop-eu-web-80` can mean `web` in `shop-eu` or `eu-web` in `shop`. Such a name is skipped, which requires
-  permission to list namespaces and the other namespace's Services.
-- Native histograms are read only if their classic series are scraped too.
+  permission to list namespaces and the other namespace's Services and Ingresses.
+- Traefik's GRPCRoutes are skipped, as are HTTPRoutes in another namespace than their Service since Traefik 3.7.6.
+- If only some pods have a histogram's classic series, the pods with only the native form are not measured. Diagnosis
+  makes this choice for the whole namespace.
 
-`make test-request-metrics` tests a real HAProxy and a real Traefik with file configuration. The other families, and the
+`make test-request-metrics` tests a real HAProxy and a real Traefik with file configuration, and quoted names and native
+histograms that are pushed to a real Prometheus 3. The other families, and the
 names that ingress controllers generate, are tested on a real Prometheus with model-written series.
 """
 
@@ -93,7 +100,7 @@ def page() -> str:
     users = defaultdict(list)
     for family in FAMILIES:
         for identity in family.identities:
-            users[identity].append(family.name)
+            users[replace(identity, is_common=False)].append(family.name)
     identities = "\n".join(_format_identity(identity, names) for identity, names in users.items())
     return _PAGE.format(families="\n".join(map(_format_family, FAMILIES)), identities=identities, health=HEALTH_PATHS)
 

@@ -40,6 +40,7 @@ OTEL = {
 ENVOY = {"gateway": "envoy_cluster_name=NS_web_80", "local": "namespace=NS envoy_cluster_name=web"}
 IDENTITIES = {
     **dict.fromkeys(("opentelemetry", "opentelemetry-old", "opentelemetry-rpc"), OTEL),
+    **dict.fromkeys(("opentelemetry-grpc", "micrometer", "micrometer-otlp"), OTEL),
     **dict.fromkeys(("envoy", "envoy-codes"), ENVOY),
     "istio": {name: ISTIO + name for name in ("destination", "source", "waypoint")},
     "linkerd": {kind: f"{POD} {kind}=web direction=inbound" for kind in ("deployment", "statefulset", "daemonset")},
@@ -67,6 +68,8 @@ EXPORTS = """
 opentelemetry http_server_request_duration_seconds .25 - http_response_status_code=200 502 404 200,http_route=/up
 opentelemetry-old http_server_duration_milliseconds 250 - http_status_code=200 500 404 503,http_target=/readyz
 opentelemetry-rpc rpc_server_duration_milliseconds 250 - rpc_grpc_status_code=0 14 5 0,rpc_service=grpc.health.v1.Health
+opentelemetry-grpc rpc_server_call_duration_seconds .25 - rpc_response_status_code=OK DeadlineExceeded NotFound
+micrometer-otlp http_server_requests_milliseconds 250 - status=200 500 404 200,uri=/actuator/health
 micrometer http_server_requests_seconds .25 - status=200 500 404 200,uri=/actuator/health/**
 http http_request_duration_seconds .25 http_requests_total status=2xx 5xx 4xx 2xx,handler=/metrics
 prometheus-net http_request_duration_seconds .25 http_requests_received_total code=200 500 429
@@ -148,6 +151,10 @@ def iter_family(family, labels):
 def list_series():
     rows = [("flask_http_request_total", f"namespace=untimed pod={OLD} status=200", count(1))]
     rows += [(f"http_request_duration_seconds_{p}", f"namespace=plain pod={OLD}", count(1)) for p in ("sum", "count")]
+    rows += [
+        (m, f"namespace=gauge pod={OLD} code=200", count(1))
+        for m in ("http_requests_total", "http_request_duration_seconds")
+    ]
     for case, labels in CASES.items():
         for tenant in ("", "-eu"):
             rows += iter_family(case.split("/")[0], labels.replace("NS", get_namespace(case) + tenant))
@@ -197,7 +204,8 @@ async def discover(metrics, namespace, step=STEPS):
 
 
 def test_the_cases_cover_the_catalogue():
-    assert {f"{f.name}/{i.name}" for f in FAMILIES for i in f.identities} - set(CASES) == {"flask-counter/pod"}
+    families = [f for f in FAMILIES if "." not in f.requests]  # `make test-request-metrics` covers quoted names.
+    assert {f"{f.name}/{i.name}" for f in families for i in f.identities} - set(CASES) == {"flask-counter/pod"}
 
 
 @pytest.mark.parametrize("case", CASES)
@@ -253,6 +261,7 @@ async def test_discovery_reads_the_past(metrics):
     [
         ("httppod", [], "^$"),
         ("untimed", [], "latency is not measured"),
+        ("gauge", [], "latency is not measured"),
         ("plain", [], "add the label code"),
         ("none", [], "no Service selects"),
         ("none", [service("none")], "scrape the pods or"),

@@ -13,7 +13,7 @@ from incident_commander.api.meta import Model, ObjectMeta, ShortText, TargetRef,
 from incident_commander.api.names import API_VERSION
 from incident_commander.api.policy import LabelSelector
 
-_SELECTOR = r"^\s*[a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?\s*$"
+_SELECTOR = r'^\s*([a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?|\{\s*"[\s\S]*\})\s*$'
 
 
 class Cost(Model):

@@ -1,6 +1,7 @@
 """The names, tenancy and size of request queries. tests/rules/test_request_metrics.py evaluates them."""
 
 import hashlib
+import re
 from datetime import UTC, datetime, timedelta
 from unittest.mock import AsyncMock
 
@@ -9,8 +10,9 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.errors import QueryRefused
 from incident_commander.evidence._requests.counts import read_counts
-from incident_commander.evidence._requests.discovery import format_discovery, read_objects
+from incident_commander.evidence._requests.discovery import confirm_sources, read_objects
 from incident_commander.evidence._requests.flaws import find_profile_flaw
+from incident_commander.evidence._requests.namespace import read_other_sources
 from incident_commander.evidence._requests.sources import list_candidates
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.evidence import build_target_ref
@@ -45,7 +47,8 @@ def is_selected(objects, labels, namespace="shop"):
     return any(all(m.matches(labels) for m in s.scope) for s in list_candidates(deployment(namespace), objects))
 
 
-WEB = {"name": "web"}
+WEB = {"name": "web", "port": {"number": 80}}
+GATEWAY = "httproute-{}-gw-edge-public-ep-web-0-0123456789abcdef0123-svc-{}-0@kubernetesgateway"
 ROUTES = [
     route("HTTPRoute", rules=[{"backendRefs": b} for b in ([WEB], [WEB, {"name": "api"}], [WEB | {"namespace": "x"}])]),
     route("IngressRoute", routes=[{"match": "Host(`a`)", "services": [WEB]}]),
@@ -57,6 +60,14 @@ ROUTES = [
     ("label", "value", "expected"),
     [
         ("service", "shop-web-http-80@kubernetesgateway", True),
+        ("service", GATEWAY.format("shop-main", "shop-web"), True),
+        ("service", GATEWAY.format("shop-main", "shop-web-2"), False),
+        ("service", GATEWAY.format("shop-main", "x-web"), False),
+        ("service", GATEWAY.format("shop-eu-main", "shop-eu-svc-shop-web"), False),
+        ("service", "shop-main-web-80@kubernetesingressnginx", True),
+        ("service", "shop-eu-main-web-80@kubernetesingressnginx", False),
+        *(("service", f"shop_main_{n}_lb@kubernetescrd", n == 0) for n in range(2)),
+        *(("service", f"shop_main_1_wrr_0_{ns}_web_80@kubernetescrd", ns == "shop") for ns in ("shop", "x")),
         ("service", "shop-web-api-80@kubernetes", False),
         ("service", f"shop-main-{hashlib.sha256(b'Host(`a`)').digest()[:10].hex()}@kubernetescrd", True),
         *(("envoy_cluster_name", f"httproute/shop/main/rule/{n}", n == 0) for n in range(3)),
@@ -98,11 +109,17 @@ def test_a_profile_is_confined(declared, labels, expected):
 
 async def test_queries_fit_the_default_limit_of_victoriametrics():
     namespace, metrics = "payments-production", AsyncMock(**{"query_range.return_value": []})
-    sources = list_candidates(deployment(namespace), [service(namespace), profile(namespace)])
+    routes = [obj | {"metadata": {"name": "main", "namespace": namespace}} for obj in ROUTES]
+    sources = list_candidates(deployment(namespace), [service(namespace), profile(namespace), *routes])
     for source in sources:
         await read_counts(metrics, source, NOW - timedelta(hours=1), NOW)
     queries = [*build_namespace_queries(namespace, []), *(call.args[0] for call in metrics.query_range.call_args_list)]
-    sizes = [len(format_discovery(sources)), *(len(query.promql) for query in queries)]
+    metrics.query.return_value = []
+    await confirm_sources(metrics, sources, NOW)
+    await read_other_sources(None, metrics, namespace, NOW, NOW, 15)
+    discovery = [call.args[0] for call in metrics.query.call_args_list]
+    assert not any("k8s.pod" in query.promql for query in discovery), "older stores reject quoted names"
+    sizes = [len(query.promql) for query in (*discovery, *queries)]
     assert max(sizes) < 16384, sizes[:5]
     with pytest.raises(QueryRefused, match="longer step"):
         await read_counts(metrics, sources[0], NOW - timedelta(days=1), NOW)
@@ -149,3 +166,24 @@ def test_requests_that_select_only_successes_do_not_vouch_for_a_failure_selector
     declared["spec"]["requestMetrics"]["requests"] = 'orders_total{result="ok"}'
     source = list_candidates(deployment(), [declared])[0]
     assert "failures matches no series" in find_profile_flaw(source, [{"__name__": "orders_total", "result": "ok"}])
+
+
+@pytest.mark.parametrize(
+    "name", ["shop-eu-main-web-80@kubernetesingressnginx", GATEWAY.format("shop-eu-main", "shop-eu-web")]
+)
+def test_a_route_name_that_two_namespaces_yield_is_skipped(name):
+    own = [service("shop-eu"), *(obj | {"metadata": {"name": "main", "namespace": "shop-eu"}} for obj in ROUTES)]
+    others = [service("shop", "eu-web"), ROUTES[2] | {"metadata": {"name": "eu-main", "namespace": "shop"}}]
+    assert [is_selected(objects, {"service": name}, "shop-eu") for objects in (own, own + others)] == [True, False]
+
+
+async def test_diagnosis_reads_a_gateway_backend_from_a_bundle_with_numbered_scopes():
+    name = GATEWAY.format("shop-main", "shop-web")
+    recorded = {"__name__": "traefik_service_requests_total", "code": "200", "request_scope": "19"}
+    measured = {"service": name, "request_measure": "request_rate"}
+    metrics, cluster = AsyncMock(), AsyncMock()
+    metrics.query.return_value, metrics.query_range.return_value = [Series(recorded, ())], [Series(measured, ())]
+    cluster.list.side_effect = lambda kind, _: [obj for obj in (service(), *ROUTES) if obj["kind"] == kind.kind]
+    (series,) = (await read_other_sources(cluster, metrics, "shop", NOW, NOW, 15))["request_rate"]
+    assert series.labels["service"] == "web"
+    assert re.fullmatch(re.search('service=~"(.*?)"', metrics.query_range.call_args_list[0].args[0].promql)[1], name)

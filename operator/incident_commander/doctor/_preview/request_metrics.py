@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from incident_commander.doctor._prometheus import PrometheusReader
 from incident_commander.evidence._requests.catalogue import FAMILIES
-from incident_commander.evidence._requests.discovery import build_survey, format_discovery, parse_discovery
+from incident_commander.evidence._requests.discovery import build_survey, run_discovery
 from incident_commander.evidence._requests.names import Server
 from incident_commander.evidence._requests.sources import (
     PROFILE,
@@ -43,12 +43,14 @@ async def read_request_coverage(
 ) -> list[RequestCoverage]:
     """Return the coverage of each workload, in order. Raises ``IncidentCommanderError``."""
     # Leaving out the families that the cluster lacks keeps each query short enough for a URL.
-    selector = matches(METRIC_NAME, "|".join(family.requests for family in FAMILIES))
+    selector = matches(METRIC_NAME, "|".join(family.requests.replace("_count", "(_count)?") for family in FAMILIES))
     present = {s.get(METRIC_NAME) for s in await prometheus.list_series(f"count by ({METRIC_NAME}) ({{{selector}}})")}
     coverage = []
     for workload in workloads:
-        candidates = [c for c in list_candidates(workload, objects) if c.metric in present or c.family == PROFILE]
-        sources = candidates and parse_discovery(candidates, await prometheus.list_series(format_discovery(candidates)))
+        candidates = [
+            c for c in list_candidates(workload, objects) if present & {c.metric, c.histogram} or c.family == PROFILE
+        ]
+        sources = candidates and await run_discovery(prometheus.list_series, candidates)
         survey = build_survey(workload, objects, sources)
         summaries = [SourceSummary(s.name, s.metric, sorted(s.signals), bool(s.pod_label)) for s in survey.sources]
         coverage.append(RequestCoverage(summaries, survey.flaw or _describe_problem(workload, objects, survey.sources)))

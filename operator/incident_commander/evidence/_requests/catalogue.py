@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 
 from incident_commander.evidence._promql_syntax import Matcher
 from incident_commander.evidence._symptoms.outcomes import GRPC_CLIENT_ERROR_NUMBERS
@@ -23,7 +24,12 @@ class Naming(enum.Enum):
     WORKLOAD = "WORKLOAD"
     JOB = "NAMESPACE/WORKLOAD"
     SERVICE = "SERVICE"
-    TRAEFIK = "NAMESPACE-SERVICE-PORT@PROVIDER, NAMESPACE-INGRESSROUTE-HASH@kubernetescrd"
+    TRAEFIK = (
+        "NAMESPACE-SERVICE-PORT@PROVIDER, NAMESPACE-INGRESSROUTE-HASH@kubernetescrd, "
+        "NAMESPACE_INGRESSROUTE_N_lb@kubernetescrd, NAMESPACE_…_NAMESPACE_SERVICE_PORT@kubernetescrd, "
+        "httproute-NAMESPACE-ROUTE-gw-…-svc-NAMESPACE-SERVICE-N@kubernetesgateway, "
+        "NAMESPACE-INGRESS-SERVICE-PORT@kubernetesingressnginx"
+    )
     TRAEFIK_FILE = "SERVICE@file"
     HAPROXY = "NAMESPACE_SERVICE_PORT, NAMESPACE_svc_SERVICE_PORT"
     ENVOY = "NAMESPACE_SERVICE_PORT, httproute/NAMESPACE/ROUTE/rule/N"
@@ -92,6 +98,7 @@ _OPENTELEMETRY = (
     Identity("job", "", "job", Naming.JOB, "", (Matcher("k8s_namespace_name", "=", ""), Matcher("pod", "=", ""))),
     Identity("exported-job", "", "exported_job", Naming.JOB, "", (Matcher("k8s_namespace_name", "=", ""),)),
 )
+_OPENTELEMETRY_ON_DEMAND = tuple(replace(identity, is_common=False) for identity in _OPENTELEMETRY)
 _ISTIO = tuple(
     Identity(
         reporter,
@@ -120,15 +127,70 @@ _GRPC_HEALTH = "grpc.health.v1.Health"
 _LIBRARY_STATUSES = (Status("code"), Status("status"), Status("status_code"))
 _LIBRARY_PATHS = ("path", "handler", "route", "endpoint", "exported_endpoint", "uri", "url")
 
+_DOTTED_LABELS = {
+    label.replace(".", "_"): label
+    for label in (
+        *("k8s.namespace.name", "k8s.pod.name", "service.name"),
+        *("http.response.status_code", "http.route", "rpc.response.status_code", "rpc.method"),
+    )
+}
+
+
+def _iter_spellings(family: Family) -> Iterator[Family]:
+    """Yield an OpenTelemetry family, and its names under the translation strategies that keep the dots."""
+
+    def restore(label: str) -> str:
+        return _DOTTED_LABELS.get(label, label)
+
+    def restore_matchers(matchers: tuple[Matcher, ...]) -> tuple[Matcher, ...]:
+        return tuple(matcher._replace(label=restore(matcher.label)) for matcher in matchers)
+
+    yield family
+    metric = family.latency.removesuffix("_seconds").replace("_", ".")
+    identities = tuple(
+        Identity(
+            i.name,
+            restore(i.namespace_label),
+            restore(i.label),
+            i.naming,
+            restore(i.pod_label),
+            restore_matchers(i.matchers),
+        )
+        for i in family.identities
+    )
+    for prefix, unit in (("utf8", "_seconds"), ("untranslated", "")):
+        yield replace(
+            family,
+            name=f"{prefix}-{family.name}",
+            requests=f"{metric}{unit}_count",
+            latency=metric + unit,
+            statuses=tuple(replace(status, label=restore(status.label)) for status in family.statuses),
+            identities=identities,
+            path_labels=tuple(map(restore, family.path_labels)),
+            exclusions=restore_matchers(family.exclusions),
+        )
+
+
+# The conventions spell codes as DEADLINE_EXCEEDED, and otelgrpc 0.65 as DeadlineExceeded.
+_RPC_STATUS = Status(
+    "rpc_response_status_code",
+    f"{GRPC_FAILURE_NAMES}|UNKNOWN|DEADLINE_EXCEEDED|INTERNAL|UNAVAILABLE|DATA_LOSS",
+    "(?i:cancell?ed|invalid_?argument|not_?found|already_?exists|permission_?denied|failed_?precondition"
+    "|out_?of_?range|unauthenticated)",
+    "(?i:ok|resource_?exhausted|aborted|unimplemented)",
+)
+
 FAMILIES = (
-    Family(
-        "opentelemetry",
-        "OpenTelemetry, ASP.NET Core",
-        "http_server_request_duration_seconds_count",
-        "http_server_request_duration_seconds",
-        (Status("http_response_status_code"),),
-        _OPENTELEMETRY,
-        path_labels=("http_route",),
+    *_iter_spellings(
+        Family(
+            "opentelemetry",
+            "OpenTelemetry, ASP.NET Core",
+            "http_server_request_duration_seconds_count",
+            "http_server_request_duration_seconds",
+            (Status("http_response_status_code"),),
+            _OPENTELEMETRY,
+            path_labels=("http_route",),
+        )
     ),
     Family(
         "opentelemetry-old",
@@ -150,13 +212,34 @@ FAMILIES = (
         seconds_per_unit=0.001,
         exclusions=(Matcher("rpc_service", "!=", _GRPC_HEALTH),),
     ),
+    *_iter_spellings(
+        Family(
+            "opentelemetry-grpc",
+            "OpenTelemetry gRPC",
+            "rpc_server_call_duration_seconds_count",
+            "rpc_server_call_duration_seconds",
+            (_RPC_STATUS,),
+            _OPENTELEMETRY_ON_DEMAND,
+            exclusions=(Matcher("rpc_method", "!~", f"{_GRPC_HEALTH}/.*"),),
+        )
+    ),
     Family(
         "micrometer",
         "Micrometer, Spring Boot",
         "http_server_requests_seconds_count",
         "http_server_requests_seconds",
         (Status("status"),),
-        (SCRAPED,),
+        _OPENTELEMETRY,
+        path_labels=("uri",),
+    ),
+    Family(
+        "micrometer-otlp",
+        "Micrometer over OTLP",
+        "http_server_requests_milliseconds_count",
+        "http_server_requests_milliseconds",
+        (Status("status"),),
+        _OPENTELEMETRY_ON_DEMAND,
+        seconds_per_unit=0.001,
         path_labels=("uri",),
     ),
     *(

@@ -17,6 +17,7 @@ from incident_commander.evidence._promql_syntax import Matcher
 from incident_commander.evidence._requests.catalogue import PROBE_STATUS, Shape
 from incident_commander.evidence._requests.expressions import add_label, format_settled, list_scrape_labels
 from incident_commander.evidence._requests.sources import Matchers, RequestSignal, Source
+from incident_commander.evidence._symptoms.tree import format_names
 from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.ports import Metrics, Query, Series
 
@@ -63,13 +64,13 @@ async def read_counts(
 
 
 def _iter_parts(source: Source, step: int) -> Iterator[tuple[str, str]]:
-    by = f"by ({', '.join(filter(None, (source.pod_label, 'instance', *list_scrape_labels(source))))})"
+    by = f"by ({format_names(*filter(None, (source.pod_label, 'instance', *list_scrape_labels(source))))})"
 
     def current(matchers: Matchers, function: str = "last") -> str:
-        return f"{function}_over_time({source.select(matchers)}[{step}s])"
+        return source.format_call(f"{function}_over_time", matchers, f"[{step}s]")
 
     def previous(matchers: Matchers) -> str:
-        return f"last_over_time({source.select(matchers)}[{_MAX_GAP_SECONDS}s] offset {step}s)"
+        return source.format_call("last_over_time", matchers, f"[{_MAX_GAP_SECONDS}s] offset {step}s")
 
     def increase(*selectors: Matchers) -> str:
         # The alternatives share their exclusions, which are too long to repeat.

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import zlib
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -13,11 +14,13 @@ from incident_commander.evidence._promql_syntax import Matcher, PromQLError
 from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.expressions import add_label
 from incident_commander.evidence._requests.flaws import (
+    Labels,
     describe_unmatched,
     find_profile_flaw,
     find_status_flaw,
     has_known_status,
 )
+from incident_commander.evidence._requests.names import match_any
 from incident_commander.evidence._requests.sources import (
     PROFILE,
     Matchers,
@@ -26,18 +29,22 @@ from incident_commander.evidence._requests.sources import (
     get_metric,
     list_candidates,
     list_profile_sources,
+    rename_metric,
 )
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.tenancy import CLUSTER_LABELS, find_mixed_clusters
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.promql import METRIC_NAME
+from incident_commander.evidence.queries import matches
 from incident_commander.ports import Cluster, Metrics, Object, Query
 
 _INGRESS_ROUTE = kinds.Kind("traefik.io", "v1alpha1", "ingressroutes", "IngressRoute")
+_MAX_QUERY_LENGTH = 14500
+"""VictoriaMetrics accepts 16 KiB by default, including the cluster labels that are added to every selector."""
 _LOOKBACK_SECONDS = 600
 _FAILURE_LOOKBACK_SECONDS = 86400
 """A profile's failure selector is known to be right if it matched a series this recently."""
-_SCOPE, _PAST = "request_scope", "request_past"
+_SCOPE, _PAST, _NATIVE = "request_scope", "request_past", "request_native"
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,14 +73,15 @@ async def read_objects(cluster: Cluster, namespace: str) -> list[Object]:
         if fields.name(other).startswith(f"{namespace}-") or fields.name(other) in domains:
             objects.append(other)
         elif namespace.startswith(f"{fields.name(other)}-"):
-            objects += await read(kinds.SERVICE, fields.name(other))
+            for kind in (kinds.SERVICE, kinds.INGRESS):
+                objects += await read(kind, fields.name(other))
     return objects
 
 
 async def discover_sources(metrics: Metrics, workload: Object, objects: Sequence[Object], at: datetime) -> list[Source]:
     """Return the sources with samples in the ten minutes before ``at``, best first.
 
-    Sends one query. Raises ``MetricsUnavailable``.
+    Usually sends one query. Raises ``MetricsUnavailable``.
     """
     return await confirm_sources(metrics, list_candidates(workload, objects), at)
 
@@ -85,7 +93,7 @@ async def survey_sources(metrics: Metrics, workload: Object, objects: Sequence[O
 
 
 def build_survey(workload: Object, objects: Sequence[Object], present: Sequence[Source]) -> Survey:
-    """Assess the result of ``parse_discovery``. A sound source makes up for a flawed one, but not for a profile."""
+    """Assess the result of ``run_discovery``. A sound source makes up for a flawed one, but not for a profile."""
     usable = [source for source in present if source.signals]
     try:
         declared = list_profile_sources(workload, objects)
@@ -106,23 +114,69 @@ async def confirm_sources(metrics: Metrics, candidates: Sequence[Source], at: da
 
 
 async def _query_sources(metrics: Metrics, candidates: Sequence[Source], at: datetime) -> list[Source]:
-    results = await metrics.query(Query("request_sources", format_discovery(candidates)), at)
-    return parse_discovery(candidates, [series.labels for series in results])
+    async def list_series(promql: str) -> list[Labels]:
+        return [series.labels for series in await metrics.query(Query("request_sources", promql), at)]
+
+    return await run_discovery(list_series, candidates)
 
 
-def format_discovery(candidates: Sequence[Source]) -> str:
-    """Return the instant query whose result ``parse_discovery`` reads."""
-    return " or ".join(
-        add_label(_count_series([source for source in candidates if source.scope == scope]), _SCOPE, tag)
-        for scope, tag in _number_scopes(candidates).items()
-    )
+async def run_discovery(
+    list_series: Callable[[str], Awaitable[Sequence[Labels]]], candidates: Sequence[Source]
+) -> list[Source]:
+    """Return the candidates that have series, the sound ones first. A flawed one may have no signal.
+
+    Older stores reject quoted names and the functions for native histograms, so these wait until such series exist.
+    """
+    dotted = {s.name: {s.metric, s.histogram} for s in candidates if "." in s.metric and s.family != PROFILE}
+    names = match_any(name for pair in dotted.values() for name in pair)
+    census = names and f"count by ({METRIC_NAME}) ({{{matches(METRIC_NAME, names)}}})"
+    plain = _format_scopes([source for source in candidates if source.name not in dotted])
+    results = [series for promql in _join_queries([*plain, census]) for series in await list_series(promql)]
+    present = {series.get(METRIC_NAME) for series in results}
+    quoted = [source for source in candidates if present.intersection(dotted.get(source.name, ()))]
+    results += [series for promql in _join_queries(_format_scopes(quoted)) for series in await list_series(promql)]
+    confirmed = []
+    is_native: dict[tuple[str, str], bool] = {}
+    for source in (source for source in candidates if present & {source.metric, source.histogram}):
+        # A bundle may number its scopes instead. The metric's name then identifies the source.
+        tag = _tag_scope(source)
+        own = [s for s in results if s.get(_SCOPE) == tag or s.get(_SCOPE, "").isdigit()]
+        histograms = [series for series in own if series.get(METRIC_NAME) == source.histogram]
+        key = tag, source.histogram
+        if histograms and key not in is_native and all(s.get(METRIC_NAME) != get_metric(source.latency) for s in own):
+            is_native[key] = any(_NATIVE in series for series in await list_series(_format_native_check(source)))
+        if is_native.get(key):
+            own += [{**s, METRIC_NAME: get_metric(part)} for s in histograms for part in (source.latency, source.timed)]
+        confirmed.append(_confirm(source.to_native() if is_native.get(key) else source, own))
+    return _rank_sources(confirmed)
 
 
-def parse_discovery(candidates: Sequence[Source], results: Sequence[Mapping[str, str]]) -> list[Source]:
-    """Return the candidates that have series, the sound ones first. A flawed one may have no signal."""
-    tags = _number_scopes(candidates)
+def _join_queries(parts: Sequence[str]) -> list[str]:
+    queries: list[str] = []
+    for part in filter(None, parts):
+        if queries and len(queries[-1]) + len(part) < _MAX_QUERY_LENGTH:
+            queries[-1] += f" or {part}"
+        else:
+            queries.append(part)
+    return queries
+
+
+def _format_scopes(candidates: Sequence[Source]) -> list[str]:
+    """Return an instant query for the metrics and labels in each of the candidates' scopes."""
+    groups: dict[Matchers, list[Source]] = {}
+    for source in candidates:
+        groups.setdefault(source.scope, []).append(source)
+    return [add_label(_count_series(group), _SCOPE, _tag_scope(group[0])) for group in groups.values()]
+
+
+def _format_native_check(source: Source) -> str:
+    """Tell a native histogram from a gauge or summary of the same name. A comparison keeps only float samples."""
+    last = f"last_over_time({source.select(rename_metric(source.latency, source.histogram))}[{_LOOKBACK_SECONDS}s])"
+    return add_label(f"count({last} unless {last} != -1)", _NATIVE, "true")
+
+
+def _rank_sources(confirmed: Sequence[Source]) -> list[Source]:
     sources: dict[object, Source] = {}
-    confirmed = [_confirm(c, [series for series in results if series.get(_SCOPE) == tags[c.scope]]) for c in candidates]
     for source in sorted(
         confirmed,
         key=lambda source: (RequestSignal.ERRORS not in source.signals, bool(source.flaw) and source.family != PROFILE),
@@ -133,19 +187,20 @@ def parse_discovery(candidates: Sequence[Source], results: Sequence[Mapping[str,
     return sorted(sources.values(), key=lambda source: bool(source.flaw))
 
 
-def _number_scopes(candidates: Sequence[Source]) -> dict[Matchers, str]:
-    return {source.scope: str(index) for index, source in enumerate(candidates)}
+def _tag_scope(source: Source) -> str:
+    """Return a short name for a scope. Bundles store it, so it does not depend on the rest of the catalogue."""
+    return f"s{zlib.crc32(repr([tuple(matcher) for matcher in source.scope]).encode()):x}"
 
 
 def _count_series(group: Sequence[Source]) -> str:
     """Return the PromQL that lists the metrics and labels of sources with one scope."""
     first = group[0]
-    names = sorted({get_metric(matchers) for source in group for matchers in (source.requests, source.latency)} - {""})
+    names = {name for s in group for name in (s.metric.removesuffix("_count"), s.histogram or get_metric(s.latency))}
     labels = {label for source in group for label in (METRIC_NAME, source.pod_label, *source.status_labels)} - {""}
-    selectors: list[Matchers] = [(Matcher(METRIC_NAME, "=~", "|".join(names)),)]
+    selectors: list[Matchers] = [(Matcher(METRIC_NAME, "=~", f"({match_any(names)})(_sum|_count)?"),)]
     if first.family == PROFILE:
         labels |= {matcher.label for matcher in first.failures[0]}
-        selectors = [first.requests, first.latency]
+        selectors = [first.requests, first.latency, rename_metric(first.latency, first.histogram)]
     if first.pod_label:
         labels.add("instance")
 

@@ -28,7 +28,7 @@ def add_label(promql: str, label: str, value: str) -> str:
 
 def format_rates(source: Source, *selectors: Matchers) -> str:
     """Return the rate of each series that matches any of the selectors."""
-    return " or ".join(f"rate({source.select(matchers)}{_WINDOW})" for matchers in selectors)
+    return " or ".join(source.format_call("rate", matchers, _WINDOW) for matchers in selectors)
 
 
 def format_settled(source: Source) -> str:

@@ -10,7 +10,7 @@ from itertools import groupby
 
 from incident_commander.evidence._requests.catalogue import Naming
 from incident_commander.evidence._symptoms.tenancy import is_public_host
-from incident_commander.evidence._workloads.backends import iter_route_backends
+from incident_commander.evidence._workloads.backends import iter_route_backends, list_backend_names
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import selects
 from incident_commander.evidence.queries import pod_pattern
@@ -52,6 +52,8 @@ class Server:
         match naming:
             case Naming.POD:
                 return pod_pattern(self.kind, self.name)
+            case Naming.TRAEFIK:
+                return services and "|".join(self._iter_traefik_patterns())
             case Naming.URL:
                 address = rf"(?:{services})\.{self.namespace}(?:\.svc(?:\.[a-z0-9.-]+)?)?{_PORT_AND_PATH}"
                 urls = match_any(self.iter_ingress_urls())
@@ -62,7 +64,6 @@ class Server:
             Naming.WORKLOAD: [self.name],
             Naming.JOB: [f"{self.namespace}/{self.name}"],
             Naming.SERVICE: map(fields.name, self.services),
-            Naming.TRAEFIK: self._iter_traefik_services(),
             Naming.TRAEFIK_FILE: (f"{fields.name(service)}@file" for service in self.services),
             Naming.HAPROXY: (
                 f"{ns}_{tag}{name}_{port}" for ns, name, port in _iter_ports(self.services) for tag in ("", "svc_")
@@ -71,26 +72,54 @@ class Server:
         }
         return match_any(names[naming])
 
-    def _iter_traefik_services(self) -> Iterator[str]:
-        """Yield the unambiguous names. ``shop-eu-web-80`` can be ``eu-web`` in ``shop`` or ``web`` in ``shop-eu``."""
-        longer = tuple(
-            f"{name}-"
-            for name in map(fields.name, _select(self.objects, "Namespace", ""))
-            if name.startswith(f"{self.namespace}-")
-        )
-        foreign = (o for o in self.objects if o.get("kind") == "Service" and fields.namespace(o) != self.namespace)
+    def _iter_traefik_patterns(self) -> Iterator[str]:
+        """Match the unambiguous names. ``shop-eu-web-80`` can be ``eu-web`` in ``shop`` or ``web`` in ``shop-eu``.
+
+        Common parts appear once, because a query repeats the pattern in every selector.
+        """
+        ns, namespaces = self.namespace, map(fields.name, _select(self.objects, "Namespace", ""))
+        longer = tuple(f"{name}-" for name in namespaces if name.startswith(f"{ns}-"))
+        foreign = [o for o in self.objects if o.get("kind") == "Service" and fields.namespace(o) != ns]
         taken = {"-".join(parts) for parts in _iter_ports(foreign)}
-        for namespace, service, port in _iter_ports(self.services):
-            name = f"{namespace}-{service}-{port}"
-            if name not in taken and not f"{namespace}-{service}".startswith(longer):
-                yield from (f"{name}@kubernetes{provider}" for provider in ("", "crd", "gateway"))
-                if port.isdigit():
-                    yield f"{namespace}-{service}-http-{port}@kubernetesgateway"
-        for route in _select(self.objects, "IngressRoute", self.namespace):
-            name = re.sub("[^a-z0-9]+", "-", f"{self.namespace}-{fields.name(route)}")
-            for rule in fields.items(route, "spec", "routes"):
-                if self._is_only_backend(fields.items(rule, "services")) and not name.startswith(longer):
-                    yield f"{name}-{hashlib.sha256(fields.text(rule, 'match').encode()).hexdigest()[:20]}@kubernetescrd"
+        for service in self.services:
+            name = f"{ns}-{fields.name(service)}"
+            if name.startswith(longer):
+                continue
+            if ports := match_any(port for *_, port in _iter_ports([service]) if f"{name}-{port}" not in taken):
+                yield f"{name}-(?:(?:{ports})@kubernetes(?:crd|gateway)?|http-(?:{ports})@kubernetesgateway)"
+            routes = match_any(
+                _normalize(f"{ns}-{fields.name(route)}")
+                for route in _select(self.objects, "HTTPRoute", ns)
+                if fields.name(service) in list_backend_names(route)
+            )
+            if routes and all(f"{fields.namespace(other)}-{fields.name(other)}" != name for other in foreign):
+                yield f"httproute-(?:{routes})-gw-.+-[0-9a-f]{{20}}-svc-{name}-[0-9]+@kubernetesgateway"
+        # With safeNaming, underscores separate the parts of a name.
+        patterns = [f"_.+_{ns}_(?:{match_any(map(fields.name, self.services))})_[^_]+"]
+        for route in _select(self.objects, "IngressRoute", ns):
+            rules = {
+                str(index): hashlib.sha256(fields.text(rule, "match").encode()).hexdigest()[:20]
+                for index, rule in enumerate(fields.items(route, "spec", "routes"))
+                if self._is_only_backend(fields.items(rule, "services"))
+            }
+            if rules:
+                patterns.append(f"_{match_any([fields.name(route)])}_(?:{match_any(rules)})_lb")
+            if rules and not (name := _normalize(f"{ns}-{fields.name(route)}")).startswith(longer):
+                yield f"{name}-(?:{match_any(rules.values())})@kubernetescrd"
+        yield f"{ns}(?:{'|'.join(patterns)})@kubernetescrd"
+        if names := match_any(name for name in self._list_traefik_nginx_names() if not name.startswith(longer)):
+            yield f"(?:{names})@kubernetesingressnginx"
+
+    def _list_traefik_nginx_names(self) -> list[str]:
+        """Return the names that Traefik's ingress-nginx provider gives to this server and to no other backend."""
+        is_own: dict[str, bool] = {}
+        for ingress in (obj for obj in self.objects if obj.get("kind") == "Ingress"):
+            for backend in iter_route_backends(ingress):
+                suffix = "default-backend" if backend.rule is None else f"{backend.name}-{backend.port}"
+                name = _normalize(f"{backend.namespace}-{fields.name(ingress)}-{suffix}")
+                is_local = backend.namespace == self.namespace
+                is_own[name] = is_own.get(name, True) and is_local and self._is_only_backend([backend.ref])
+        return [name for name in is_own if is_own[name]]
 
     def _iter_envoy_clusters(self) -> Iterator[str]:
         yield from ("_".join(parts) for parts in _iter_ports(self.services))
@@ -116,6 +145,10 @@ class Server:
             in own
             for b in backends
         )
+
+
+def _normalize(name: str) -> str:
+    return re.sub("[^a-z0-9]+", "-", name)
 
 
 def _select(objects: Iterable[Object], kind: str, namespace: str) -> Iterator[Object]:

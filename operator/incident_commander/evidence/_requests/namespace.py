@@ -16,7 +16,8 @@ from incident_commander.evidence._requests.catalogue import FAMILIES, SCRAPED, F
 from incident_commander.evidence._requests.discovery import confirm_sources, read_objects
 from incident_commander.evidence._requests.expressions import add_label, format_rates, format_signal, list_scrape_labels
 from incident_commander.evidence._requests.names import Server
-from incident_commander.evidence._requests.sources import RequestSignal, Source, build_source
+from incident_commander.evidence._requests.sources import RequestSignal, Source, build_source, get_metric
+from incident_commander.evidence._symptoms.tree import format_names
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Cluster, Metrics, Query, Series
 
@@ -41,9 +42,10 @@ async def read_other_sources(
 ) -> dict[str, list[Series]]:
     """Return the series of the less common sources, by measure. Raises ``MetricsUnavailable`` or ``ClusterError``."""
     pairs = _list_other_sources(namespace)
-    identities = {source.name: identity for source, identity in pairs}
+    identities = {s.name: identity for source, identity in pairs for s in (source, source.to_native())}
     results: dict[str, list[Series]] = {}
     sources = await confirm_sources(metrics, [source for source, _ in pairs], end)
+    sources = [source for source in sources if source.is_native or not identities[source.name].is_common]
     objects = await read_objects(cluster, namespace) if sources else []
     for source in sources[:_MAX_SOURCES]:
         identity = identities[source.name]
@@ -52,7 +54,10 @@ async def read_other_sources(
             for obj in objects
             if obj.get("kind") == "Service" and fields.namespace(obj) == namespace
         }
-        promql = " or ".join(add_label(_format_measure(m, source, identity.label), _MEASURE, m) for m in _MEASURES)
+        # The common queries already read a counter that is separate from the histogram.
+        measures = [LATENCY] if identity.is_common and source.metric != get_metric(source.timed) else _MEASURES
+        by = format_names(identity.label)
+        promql = " or ".join(add_label(_format_measure(m, source, by), _MEASURE, m) for m in measures)
         for series in await metrics.query_range(Query("request_measures", promql), start, end, step_seconds):
             if server := _identify_server(series.labels.get(identity.label, ""), identity.naming, patterns):
                 labels = {"namespace": namespace, **server, "source": source.name}
@@ -62,7 +67,9 @@ async def read_other_sources(
 
 @lru_cache(maxsize=16)
 def _list_other_sources(namespace: str) -> Sequence[tuple[Source, Identity]]:
-    return [(_build_source(f, identity, namespace), identity) for f, identity in _iter_identities(is_common=False)]
+    """List the common sources too, for their native histograms. Discovery need not return a row for each pod."""
+    pairs = (*_iter_identities(is_common=False), *_iter_identities(is_common=True))
+    return [(_build_source(f, replace(i, pod_label="") if i.pod_label == "pod" else i, namespace), i) for f, i in pairs]
 
 
 def _identify_server(name: str, naming: Naming, patterns: Mapping[str, str]) -> dict[str, str]:
@@ -79,12 +86,12 @@ def _iter_identities(*, is_common: bool) -> Iterator[tuple[Family, Identity]]:
 
 def _build_source(family: Family, identity: Identity, namespace: str) -> Source:
     if identity.namespace_label:
-        pattern = ".*" if identity is SCRAPED else ".+"
+        pattern = ".*" if identity.name == SCRAPED.name else ".+"
     else:
         pattern = (
             re.escape(namespace) + "/.+"
             if identity.naming is Naming.JOB
-            else f"(httproute/)?{re.escape(namespace)}[-_/].+"
+            else f"(httproute[-/])?{re.escape(namespace)}[-_/].+"
         )
     statuses = tuple(replace(status, client_error="") for status in family.statuses)
     return build_source(replace(family, statuses=statuses), identity, namespace, pattern)

@@ -31,6 +31,7 @@ from incident_commander.ports import Object
 
 PROFILE = "profile"
 """The family name of a ServiceProfile's own metrics."""
+_NATIVE = "/native"
 
 Matchers = tuple[Matcher, ...]
 
@@ -47,7 +48,7 @@ class Source:
     """One view of a workload's requests. Sources overlap, so their counts must never be added."""
 
     name: str
-    """``FAMILY/IDENTITY``, from which ``find_source`` rebuilds the source."""
+    """``FAMILY/IDENTITY[/native]``, from which ``find_source`` rebuilds the source."""
     title: str
     scope: Matchers
     """Selects the workload's series. It applies to each of the following selectors."""
@@ -68,6 +69,8 @@ class Source:
     signals: frozenset[RequestSignal] = frozenset(RequestSignal)
     flaw: str = ""
     """Why the source could miss a failure. The failures that it does count are real."""
+    is_native: bool = False
+    """Whether ``histogram`` is a native histogram, which has no ``_sum`` and ``_count`` series."""
 
     @property
     def status_labels(self) -> tuple[str, ...]:
@@ -84,6 +87,22 @@ class Source:
         """The name of the metric that counts requests."""
         return get_metric(self.requests)
 
+    @property
+    def histogram(self) -> str:
+        """The base name of the histogram or summary, if there is one."""
+        return get_metric(self.timed).removesuffix("_count")
+
+    def to_native(self) -> Source:
+        """Return the source that reads the native form of the histogram."""
+        return replace(self, name=self.name + _NATIVE, is_native=True)
+
+    def format_call(self, function: str, matchers: Matchers, window: str) -> str:
+        """Apply a range function, such as ``rate``, to one of the source's selectors."""
+        base, _, part = get_metric(matchers).rpartition("_")
+        if self.is_native and base == self.histogram and part in ("sum", "count"):
+            return f"histogram_{part}({function}({self.select(rename_metric(matchers, base))}{window}))"
+        return f"{function}({self.select(matchers)}{window})"
+
     def select(self, matchers: Matchers) -> str:
         """Format one of the source's selectors, confined to the workload."""
         return tree.format_node(
@@ -94,6 +113,11 @@ class Source:
 def get_metric(matchers: Matchers) -> str:
     """Return the metric name in a selector."""
     return tree.get_metric(Selector(matchers))
+
+
+def rename_metric(matchers: Matchers, name: str) -> Matchers:
+    """Replace the metric name in a selector."""
+    return tuple(m._replace(value=name) if m.label == METRIC_NAME else m for m in matchers)
 
 
 def list_candidates(workload: Object, objects: Sequence[Object]) -> list[Source]:
@@ -113,7 +137,8 @@ def list_candidates(workload: Object, objects: Sequence[Object]) -> list[Source]
 
 def find_source(name: str, workload: Object, objects: Sequence[Object]) -> Source | None:
     """Rebuild a source from its name. No name selects the series of another workload."""
-    return next((source for source in list_candidates(workload, objects) if source.name == name), None)
+    source = next((s for s in list_candidates(workload, objects) if s.name == name.removesuffix(_NATIVE)), None)
+    return source.to_native() if source and name.endswith(_NATIVE) else source
 
 
 def build_source(
@@ -168,10 +193,7 @@ def list_profile_sources(workload: Object, objects: Sequence[Object]) -> list[So
         else ()
         for field in ("requests", "failures", "durationSeconds")
     )
-    latency, timed = (
-        tuple(m._replace(value=m.value + suffix) if m.label == METRIC_NAME else m for m in duration)
-        for suffix in ("_sum", "_count")
-    )
+    latency, timed = (rename_metric(duration, get_metric(duration) + suffix) for suffix in ("_sum", "_count"))
     # A proxy in this namespace may also export series about other namespaces.
     local = (Matcher("namespace", "=", server.namespace), Matcher("exported_namespace", "=~", f"|{server.namespace}"))
     scope = (*local, Matcher("pod", "=~", server.build_pattern(Naming.POD)))

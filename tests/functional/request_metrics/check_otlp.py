@@ -1,0 +1,159 @@
+"""`make test-request-metrics`: a real Prometheus 3 names and stores the histograms that it receives over OTLP."""
+
+import json
+import subprocess
+import time
+from contextlib import suppress
+from datetime import UTC, datetime
+from types import SimpleNamespace
+from urllib.request import Request, urlopen
+
+import pytest
+
+from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander.api.service_profile import ServiceProfile
+from incident_commander.doctor._preview.request_metrics import read_request_coverage
+from incident_commander.doctor._prometheus import PrometheusReader
+from incident_commander.evidence._requests.counts import read_counts
+from incident_commander.evidence._requests.discovery import survey_sources
+from incident_commander.evidence._requests.expressions import build_condition
+from incident_commander.evidence._requests.namespace import ERRORS, LATENCY, read_other_sources
+from incident_commander.evidence._requests.sources import RequestSignal, find_source
+from incident_commander.evidence._symptoms.reader import SymptomReader
+from incident_commander.evidence.namespace_queries import build_namespace_queries
+from tests.ports import free_port
+from tests.unit.evidence.fakes import FakeCluster
+from tests.unit.evidence.test_request_sources import deployment, profile
+
+STEPS, POD = 40, "web-5d8f7c9b6-aaaaa"
+START = int(time.time()) // 15 * 15 - 15 * STEPS
+PREFIXES = {
+    "UnderscoreEscapingWithSuffixes": "",
+    "NoUTF8EscapingWithSuffixes": "utf8-",
+    "NoTranslation": "untranslated-",
+}
+# The metric, its status label, a success, a failure and a client error, and a health check's attributes.
+METRICS = {
+    "opentelemetry": (
+        "http.server.request.duration",
+        "http.response.status_code",
+        "200 503 404",
+        {"http.route": "/healthz"},
+    ),
+    "opentelemetry-grpc": (
+        "rpc.server.call.duration",
+        "rpc.response.status_code",
+        "OK DEADLINE_EXCEEDED NOT_FOUND",
+        {"rpc.method": "grpc.health.v1.Health/Check"},
+    ),
+    "profile": ("order.duration", "order.status", "200 503 404", {"route": "/healthz"}),
+}
+IDENTITIES = {
+    "pod": ("namespace", {"pod": POD}),
+    "pushed": ("k8s.namespace.name", {"k8s.pod.name": POD}),
+    "service": ("k8s.namespace.name", {"service.name": "web"}),
+    "job": ("service.namespace", {"service.name": "web"}),
+}
+CASES = [
+    f"{f}/{i}{form}" for f in METRICS for i in IDENTITIES for form in ("", "/native") if f != "profile" or i == "pod"
+]
+
+
+def at(step):
+    return datetime.fromtimestamp(START + 15 * step, UTC)
+
+
+def encode(attributes):
+    return [{"key": key, "value": {"stringValue": value}} for key, value in attributes.items()]
+
+
+def build_resource(case, step):
+    family, identity, *native = case.split("/")
+    (name, label, statuses, health), (namespace_label, resource) = METRICS[family], IDENTITIES[identity]
+    outcomes, points = [{label: status} for status in statuses.split()], []
+    for attributes, rate in zip([*outcomes, outcomes[0] | health], (45, 15, 15, 15), strict=True):
+        count = rate * (step % 22 + 1)  # The process restarts in step 22.
+        buckets = {"positive": {"offset": -3, "bucketCounts": [count]}} if native else {"bucketCounts": [count]}
+        point = {"attributes": encode(attributes), "timeUnixNano": str((START + 15 * step - 3) * 10**9)}
+        points.append(point | buckets | {"count": count, "sum": count / 4})
+    data = {"exponentialHistogram" if native else "histogram": {"aggregationTemporality": 2, "dataPoints": points}}
+    return {
+        "resource": {"attributes": encode(resource | {namespace_label: case.replace("/", "-"), "cluster": "a"})},
+        "scopeMetrics": [{"metrics": [{"name": name, "unit": "s", **data}]}],
+    }
+
+
+@pytest.fixture(scope="module", params=PREFIXES)
+def server(request, tmp_path_factory):
+    folder, address = tmp_path_factory.mktemp("prometheus"), f"127.0.0.1:{free_port()}"
+    otlp = {"translation_strategy": request.param, "promote_all_resource_attributes": True}
+    (folder / "prometheus.yml").write_text(json.dumps({"otlp": otlp}))
+    command = ["prometheus", "--web.enable-otlp-receiver", f"--web.listen-address={address}"]
+    with subprocess.Popen(command, cwd=folder) as process:
+        try:
+            for _ in range(300):
+                with suppress(OSError), urlopen(f"http://{address}/-/ready"):
+                    break
+                time.sleep(0.2)
+            for step in range(STEPS + 1):
+                body = json.dumps({"resourceMetrics": [build_resource(case, step) for case in CASES]}).encode()
+                urlopen(
+                    Request(f"http://{address}/api/v1/otlp/v1/metrics", body, {"Content-Type": "application/json"})
+                ).close()
+            yield f"http://{address}", PREFIXES[request.param]
+        finally:
+            process.kill()
+
+
+@pytest.fixture
+async def metrics(server):
+    client = PrometheusMetrics(server[0], labels={"cluster": "a"})
+    yield client
+    await client.close()
+
+
+def declare_metrics(namespace, prefix):
+    dot, declared = "." if prefix else "_", profile(namespace)
+    name = f"order{dot}duration{'' if prefix == 'untranslated-' else '_seconds'}"
+    declared["spec"]["requestMetrics"] = {
+        "requests": f'{{"{name}_count",route=""}}',
+        "failures": f'{{"{name}_count","order{dot}status"=~"5.."}}',
+        "durationSeconds": f'{{"{name}",route="","order{dot}status"!="404"}}',
+    }
+    ServiceProfile.model_validate(declared)
+    return declared
+
+
+@pytest.mark.parametrize("case", CASES)
+async def test_a_source_is_discovered_counted_and_measured(server, metrics, case):
+    (url, prefix), namespace = server, case.replace("/", "-")
+    workload, objects = deployment(namespace), [declare_metrics(namespace, prefix)] if "profile" in case else []
+    survey = await survey_sources(metrics, workload, objects, at(STEPS))
+    assert ([source.name for source in survey.sources], survey.flaw) == ([case if objects else prefix + case], "")
+    source = find_source(survey.sources[0].name, workload, objects)
+    intervals = await read_counts(metrics, source, at(20), at(24))
+    parts = ("requests", "failures", "client_errors", "timed", "latency_seconds")
+    assert [sum(getattr(interval, part) for interval in intervals) for part in parts] == [240, 60, 60, 240, 60]
+    for signal in RequestSignal:
+        symptom = await SymptomReader(metrics, at(30), at(STEPS)).read(build_condition(source, signal), {}, 1)
+        assert (symptom.points[-1][1], bool(symptom.traffic)) == (pytest.approx(0.25), True)
+
+    def fetch(address):
+        with urlopen(f"{address}&time={at(STEPS).timestamp()}") as response:
+            return SimpleNamespace(status=200, body=response.read())
+
+    async def get(address, _):
+        return fetch(address)
+
+    (coverage,) = await read_request_coverage(PrometheusReader(SimpleNamespace(get=get), url), [workload], objects)
+    assert coverage.problem == ""
+
+
+@pytest.mark.parametrize("case", [case for case in CASES if "profile" not in case])
+async def test_diagnosis_reads_each_source_once(metrics, case):
+    namespace, expected = case.replace("/", "-"), {LATENCY: 250, ERRORS: 0.2}
+    others = await read_other_sources(FakeCluster(), metrics, namespace, at(STEPS), at(STEPS), 15)
+    queries = {query.name: query for query in build_namespace_queries(namespace, [])}
+    for name, value in expected.items():
+        (series,) = (*await metrics.query(queries[name], at(STEPS)), *others.get(name, ()))
+        assert series.points[0][1] == pytest.approx(value)
