@@ -3,7 +3,8 @@
 - A signature's example, logged by a ready pod of a healthy recording, leaves the verdict Healthy.
 - Adding healthy workloads with their logs changes neither the cause nor its object.
 - Renaming workloads and shifting time change nothing.
-- In a recording, a signature that another workload logs at a steady rate, high or low, changes nothing.
+- In a recording, a signature that another workload logs at a steady rate, high or low, changes nothing. In a
+  healthy one, that workload itself may be reported if the added lines look like a real failure (``is_symptom``).
 - In a recording, 30 nearly idle services with erratic metrics and spans change nothing.
 """
 
@@ -35,12 +36,14 @@ from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.symptoms.known_errors import ALL
 from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.verdict import Verdict
+from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.bundles.bundle import Bundle
 from incident_commander.bundles.pasted.paste import build_bundle
 from incident_commander.bundles.replay import read_evidence
 from incident_commander.evidence.evidence import Evidence, Log
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.logs._errors import is_served_request, parse_http_status
 from incident_commander.evidence.logs.transcript import IndexedLog
 from incident_commander.ports import Series
 from release.archives import extract_tar
@@ -51,6 +54,7 @@ EXAMPLES = tuple(error.example for error in ALL)
 _EXAMPLES_PER_LOG, _MAX_REPEATS, _MAX_NEIGHBOUR_LINES = 4, 4, 60
 _ERROR_PERIODS_SECONDS = {"frequent error": 5, "rare error": 240}
 NOISE = (*_ERROR_PERIODS_SECONDS, "idle services")
+EXCEPTION = "allowed exception"
 _WORKLOAD_KINDS = (
     kinds.POD,
     kinds.REPLICA_SET,
@@ -164,8 +168,24 @@ def check_noise(evidence: Evidence, seed: str, noise: Sequence[str] = NOISE) -> 
             else:
                 entry = max(ready, key=lambda w: len(build_call_graph(case)[w.ref]))
                 noisy, detail = add_idle_services(evidence, entry, rng), ""
-            if (after := conclude(noisy)) != before:
-                yield kind, f"{before} became {after}{detail}"
+            result = run_diagnosis(noisy, None, noisy.captured_at)
+            result.case.close()
+            if (after := _format_conclusion(result)) != before:
+                is_exempt = period and is_symptom(workup, result, workload, example)
+                yield EXCEPTION if is_exempt else kind, f"{before} became {after}{detail}"
+
+
+def is_symptom(before: Workup, after: Workup, workload: Workload, example: str) -> bool:
+    """Return True if a healthy recording now reports the workload, whose added errors look like a real failure.
+
+    Failed requests are a symptom, so they may have a cause. Other errors may give only ``Unknown``, and only in a
+    workload that logs no served request.
+    """
+    if before.verdict is not Verdict.HEALTHY or after.diagnosis.hypotheses[0].object != workload.target:
+        return False
+    lines = (line for log in before.case.logs(workload.ready[0]) for line in log.lines)
+    is_unknown = _format_conclusion(after) == Verdict.UNKNOWN
+    return parse_http_status(example) >= "4" or (is_unknown and not any(map(is_served_request, lines)))
 
 
 def _add_workloads(evidence: Evidence, control: Evidence) -> Evidence:
@@ -237,7 +257,7 @@ def _transform(value: Any, rewrite: Callable[[str], str], shift: timedelta) -> A
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Print every violation, and return 1 if there is any."""
+    """Print every violation and allowed exception, and return 1 if there is a violation."""
     parser = argparse.ArgumentParser(prog="python -m bench.properties", description=__doc__)
     parser.add_argument("--seed", type=int, default=0)
     parser.add_argument("--only", default="", help="check only the cases whose name matches this regular expression")
@@ -263,7 +283,8 @@ def main(arguments: Sequence[str]) -> int:
             if is_recorded and not evidence.pasted:
                 results += check_noise(evidence, seed, options.noise or NOISE)
             for broken, message in results:
-                violations[broken] += 1
+                if broken != EXCEPTION:
+                    violations[broken] += 1
                 print(f"{broken}: {name}: {message}", flush=True)
         print(f"{total} cases after {source.name}; violations: {dict(violations) or 'none'}", flush=True)
     return int(bool(violations))

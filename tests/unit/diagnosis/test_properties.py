@@ -7,6 +7,7 @@ import pytest
 from bench.properties import (
     DATA,
     EXAMPLES,
+    EXCEPTION,
     REFERENCE,
     check_case,
     check_noise,
@@ -76,3 +77,11 @@ def test_a_steady_error_elsewhere_does_not_explain_an_undated_symptom():
     assert cases.keys() == names
     for name, evidence in cases.items():
         assert list(check_noise(evidence, f"0 {name}", ["frequent error"])) == [], name
+
+
+def test_a_steady_error_may_make_a_silent_worker_unknown_but_is_no_cause(monkeypatch: pytest.MonkeyPatch):
+    ((name, evidence),) = iter_cases(DATA / "recorded-outages-3.tar.xz", lambda name: name == "prints-05")
+    assert dict(check_noise(evidence, f"0 {name}", ["frequent error"])).keys() == {EXCEPTION}
+    monkeypatch.setattr(engine, "exclude_chronic_errors", lambda case: case)
+    monkeypatch.setattr(engine, "exclude_steady_errors", lambda case: case)
+    assert dict(check_noise(evidence, f"0 {name}", ["frequent error"])).keys() == {"frequent error"}
