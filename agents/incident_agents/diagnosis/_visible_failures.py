@@ -13,6 +13,7 @@ from incident_agents.diagnosis.complaints.lead import is_routine_database_messag
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.symptoms._chronic import is_working
 from incident_agents.diagnosis.symptoms.log_errors import assess_lines, is_cleared, is_permanent, locate_quote
+from incident_agents.diagnosis.symptoms.log_highlights import is_vague_error
 from incident_agents.diagnosis.symptoms.present import Symptom
 from incident_agents.diagnosis.symptoms.probe_echoes import find_probe_noise
 from incident_agents.diagnosis.topology.callers import known_services
@@ -59,9 +60,10 @@ _COMPONENT_STATUS = re.compile(r"(?:scheduler|controller-manager) +Unhealthy .*/
 
 def find_visible_failure(case: Case, findings: Sequence[Finding]) -> Symptom | None:
     """Return the first failure that logs, endpoints, pasted text or metrics show."""
+    quotes = _cite_pasted_failures(case) if case.evidence.pasted else ()
     pasted = (
         Symptom(f"the input shows a failure ({_quote(citation)})", citations=(citation,))
-        for citation in (_cite_pasted_failures(case) if case.evidence.pasted else ())
+        for citation in sorted(quotes, key=lambda quote: is_vague_error(quote.value))
     )
     operations = list(_iter_failed_operations(case))
     return next(

@@ -284,8 +284,19 @@ class Case:
         return at is None or self.now - at <= FRESH
 
     def is_fresh(self, event: Object) -> bool:
-        """Return True if the event is recent enough to be a symptom."""
-        return self.fresh(fields.parse_moment(event_time(event)))
+        """Return True if the event is recent enough to be a symptom.
+
+        If a paste has no recent event, the old ones still explain a pod that is Pending.
+        """
+        return self.fresh(fields.parse_moment(event_time(event))) or (
+            self.evidence.pasted and _get_involved_ref(event) in self._long_pending_refs
+        )
+
+    @cached_property
+    def _long_pending_refs(self) -> set[str]:
+        if any(self.fresh(fields.parse_moment(event_time(events[0]))) for events in self._events.values()):
+            return set()
+        return {reference(pod) for pod in self.evidence.list_objects(kinds.POD) if pods.phase(pod) == "Pending"}
 
     def recovered(self, container: Container) -> bool:
         """Return True if the container is ready and has run for longer than any restart backoff."""

@@ -277,7 +277,10 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, weak: 
             best_lead = None
     observed = (s.description for s in symptoms if not any(c.kind in _RESTATED_KINDS for c in s.citations))
     observation = next(observed, "") if verdict is Verdict.UNKNOWN else message
-    if best_lead is not None and best_lead.error.message[:_QUOTE_PREFIX_LENGTH] not in message:
+    if best_lead is not None and not (
+        best_lead.error.message[:_QUOTE_PREFIX_LENGTH] in message
+        or extract_message(best_lead.error.citation.value, _MAX_QUOTE_LENGTH) in message
+    ):
         message = f"{message}; {best_lead.description}"
     origin_note = (
         f"; failures begin at {origin[0].ref}, where {origin[1].ratio:.0%} of log records are errors" if origin else ""

@@ -132,7 +132,8 @@ def cite_log(log: Log, line: str) -> Citation:
 
 def cite_note(note: Note, line: str) -> Citation:
     """Cite a line of another tool's saved output."""
-    return Citation(kind=CitationKind.NOTE, ref=clean_line(note.name)[:1024], value=redact_and_truncate(line))
+    value = redact_and_truncate(line, keep_end=True)
+    return Citation(kind=CitationKind.NOTE, ref=clean_line(note.name)[:1024], value=value)
 
 
 def cite_series(name: str, series: Series, value: str) -> Citation:

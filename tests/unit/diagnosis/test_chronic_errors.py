@@ -212,7 +212,7 @@ def test_a_pasted_failure_is_quoted(output, quote):
             "tram",
             "bus",
         ),
-        ("$ kubectl logs db-0\n2026-03-03 11:59:00.000 UTC [431] FATAL:  depot is closed", "depot", "exiting"),
+        ("$ kubectl logs db-0\n2026-03-03 11:59:00.000 UTC [431] FATAL:  depot is closed", "depot", "exit"),
         (
             '$ kubectl logs web-0\n"GET / HTTP/1.1" 200 5\nERROR open /srv/logo.png: no such file or directory\n'
             "$ kubectl logs tram-0\n" + "curl: (6) Could not resolve host: depot\n" * 4,

@@ -19,6 +19,7 @@ from incident_agents.diagnosis.symptoms.log_highlights import (
     find_top_error,
     is_shell_trace,
     is_uninformative,
+    is_vague_error,
     is_wrapper_error,
     rank_log_lines,
 )
@@ -26,11 +27,12 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.logs._errors import get_severity
+from incident_commander.evidence.logs._errors import get_severity, is_success, states_reason
 from incident_commander.evidence.logs.failures import match_failure
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.heads import Kind, parse_head
 from incident_commander.evidence.logs.levels import Level, is_exception_line, parse_level_prefix
+from incident_commander.evidence.logs.system_errors import parse_system_error
 from incident_commander.ports import Object
 
 _INFO_LEVELS = (Level.TRACE, Level.DEBUG, Level.INFO)
@@ -44,6 +46,8 @@ _MAX_TAIL_LINES = 400
 """How much of the end of a log is searched."""
 _MAX_RECORD_DISTANCE = 6
 """A known fatal error explains an unrecognised exception that follows within this many log records."""
+_STORAGE_ERRNOS = ("EIO", "ENOSPC", "EROFS", "ESTALE", "EDQUOT")
+_STORAGE_TERMS = re.compile(r"(?i)\b(?:disk|i/o|storage|database|writ(?:e|ing))\b")
 
 
 START_REASONS = frozenset({"StartError", "ContainerCannotRun", "RunContainerError", "CreateContainerError"})
@@ -110,6 +114,36 @@ def exit_reason(case: Case, pod: Object, container: str, limit: int) -> ExitReas
 
     The excerpt has up to ``limit`` characters, or twice as many if no known error explains it.
     """
+    reason = _find_last_reason(case, pod, container, limit)
+    if reason is None or not case.evidence.pasted:
+        return reason
+    return next(filter(None, (_find_earlier_reason(log, reason, limit) for log in case.logs(pod, container))), reason)
+
+
+def _find_earlier_reason(log: Log, last: ExitReason, limit: int) -> ExitReason | None:
+    """Return an error just above the last one that supplies its missing reason.
+
+    A vague error yields to any reason, and a library's storage error to that of the operating system.
+    """
+    quote = last.citation.value
+    if quote not in log.lines or states_reason(quote):
+        return None
+    index = len(log.lines) - 1 - log.lines[::-1].index(quote)
+    is_vague = last.error is None and is_vague_error(last.excerpt)
+    for line in reversed(log.lines[max(0, index - _MAX_RECORD_DISTANCE) : index]):
+        if is_success(line):
+            break
+        level, call = get_severity(line), parse_system_error(line)
+        if Level.UNKNOWN < level < Level.ERROR or _is_recoverable(line, level) or is_shell_trace(line):
+            continue
+        is_storage = call is not None and call.errno in _STORAGE_ERRNOS and _STORAGE_TERMS.search(quote)
+        if is_storage or (is_vague and (call or match_failure(line))):
+            known = match_known_error([*prefilter_known_errors(line.lower()), *ROUTINE_ERRORS], line)
+            return _build_reason(log, line, line, known, limit)
+    return None
+
+
+def _find_last_reason(case: Case, pod: Object, container: str, limit: int) -> ExitReason | None:
     for log in case.logs(pod, container):
         if (reason := _explain_known_error(log, limit)) is not None:
             return reason

@@ -6,8 +6,9 @@ import re
 from dataclasses import replace
 from datetime import timedelta
 
-from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.symptoms.coverage import describe_unread_target_pods, describe_unread_workloads
+from incident_agents.diagnosis.symptoms.freshness import is_event_resolved
 from incident_agents.diagnosis.symptoms.impact import find_inspected_workloads
 from incident_agents.diagnosis.symptoms.old_jobs import has_job_failed, has_successful_successor, is_obsolete_job
 from incident_agents.diagnosis.symptoms.restarts import is_stable
@@ -27,6 +28,7 @@ _STARTUP_GRACE, _MAX_STARTUP_GRACE = timedelta(minutes=1), timedelta(minutes=5)
 _POD_CONTROLLERS = frozenset({"Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"})
 """Kinds whose health is determined by their pods."""
 _PARTIAL = "ReadInPart"
+_MAX_OTHER_WORKLOADS, _JOB_POD_SUFFIX = 4, re.compile(r"-\d{8}-\w{5}$")
 
 
 def assess_health(case: Case) -> WorkloadHealth | None:
@@ -53,7 +55,9 @@ def _assess_all(case: Case) -> WorkloadHealth | None:
     workloads = [w for w in case.workloads if namespace is None or w.namespace == namespace]
     workloads = [w for w in workloads if not any(map(pods.is_overprovisioning_placeholder, w.active_pods))]
     workloads.sort(key=lambda w: (w.ref not in find_inspected_workloads(case), not _states_failure(w)))
-    states = [_assess(case, w.target, w) for w in workloads if not _is_leftover(case, w.object)]
+    states = [
+        _assess(case, w.target, w) for w in workloads if not (_is_leftover(case, w.object) or _is_outdated(case, w))
+    ]
     assessed = [state for state in states if state.healthy is not None]
     starting = [state for state in states if state.reason == _STARTING and state.healthy is None]
     if not assessed and not starting:
@@ -65,6 +69,10 @@ def _assess_all(case: Case) -> WorkloadHealth | None:
             f"{len(unhealthy)} of {len(assessed)} workloads are unhealthy: {unhealthy[0].target}: "
             f"{unhealthy[0].message}"
         )
+        named = [unhealthy[0], *(state for state in unhealthy if _FAILURE_REASON.search(state.message))]
+        _, *others = group_by(named, lambda state: _JOB_POD_SUFFIX.sub("", str(state.target))).values()
+        if case.evidence.pasted and others:
+            message += f"; also {', '.join(str(group[0].target) for group in others[:_MAX_OTHER_WORKLOADS])}"
         return WorkloadHealth(everything, True, False, "Unhealthy", message)
     healthy_note = f"the {len(assessed)} workloads that could be assessed are healthy"
     if len(assessed) == 1:
@@ -78,6 +86,18 @@ def _assess_all(case: Case) -> WorkloadHealth | None:
     singular = "the only workload is healthy"
     summary = f"all {len(assessed)} workloads are healthy" if len(assessed) > 1 else singular
     return WorkloadHealth(everything, True, True, "Healthy", summary)
+
+
+def _is_outdated(case: Case, workload: Workload) -> bool:
+    """Return True if the pods' state was only inferred from pasted probe failures, and those have stopped."""
+    containers = [c for pod in workload.pods for c in pods.containers(pod)] if case.evidence.pasted else []
+    return (
+        bool(containers)
+        and all(key == "name" or key.endswith("Probe") for c in containers for key in c.spec)
+        and all(len(c.spec) > 1 and c.status.get("state") == {"running": {}} for c in containers)
+        and not any(map(fields.created, workload.pods))
+        and all(is_event_resolved(case, event) for pod in workload.pods for event in case.events(pod))
+    )
 
 
 def _states_failure(workload: Workload) -> bool:

@@ -14,7 +14,7 @@ from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs import Level, LogSummary, Template, match_failure, summarise
-from incident_commander.evidence.logs._errors import get_severity, has_error_wording
+from incident_commander.evidence.logs._errors import get_severity, has_error_wording, states_reason
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.levels import is_exception_line
 from incident_commander.evidence.logs.lexicon import get_phrases
@@ -29,6 +29,8 @@ _STACK = re.compile(
 """Distinguishes stack traces from banners and tables, which are also indented."""
 
 _SHUTDOWN, _WRAPPER = get_phrases("Farewell"), get_phrases("StartFailed")
+_BARE_FAILURE = re.compile(r"(?i)\b(?:fail(?:ed|ure)|error \w+ing|unable to|could ?n[o']t|exit(?:ed|ing)?)\b")
+_MAX_VAGUE_WORDS = 8
 
 _WEIGHTS = {Level.FATAL: 8, Level.ERROR: 5, Level.WARN: 2}
 _FAILURE_WEIGHT, _ERROR_WORDING_WEIGHT = 4, 3
@@ -195,6 +197,15 @@ def is_harmless_warning(line: str) -> bool:
 def is_wrapper_error(line: str) -> bool:
     """Return True if the line reports a failed start without giving the reason."""
     return _WRAPPER.search(line) is not None
+
+
+def is_vague_error(line: str) -> bool:
+    """Return True for a short error that names what failed, but not why. A clause after a colon may be a reason."""
+    message = extract_message(line)
+    failure = _BARE_FAILURE.search(message)
+    if states_reason(line) or len(message.split()) > _MAX_VAGUE_WORDS:
+        return False
+    return is_vague_error(message[failure.end() :].partition(": ")[2]) if failure else " " not in message
 
 
 def _score_severity(template: Template, line: str) -> int:

@@ -103,7 +103,9 @@ def find_fragment(lines: Sequence[str], index: int, command: Command | None) -> 
     ``command`` is the directly preceding command. With it, a single field is enough, as in ``grep`` output.
     """
     line, rest = lines[index], lines[index : index + _NAME_WINDOW_LINES]
-    title = _TITLE.fullmatch(line) or (line == "Events:" and len(rest) > 1 and _TITLE.fullmatch(rest[1]))
+    title = _TITLE.fullmatch(line) or (
+        line == "Events:" and len(rest) > 1 and rest[1].startswith(" ") and _TITLE.fullmatch(rest[1])
+    )
     row = _ROW.fullmatch(line) if not title else None
     if title or row is not None:
         moved = _INDENT if line != "Events:" and not line.startswith(" ") else 0

@@ -239,7 +239,7 @@ def _add_rest(piece: Piece, read: _ParsedObjects) -> None:
     kind = find_kind(piece.command.kind) if piece.command is not None else None
     if kind is not None and piece.command is not None and _first_line(piece).startswith(_NONE):
         read.add(kind, [], whole=not piece.command.narrowed)
-    else:
+    elif "".join(piece.lines).strip(". ") != "Events:":
         read.gaps[f"neither kubectl output nor a log: {_first_line(piece)}"] = None
 
 
@@ -374,7 +374,8 @@ def _parse_objects(sections: Sequence[Piece], namespace: str, at: datetime) -> _
             if kind is None:
                 parsed.set_aside(piece)
             else:
-                parsed.add(kind, rows, whole=command is None or not command.narrowed)
+                is_filtered = kind is kinds.POD and not {"READY", "RESTARTS"} <= set(piece.lines[0].split())
+                parsed.add(kind, rows, whole=not (is_filtered or (command and command.narrowed)))
         elif piece.form is Form.DESCRIPTION:
             requested = resolve_kind(command.kind) if command is not None else None
             name = command.described_name if command is not None else ""

@@ -9,10 +9,12 @@ from dataclasses import dataclass, field
 from incident_commander._lazy import compile_lazily
 from incident_commander.bundles.pasted.commands import Command, parse_command
 from incident_commander.bundles.pasted.fragments import find_fragment
-from incident_commander.bundles.pasted.headless import infer_heading
-from incident_commander.bundles.pasted.logs import has_log_records
+from incident_commander.bundles.pasted.headless import infer_heading, restore_columns
+from incident_commander.bundles.pasted.logs import has_log_records, is_log
 from incident_commander.bundles.pasted.plain import normalise_punctuation
+from incident_commander.bundles.pasted.quoted import is_event_message
 from incident_commander.bundles.pasted.selected import is_selected
+from incident_commander.evidence.logs._errors import reports_failure
 
 _FENCE = compile_lazily(r"^\s*(?:```|~~~)[\w-]*$")
 _OMISSION = compile_lazily(r"\s*[\[(<]?(?:\.{3,}|\u2026|snip)[\])>]?")
@@ -31,6 +33,10 @@ _WITH_TABLES, _HEAD = "Sync Status:", 25
 """Identifies Argo CD output, whose unindented table rows are not wrapped lines."""
 _MIN_WRAP_WIDTH = 60
 """The narrowest width at which terminals or mail clients wrap lines."""
+_MAX_REFLOWED_LINES = 300
+"""Longer input comes from a file or a pipe, which do not reflow text."""
+_UNFINISHED = compile_lazily(r"(?:,| =|\bcode = \w+| (?:an?|the|to|for|of|on|in|with|from|is|was|not?|and|because))$")
+_QUOTE = compile_lazily(r'(?<!\\)"')
 _YAML = compile_lazily(r"^(?:- )?(?:apiVersion: *[\w./-]+|kind: *\w+|items:)$")
 _IN_YAML = compile_lazily(r"^(?:$|[ #-]|[\w.-]+:(?: |$)|\.\.\.$)")
 _JSON = compile_lazily(r'^\[?\{?$|^\[?\{ *"(?:apiVersion|kind|items|metadata)"')
@@ -67,10 +73,38 @@ class Piece:
 
 def iter_pieces(lines: Sequence[str]) -> Iterator[Piece]:
     """Yield the non-empty pieces in order."""
-    for piece in _split_pieces(lines):
+    may_be_reflowed = len(lines) <= _MAX_REFLOWED_LINES
+    for piece in _split_pieces([*map(restore_columns, lines)] if may_be_reflowed else lines):
         if piece.form in (Form.TEXT, Form.TABLE) and piece.command and is_selected(piece.lines, piece.command):
             piece.form = Form.SELECTED
+        if piece.form is Form.TEXT and may_be_reflowed:
+            piece.lines = _join_wrapped_errors(piece.lines)
         yield piece
+
+
+def _join_wrapped_errors(lines: Sequence[str]) -> list[str]:
+    """Move the continuations of each error to its first line. They leave empty lines, which preserve line numbers."""
+    joined, start, widths = list(lines), 0, [len(line) for line in lines]
+    for index, line in enumerate(lines[1:], 1):
+        if line.strip() and _continues_error(joined[start], line.strip()):
+            is_mid_word = widths[index - 1] == max(widths) and widths.count(max(widths)) > 1  # a terminal's width
+            joined[start] += line if is_mid_word else f" {line.strip()}"
+            joined[index] = ""
+        else:
+            start = index
+    return joined
+
+
+def _continues_error(error: str, line: str) -> bool:
+    """Return True if the error stops in mid-sentence, and the line is neither a new record nor a question."""
+    if line.endswith("?") or line.startswith("at ") or is_log([line]):
+        return False
+    is_unfinished = bool(_UNFINISHED.search(error) or len(_QUOTE.findall(error)) % 2)
+    is_long = len(error) >= _MIN_WRAP_WIDTH
+    if not is_event_message(error):
+        return is_unfinished and is_long and reports_failure(error)
+    is_new_sentence = error.endswith(".") or line[0].isupper() or is_event_message(line)
+    return is_unfinished or error.endswith(":") or (is_long and not is_new_sentence)
 
 
 def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
@@ -109,7 +143,7 @@ def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
         if line:
             line = " " * current.lost_indent + (line.replace("\t", "  ") if current.form is Form.TABLE else line)
         if current.form is Form.DESCRIPTION and line and _is_wrapped(line, current):
-            current.lines[-1] += line
+            current.lines[-1] += f" {line}" if line.startswith("desc = ") else line
         else:
             current.lines.append(line)
     if any(current.lines):

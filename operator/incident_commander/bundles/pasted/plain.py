@@ -19,6 +19,8 @@ _SEQUENCES = re.compile(r"\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)|\x1b\[[0-?]*[ -/]*[@
 """Terminal escape sequences (ECMA-48): titles, colours and movements of the cursor."""
 _COLOUR = re.compile(r"\[(?:(?:[0-24-9]|[2-4]\d|9[0-7]|10[0-7])(?:;\d{1,3})*)m(?!\])")
 """Colours and weights where the escape character was lost; ``[5m]`` is a range of Prometheus."""
+_BOLD = re.compile(r"(?<!\S)\*\*(\w[^*\n]*)\*\*(?!\S)")
+_CODE_SPAN = re.compile(r"^( *)`([^`\n]+)`(?=\s*$)", re.MULTILINE)
 _SHORT_PASTE_LINES = 4
 _QUOTED = re.compile(r"(?:> ?)+")
 _SPEAKER = re.compile(r"(?:\[?\d{1,2}:\d{2}(?::\d{2})?\]? +)?(<[^<>\s]{1,40}>)(?: |$)")
@@ -26,10 +28,12 @@ _SPEAKER = re.compile(r"(?:\[?\d{1,2}:\d{2}(?::\d{2})?\]? +)?(<[^<>\s]{1,40}>)(?
 
 
 def plain_lines(content: bytes) -> list[str]:
-    """Decode text into lines without colours, invisible characters, quote markers or special spaces."""
+    """Decode text into lines without colours, emphasis, invisible characters, quote markers or special spaces."""
     text = _decode(content)
     if "\x1b" in text:
         text = _SEQUENCES.sub("", text)
+    if "**" in text or "`" in text:
+        text = _CODE_SPAN.sub(r"\1\2", _BOLD.sub(r"\1", text))
     lines = [
         line.rstrip() for line in _COLOUR.sub("", text if text.isascii() else text.translate(_CHANGED)).splitlines()
     ]

@@ -28,6 +28,11 @@ _SIGNS = ("nodes are available: ", "volume", " probe ", " sandbox", "etworkPlugi
 _MAX_EVENTS = 20
 
 
+def is_event_message(line: str) -> bool:
+    """Return True if the line quotes the message of a pod's Warning event."""
+    return _QUOTED.search(line) is not None
+
+
 def extract_quoted_events(lines: Iterable[str], pod: str, namespace: str, at: datetime) -> Iterator[Object]:
     """Yield a limited number of distinct Events for the pod from quoted messages."""
     seen: set[str] = set()

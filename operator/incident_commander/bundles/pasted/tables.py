@@ -17,6 +17,7 @@ from incident_commander.bundles.pasted import applications, cluster_tables, even
 from incident_commander.bundles.pasted.commands import Command
 from incident_commander.bundles.pasted.containers import parse_number
 from incident_commander.bundles.pasted.custom_tables import infer_spec, infer_status
+from incident_commander.bundles.pasted.headless import infer_heading
 from incident_commander.bundles.pasted.resources import resolve_kind
 from incident_commander.bundles.pasted.times import format_timestamp, parse_age
 from incident_commander.bundles.pasted.tree import parse_table
@@ -95,6 +96,8 @@ def _detect_kind(row: Row, requested: Kind | None) -> Kind | None:
     if detected is None and not row.keys() - _NAMESPACE_COLUMNS and row.get("STATUS") in ("Active", "Terminating"):
         detected = kinds.NAMESPACE
     detected = detected or requested
+    if detected is None and not row.keys() - _POD_COLUMNS and infer_heading(f"{prefix}  {row.get('STATUS')}"):
+        detected = kinds.POD
     return (
         detected
         if detected is not None and (detected in _READERS or detected is kinds.EVENT or _is_custom(detected))
@@ -109,6 +112,7 @@ def _is_custom(kind: Kind) -> bool:
 _APPLICATION_COLUMNS = frozenset(("NAME", "STATUS", "HEALTH", "SYNCPOLICY"))
 _RELEASE_COLUMNS = frozenset(("REVISION", "UPDATED", "STATUS", "CHART"))
 _STATEFUL_SET_COLUMNS = frozenset(("NAMESPACE", "NAME", "READY", "AGE", "CONTAINERS", "IMAGES", "LABELS"))
+_POD_COLUMNS = frozenset(("NAMESPACE", "NAME", "READY", "STATUS", "RESTARTS", "AGE", "IP", "NODE"))
 _NAMESPACE_COLUMNS = frozenset(("NAME", "STATUS", "AGE", "LABELS"))
 """All possible columns of the tables that have no distinctive column."""
 _KINDS: Mapping[frozenset[str], Kind] = {
@@ -156,8 +160,10 @@ def _parse_custom_row(row: Row) -> Object:
 
 
 def _parse_pod(row: Row, at: datetime) -> Object:
-    ready, total = (min(parse_number(count), _MAX_CONTAINERS) for count in row["READY"].partition("/")[::2])
-    state = row["STATUS"]
+    state, counts = row["STATUS"], row["READY"] or "0/1"
+    if state in ("Running", "") and not row["READY"]:
+        return {"spec": {"containers": [{"name": UNNAMED}]}, "status": {}}  # its health is unknown
+    ready, total = (min(parse_number(count), _MAX_CONTAINERS) for count in counts.partition("/")[::2])
     init = state.startswith("Init:")
     reason = state.removeprefix("Init:")
     status: Object = {"phase": "Pending" if init else _phase(reason, row["RESTARTS"])}
@@ -213,7 +219,7 @@ def _build_container_status(reason: str, restarts: str, at: datetime) -> Object:
     status: Object = {
         "name": UNNAMED,
         "ready": False,
-        "restartCount": count,
+        **({"restartCount": count} if restarts else {}),
         "state": _build_container_state(reason, at - (last or _NOW)),
     }
     if last is not None:

@@ -147,7 +147,7 @@ def _render_evidence(report: Report) -> Iterator[Text]:
     for citation in [*distinct.values()][:_MAX_CITATIONS]:
         source = _strip_namespace(_describe_source_briefly(citation), report)
         value = (
-            extract_message(citation.value)
+            extract_message(citation.value, _MAX_VALUE_LENGTH)
             if citation.kind is CitationKind.LOG
             else citation.value.partition(DETAIL_SEPARATOR)[0]
         )

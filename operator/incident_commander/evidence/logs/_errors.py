@@ -8,6 +8,7 @@ from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.logs.failures import match_failure
 from incident_commander.evidence.logs.heads import get_level, parse_head
 from incident_commander.evidence.logs.levels import Level, parse_level_prefix
+from incident_commander.evidence.logs.system_errors import parse_system_error
 
 _REQUEST = compile_lazily(
     r"\b(?:GET|POST|PUT|PATCH|DELETE|HEAD)\b(?> +/[^\s\"|,]*|).{0,300}?(?:[\s=|\"]|(?<!\d):)"
@@ -92,6 +93,11 @@ def has_error_wording(line: str) -> bool:
     The word "error" alone is not enough: some tools prefix every line of a report with it.
     """
     return any(match[0].lower() != "error" for match in _FAILURE.finditer(line)) or bool(_REASON.search(line))
+
+
+def states_reason(line: str) -> bool:
+    """Return True if an error says why an operation failed, and not only that it did."""
+    return bool(parse_system_error(line) or match_failure(line) or _REASON.search(line)) or "not found" in line
 
 
 def is_served_request(line: str) -> bool:

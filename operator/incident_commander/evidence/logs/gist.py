@@ -6,6 +6,7 @@ import re
 
 from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.logs.heads import STAMP
+from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.structured import get_message, list_message_lines, truncate_middle
 
 _PREFIX = compile_lazily(
@@ -31,6 +32,9 @@ _RUNTIME_TIMESTAMP = compile_lazily(
 """The timestamp that kubectl or a log viewer adds before the application's timestamp or logfmt fields."""
 _MAX_PREFIXES = 12
 _QUOTED = compile_lazily(r'"((?:[^"\\]|\\.)*)"')
+_FIELDS_AFTER_ERROR = compile_lazily(r'( err(?:or)?="(?:[^"\\]|\\.)+") [\w.]+=.*')
+_LONG_ID = compile_lazily(r"\b([0-9a-f]{12})[0-9a-f]{28,}\b")
+_REDACTOR = Redactor()
 
 
 def extract_message(line: str, limit: int = 400, *, preferred: re.Pattern[str] | None = None) -> str:
@@ -44,7 +48,22 @@ def extract_message(line: str, limit: int = 400, *, preferred: re.Pattern[str] |
         message = next(filter(preferred.search, (*list_message_lines(line), *_QUOTED.findall(line))), message)
     bare = _strip_prefixes(message)
     match = preferred.search(bare) if preferred is not None and len(bare) > limit else None
-    return truncate_middle(bare[_find_start(match, limit) :] if match is not None else bare, limit)
+    return truncate_middle(bare[_find_start(match, limit) :], limit) if match is not None else _shorten(bare, limit)
+
+
+def _shorten(message: str, limit: int) -> str:
+    """Shorten a message without losing its reason, which is the last clause of a wrapped error.
+
+    The fields after the error and the ends of long IDs go first. Secrets are redacted before anything is cut.
+    """
+    if len(message) <= limit:
+        return message
+    message = _LONG_ID.sub(r"\1…", _FIELDS_AFTER_ERROR.sub(r"\1", _REDACTOR.text(message)))
+    context, _, reason = message.rpartition(": ")
+    if len(message) <= limit or min(len(context), len(reason)) <= limit // 3:
+        return truncate_middle(message, limit)
+    reason = truncate_middle(reason, limit * 2 // 3)
+    return f"{context[: limit - len(reason) - 2]}… {reason}"
 
 
 def _find_start(match: re.Match[str], limit: int) -> int:

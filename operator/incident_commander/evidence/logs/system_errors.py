@@ -29,6 +29,7 @@ _ERRNOS = {
     "ETIMEDOUT": (110, "connection timed out|i/o timeout"),
     "ECONNREFUSED": (111, "connection refused"),
     "EHOSTUNREACH": (113, "no route to host"),
+    "ESTALE": (116, "stale (?:nfs )?file handle"),
     "EDQUOT": (122, "disk quota exceeded"),
 }
 """Linux numbers and texts. The ``errno`` module has those of the machine that runs the CLI."""

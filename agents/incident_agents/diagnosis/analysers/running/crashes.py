@@ -319,6 +319,8 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     }
     dns = cluster_dns(case)
     restarts = f", {worst.container.restarts} restarts" if worst.container.restarts else ""
+    is_single_exit = case.evidence.pasted and worst.container.termination() and not restarts
+    verb = "exited" if is_single_exit and not case.events(worst.pod, "BackOff") else "keeps exiting"
     if cause is Cause.DATABASE_LOCK_CONTENTION:
         facts["dependency"] = _database_name(case, workload)
     finding = build_workload_finding(
@@ -329,7 +331,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
         confidence=estimate(Basis.INTERPRETED, settled, looping, gaps=0 if looping else 2)
         if settled
         else estimate(Basis.CIRCUMSTANTIAL, looping, gaps=not looping),
-        summary=f"container {name} keeps exiting ({exit_status}{restarts})" + detail + tail,
+        summary=f"container {name} {verb} ({exit_status}{restarts})" + detail + tail,
         evidence=evidence,
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
         depends_on=[dns.ref]
