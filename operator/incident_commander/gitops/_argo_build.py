@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import re
-from fnmatch import fnmatchcase
 
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.gitops._build import InvalidSource, NotRenderable, Rendering, dump_json
-from incident_commander.gitops._inputs import find_kustomization, is_chart, list_argo_manifests
+from incident_commander.gitops._inputs import (
+    expand_glob,
+    find_kustomization,
+    is_chart,
+    list_argo_manifests,
+    list_components,
+)
 from incident_commander.gitops._objects import merge_values
 from incident_commander.gitops.layers import split_image
 from incident_commander.gitops.source import Source, is_in_branch, iter_value_files, join_path, list_application_sources
@@ -17,22 +22,16 @@ from incident_commander.gitops.tree import Tree
 from incident_commander.ports import Object
 from incident_commander.ports._renderer import HelmRequest, KustomizeRequest, Parameter, RemoteChart
 
+_GLOB = re.compile(r"[*?[]")
 _PINNED = ".pinned/"
-_KUSTOMIZE_KEYS = (
-    "namePrefix",
-    "nameSuffix",
-    "namespace",
-    "commonLabels",
-    "commonAnnotations",
-    "patches",
-    "components",
-)
+_KUSTOMIZE_KEYS = ("namePrefix", "nameSuffix", "namespace", "commonAnnotations", "patches")
 
 
 async def render_application(build: Rendering, source: Source) -> None:
     """Add the objects of each source to the build."""
     application = build.reconciler
     build.namespace = fields.text(application, "spec", "destination", "namespace") or build.namespace
+    build.kube_version = re.split("[-+]", build.kube_version)[0]  # Argo CD drops the vendor's suffix.
     for entry in list_application_sources(application):
         url = fields.text(entry, "repoURL")
         if "plugin" in entry:
@@ -49,11 +48,12 @@ async def render_application(build: Rendering, source: Source) -> None:
         for override in await build.read_manifests([p for n in names if (p := join_path(path, n)) in tree.files]):
             entry = merge_values(entry, override)
         if find_kustomization(tree, path) and not (is_chart(tree, path) and "helm" in entry):
-            build.add(await build.run_kustomize(path, _read_overrides(entry)), KustomizeRequest(path))
+            build.add(await build.run_kustomize(path, _read_overrides(build, path, entry)), KustomizeRequest(path))
         elif is_chart(tree, path):
             await _add_chart(build, source, entry, path)
         else:
-            build.add(await build.read_manifests(list_argo_manifests(tree, path, entry)))
+            files = await tree.read_many(list_argo_manifests(tree, path, entry))
+            build.add(await build.read_manifests([p for p in files if b"+argocd:skip-file-rendering" not in files[p]]))
 
 
 async def _mount_pinned(build: Rendering, source: Source, entry: Object) -> Object:
@@ -81,12 +81,13 @@ async def _mount_pinned(build: Rendering, source: Source, entry: Object) -> Obje
 
 def list_value_files(tree: Tree, source: Source, application: Object, entry: Object) -> list[str]:
     """Return an Application source's values files in the branch, with variables and patterns expanded."""
-    names = (_expand(name, application, entry) for name in iter_value_files(source, application, entry))
-    return [
-        path
-        for name in names
-        for path in (sorted(path for path in tree.files if fnmatchcase(path, name)) if "*" in name else [name])
-    ]
+    names = [_expand(name, application, entry) for name in iter_value_files(source, application, entry)]
+    paths: list[str] = []
+    for name in names:
+        # A file that is also listed by name keeps that position. A pattern without a match is a missing file.
+        matches = expand_glob(tree, name) if _GLOB.search(name) else []
+        paths += [path for path in matches if path not in names] if matches else [name]
+    return list(dict.fromkeys(paths))
 
 
 def _locate_chart(entry: Object) -> RemoteChart:
@@ -107,7 +108,7 @@ async def _add_chart(build: Rendering, source: Source, entry: Object, chart: str
     missing = [path for path in files if path not in build.checkout.files]
     if missing and not helm.get("ignoreMissingValueFiles"):
         raise InvalidSource("SourceUnreadable", f"{missing[0]} is not a regular file in the repository")
-    build.value_files += [path for path in files if not path.startswith(_PINNED)]
+    build.value_files += [path for path in files if not path.startswith(_PINNED) and not _GLOB.search(path)]
     parameters = [
         Parameter(fields.text(p, "name"), _expand(_read_text(p), application, entry), bool(p.get("forceString")))
         for p in fields.items(helm, "parameters")
@@ -124,7 +125,7 @@ async def _add_chart(build: Rendering, source: Source, entry: Object, chart: str
         tuple(path for path in files if path not in missing),
         (inline,) if inline else (),
         tuple(parameters),
-        fields.text(helm, "kubeVersion"),
+        fields.text(helm, "kubeVersion") or build.kube_version,
         (*fields.get_strings(helm, "apiVersions"), *build.api_versions),
         skip_schema_validation=helm.get("skipSchemaValidation") is True,
     )
@@ -150,14 +151,20 @@ def _expand(text: str, application: Object, entry: Object) -> str:
     return re.sub(r"\$(\{)?ARGOCD_APP_(\w+)(?(1)\})", lambda match: variables.get(match[2], match[0]), text)
 
 
-def _read_overrides(entry: Object) -> Object:
+def _read_overrides(build: Rendering, path: str, entry: Object) -> Object:
     """Translate ``source.kustomize`` into the fields of a kustomization."""
     settings, images = fields.mapping(entry, "kustomize"), []
     for text in fields.get_strings(settings, "images"):
-        old, _, new = text.rpartition("=")
+        old, _, new = _expand(text, build.reconciler, entry).rpartition("=")
         name, tag, digest = split_image(new)
         image = {"name": old or name, "newName": old and name, "newTag": tag, "digest": digest}
         images.append({key: value for key, value in image.items() if value})
     counts = (item for item in fields.items(settings, "replicas") if str(item.get("count")).isdecimal())
     replicas = [item | {"count": int(item["count"])} for item in counts]
-    return {key: settings.get(key) for key in _KUSTOMIZE_KEYS} | {"images": images, "replicas": replicas}
+    overrides = {key: settings.get(key) for key in _KUSTOMIZE_KEYS}
+    for key in ("commonLabels", *(["commonAnnotations"] if settings.get("commonAnnotationsEnvsubst") else [])):
+        overrides[key] = {k: _expand(v, build.reconciler, entry) for k, v in fields.strings(settings, key).items()}
+    if settings.get("labelWithoutSelector") and (pairs := overrides.pop("commonLabels")):
+        overrides["labels"] = [{"pairs": pairs, "includeTemplates": bool(settings.get("labelIncludeTemplates"))}]
+    components = list_components(build.checkout, path, settings)
+    return overrides | {"images": images, "replicas": replicas, "components": components}

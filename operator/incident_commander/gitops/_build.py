@@ -55,9 +55,10 @@ class IncompleteSource(InvalidSource):
 
 @dataclass(slots=True)
 class Runner:
-    """Calls the renderer once per distinct input, and at most ``MAX_RENDERS`` times."""
+    """Calls the renderer once per distinct input, and at most ``max_renders`` times."""
 
     renderer: Renderer | None
+    max_renders: int = MAX_RENDERS
     _results: dict[bytes, list[Object]] = field(default_factory=dict)
     _count: int = 0
 
@@ -72,8 +73,8 @@ class Runner:
         if key in self._results and not is_fresh:
             return self._results[key]
         self._count += 1
-        if self._count > MAX_RENDERS:
-            raise Refusal(RenderFailure.OVER_LIMIT.value, f"no edit was found within {MAX_RENDERS} renders")
+        if self._count > self.max_renders:
+            raise Refusal(RenderFailure.OVER_LIMIT.value, f"no edit was found within {self.max_renders} renders")
         try:
             objects = await self.renderer.render(files, request)
         except RenderRefusal as refusal:
@@ -103,10 +104,13 @@ class Rendering:
     is_fresh: bool = False
     """True if cached output of Helm must not be used."""
     api_versions: tuple[str, ...] = ()
+    kube_version: str = ""
     objects: dict[Identity, Object] = field(default_factory=dict)
     origins: dict[Identity, RenderRequest] = field(default_factory=dict)
     duplicates: set[Identity] = field(default_factory=set)
     paths: set[str] = field(default_factory=set)
+    bundled: set[str] = field(default_factory=set)
+    """The paths that are inputs only because they are in a chart's directory."""
     value_files: list[str] = field(default_factory=list)
     """The Helm values files, including optional ones that do not exist."""
     settings: set[Identity] = field(default_factory=set)
@@ -118,7 +122,7 @@ class Rendering:
     package_version: str = ""
     """The chart's version, if Flux ignores changes to ``paths`` until the version changes."""
     pinned: dict[str, str] = field(default_factory=dict)
-    """The blobs of the tags and commits that sources are pinned to, under one directory each. They are not edited."""
+    """Blobs laid over the tree, such as each pinned tag or commit under its own directory. They are not edited."""
 
     @property
     def checkout(self) -> Tree:
@@ -177,18 +181,21 @@ class Rendering:
         overrides = {key: value for key, value in overrides.items() if value}
         for key, value in overrides.items():
             if isinstance(value, list) and isinstance(spec.get(key), list):
-                named = {name: item for item in value if (name := fields.text(item, "name"))}
-                kept = [named.get(fields.text(item, "name"), item) for item in spec[key]]
-                spec[key] = kept + [item for item in value if item not in kept]
+                added = {fields.text(item, "name") or index: item for index, item in enumerate(value)}
+                kept = [_override_entry(item, added.pop(fields.text(item, "name"), item)) for item in spec[key]]
+                spec[key] = kept + [item for item in added.values() if key == "patches" or item not in kept]
             else:
                 spec[key] = merge_values(spec.get(key), value)
+        if "images" in overrides:
+            spec["images"] = [_override_entry({}, image) for image in spec["images"]]
         inputs = Inputs(self.checkout, {path})
         await inputs.add_references(Node(path, (), spec), directory)
         files = await self._read(inputs)
         if overrides or not path:
             files[path or join_path(directory, "kustomization.yaml")] = dump_json(spec).encode()
         is_fresh = self.is_fresh and any(b"helmCharts" in content for content in files.values())
-        return await self.runner.run(files, KustomizeRequest(directory), is_fresh=is_fresh)
+        request = KustomizeRequest(directory, self.kube_version, self.api_versions)
+        return await self.runner.run(files, request, is_fresh=is_fresh)
 
     async def add_chart(self, request: HelmRequest) -> None:
         """Render a chart and add its objects."""
@@ -240,8 +247,16 @@ class Rendering:
         return await self._read(inputs)
 
     async def _read(self, inputs: Inputs) -> dict[str, bytes]:
+        self.bundled = (self.bundled | (inputs.bundled - self.paths)) - inputs.named
         self.paths |= inputs.paths & self.tree.files.keys()
         return await self.checkout.read_many(inputs.paths) if self.runner.renderer else {}
+
+
+def _override_entry(old: object, new: object) -> object:
+    """Replace an entry of a kustomization's list. As in ``kustomize edit set image``, ``*`` keeps a field."""
+    if not isinstance(new, dict):
+        return new
+    return {key: fields.text(old, key) if value == "*" else value for key, value in new.items()}
 
 
 def dump_json(value: object) -> str:

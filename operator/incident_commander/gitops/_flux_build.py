@@ -13,8 +13,14 @@ import yaml
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.gitops._build import InvalidSource, NotRenderable, Rendering, dump_json
-from incident_commander.gitops._inputs import find_kustomization, list_flux_resources, parse_valid_documents
+from incident_commander.gitops._inputs import (
+    find_kustomization,
+    list_components,
+    list_flux_resources,
+    parse_valid_documents,
+)
 from incident_commander.gitops._objects import Identity, merge_values
+from incident_commander.gitops._text_edits import write_text
 from incident_commander.gitops.documents import Node
 from incident_commander.gitops.source import Source, join_path
 from incident_commander.ports import Object
@@ -23,6 +29,7 @@ from incident_commander.ports._renderer import HelmRequest, KustomizeRequest, Pa
 Lookup = Callable[[Rendering, Identity], Awaitable[Object | None]]
 """Returns an object that a reconciler refers to: empty if it does not exist, and None if it cannot be read."""
 
+CONTROLLER = Identity("Deployment", "flux-system", "kustomize-controller")
 _VARIABLE = re.compile(r"\$(\$?)\{([A-Za-z_]\w*)(?::?[=-]([^${}]*))?\}")
 _SUBSTITUTE = "kustomize.toolkit.fluxcd.io/substitute"
 _MAX_RELEASE_NAME_LENGTH = 53
@@ -36,7 +43,10 @@ async def render_kustomization(build: Rendering, source: Source, lookup: Lookup)
     spec, tree, path = fields.mapping(build.reconciler, "spec"), build.tree, source.path
     if fields.text(spec, "path") != fields.text(source.reconciler, "spec", "path"):
         path = path if "${" in fields.text(spec, "path") else join_path("", fields.text(spec, "path"))
-    overrides = {key: spec.get(key) for key in ("namePrefix", "nameSuffix", "patches", "images", "components")}
+    overrides = {key: spec.get(key) for key in ("namePrefix", "nameSuffix", "patches", "images")}
+    overrides["components"] = list_components(tree, path, spec)
+    if overrides["images"] and _merges_images(await lookup(build, CONTROLLER) or {}):
+        overrides["images"] = [_keep_unset_fields(image) for image in fields.items(spec, "images")]
     resources = [path] if find_kustomization(tree, path) else list_flux_resources(tree, path)
     namespace = fields.text(spec, "targetNamespace")
     if any(overrides.values()) or not all(name in tree.files for name in resources):
@@ -50,7 +60,22 @@ async def render_kustomization(build: Rendering, source: Source, lookup: Lookup)
     variables |= _require_strings(fields.mapping(spec, "postBuild", "substitute"))
     if variables or build.unread:
         objects = [_substitute(obj, variables, is_complete=not build.unread) for obj in objects]
+    if common := fields.mapping(spec, "commonMetadata"):
+        objects = [merge_values(obj, {"metadata": common}) for obj in objects]
     build.add(objects, KustomizeRequest(path))
+
+
+def _merges_images(controller: Object) -> bool:
+    """Return False if kustomize-controller is known to replace an overlay's whole image entry, as before 1.9.4."""
+    image = fields.text(controller, "spec", "template", "spec", "containers", 0, "image")
+    version = re.search(r":v?(\d+)\.(\d+)\.(\d+)", image)
+    return not version or tuple(map(int, version.groups())) >= (1, 9, 4)
+
+
+def _keep_unset_fields(image: Object) -> Object:
+    """Mark the fields that an image override leaves to the overlay. The tag and the digest are replaced together."""
+    image = {key: value for key, value in image.items() if value}
+    return {"newName": "*"} | ({} if image.keys() & {"newTag", "digest"} else {"newTag": "*", "digest": "*"}) | image
 
 
 def _substitute(obj: Object, variables: Mapping[str, str], *, is_complete: bool) -> Object:
@@ -97,6 +122,10 @@ async def render_release(build: Rendering, source: Source, lookup: Lookup) -> No
     chart = await _locate_chart(build, lookup) if source.chart_path is None else source.chart_path
     if isinstance(chart, str):
         build.value_files += [join_path("", file) for file in fields.get_strings(template, "valuesFiles")]
+        defaults = join_path(chart, "values.yaml")
+        if build.tree.files.keys() & build.value_files and defaults not in build.value_files:
+            # Flux packages the listed files instead of the chart's defaults.
+            build.pinned[defaults] = write_text(build.tree, defaults, "{}").files[defaults]
         if template and template.get("reconcileStrategy") != "Revision":
             metadata = await build.read_manifests([join_path(chart, "Chart.yaml")])
             build.package_version = "".join(str(document.get("version")) for document in metadata)
@@ -109,6 +138,7 @@ async def render_release(build: Rendering, source: Source, lookup: Lookup) -> No
         tuple(parameters),
         # The schema may require a value that could not be read.
         skip_schema_validation=bool(build.unread or fields.flag(spec, "upgrade", "disableSchemaValidation")),
+        kube_version=build.kube_version,
         api_versions=build.api_versions,
         post_renderers=tuple(fields.mapping(item, "kustomize") for item in fields.items(spec, "postRenderers")),
     )

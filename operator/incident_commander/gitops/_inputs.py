@@ -7,6 +7,7 @@ import re
 from contextlib import suppress
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
+from itertools import islice, product
 
 from incident_commander.errors import ForgeRefused, Refusal
 from incident_commander.evidence.kube import fields
@@ -21,7 +22,9 @@ MANIFEST_SUFFIXES = (".yaml", ".yml", ".json")
 _PLUGIN_KEYS = ("generators", "transformers", "validators")
 _DIRECTORY_KEYS = ("resources", "bases", "components", *_PLUGIN_KEYS)
 _IGNORED_BY_FLUX = re.compile(r"(^|/)\.(github/|circleci/|(sops|flux|gitlab-ci|travis|drone|goreleaser)\.ya?ml$)")
+_CHART_PART = re.compile(r"(templates|charts|crds)/.*|(Chart|requirements)\.\w+|values\.(yaml|schema\.json)|\.[^/]*")
 _MAX_DEPTH = 50
+_MAX_ALTERNATIVES = 256
 
 
 def find_kustomization(tree: Tree, directory: str) -> str:
@@ -37,6 +40,48 @@ def is_chart(tree: Tree, directory: str) -> bool:
 def is_template(tree: Tree, path: str) -> bool:
     """Return True for a template of a Helm chart."""
     return any(is_chart(tree, path[: match.start()]) for match in re.finditer(r"(^|/)templates/", path))
+
+
+def find_chart(tree: Tree, path: str) -> str | None:
+    """Return the directory of the innermost chart around a file."""
+    while path:
+        if is_chart(tree, path := path.rpartition("/")[0]):
+            return path
+    return None
+
+
+def is_chart_part(tree: Tree, path: str) -> bool:
+    """Return True for a file of a chart that has a meaning even if no template or release names it."""
+    chart = find_chart(tree, path)
+    return chart is not None and bool(_CHART_PART.fullmatch(relate(path, chart)))
+
+
+def expand_glob(tree: Tree, pattern: str) -> list[str]:
+    """Return the matching files in Argo CD's order. Only ``**`` crosses directories."""
+
+    def matches(glob: str, names: list[str]) -> bool:
+        ends = {0}
+        for part in glob.replace("[^", "[!").split("/"):
+            if part == "**" and ends:
+                ends = set(range(min(ends), len(names) + 1))
+            else:
+                ends = {end + 1 for end in ends if end < len(names) and fnmatchcase(names[end], part)}
+        return len(names) in ends
+
+    globs = _expand_braces(pattern)
+    paths = (path for path in tree.files if any(matches(glob, path.split("/")) for glob in globs))
+    return sorted(paths, key=lambda path: (path.split("/")[:-1], path))
+
+
+def _expand_braces(pattern: str) -> list[str]:
+    choices = (part.split(",") if index % 2 else [part] for index, part in enumerate(re.split("[{}]", pattern)))
+    return ["".join(parts) for parts in islice(product(*choices), _MAX_ALTERNATIVES)]
+
+
+def list_components(tree: Tree, directory: str, settings: Object) -> list[str]:
+    """Return the Kustomize components that a reconciler adds to a directory."""
+    names, is_optional = fields.get_strings(settings, "components"), settings.get("ignoreMissingComponents")
+    return [name for name in names if not is_optional or tree.list_directory(join_path(directory, name))]
 
 
 async def read_valid_documents(tree: Tree, path: str) -> list[Node]:
@@ -60,8 +105,8 @@ def list_argo_manifests(tree: Tree, directory: str, entry: Object) -> list[str]:
     """Return the files of a directory that an Application source selects."""
 
     def matches(name: str, key: str, default: str) -> bool:
-        globs = fields.text(entry, "directory", key).strip("{}") or default
-        return any(fnmatchcase(name, glob) for glob in globs.split(","))
+        globs = _expand_braces(fields.text(entry, "directory", key) or default)
+        return any(fnmatchcase(name, glob) for glob in globs)
 
     names = {path: path.removeprefix(f"{directory}/") for path in tree.list_directory(directory)}
     return [

@@ -21,7 +21,7 @@ from incident_commander.gitops._build import (
     Rendering,
     Runner,
 )
-from incident_commander.gitops._flux_build import render_kustomization, render_release
+from incident_commander.gitops._flux_build import CONTROLLER, render_kustomization, render_release
 from incident_commander.gitops._objects import Identity, identify, list_differences
 from incident_commander.gitops.documents import Keys
 from incident_commander.gitops.scalars import FieldChange, flatten_object
@@ -41,6 +41,7 @@ Differences = dict[tuple[Identity, Keys], FieldChange]
 
 _READABLE_KINDS = {
     "ConfigMap": kinds.CONFIG_MAP,
+    "Deployment": kinds.DEPLOYMENT,
     "HelmRepository": Kind(GIT_REPOSITORY.group, "v1", "helmrepositories", "HelmRepository"),
     "OCIRepository": Kind(GIT_REPOSITORY.group, "v1", "ocirepositories", "OCIRepository"),
 }
@@ -67,6 +68,8 @@ class Manifests:
     def __init__(self, tools: Tools, source: Source, namespace: str) -> None:
         self.tools, self.source = tools, source
         self._namespace = namespace
+        self._kube_version = ""
+        self._controller: Object | None = None
         self._runner = Runner(tools.renderer)
         self._declared: dict[Identity, Object] = {}
         self._live: dict[Identity, tuple[Object | None, Source | None]] = {}
@@ -78,6 +81,8 @@ class Manifests:
 
     async def open(self, tree: Tree, *, is_applied: bool = True) -> Rendering:
         """Render the first tree. If it is the applied one, settings that only live reconcilers have are retained."""
+        if self.tools.renderer and (get_version := getattr(self.tools.cluster, "get_version", None)):
+            self._kube_version = await get_version()
         names = {"", await tree.forge.get_default_branch()}
         self.views = (
             [replace(self.source, branch=name) for name in names] if self.source.branch in names else [self.source]
@@ -189,7 +194,7 @@ class Manifests:
     ) -> Rendering:
         live, key = source.reconciler, identify(source.reconciler)
         build = Rendering(self._runner, tree, live, namespace or self._namespace, None, extra_values or {}, is_fresh)
-        build.api_versions = _list_api_versions(live)
+        build.api_versions, build.kube_version = _list_api_versions(live), self._kube_version
         if source.parent:
             build.parent = await self._render(source.parent, tree, key.namespace, is_fresh=is_fresh)
             if not (spec := fields.mapping(build.parent.find(key), "spec")):
@@ -211,6 +216,10 @@ class Manifests:
 
     async def _look_up(self, build: Rendering, key: Identity) -> Object | None:
         """Read a reconciler's setting from the tree if it is declared there, or else from the cluster."""
+        if key == CONTROLLER:  # The running version decides, at every revision.
+            if self._controller is None:
+                self._controller = await self._fetch(key) or {}
+            return self._controller
         build.settings.add(key)
         if obj := _find_setting(build, key):
             return obj

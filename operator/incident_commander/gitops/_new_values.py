@@ -17,11 +17,11 @@ from typing import Any, TypeVar
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.errors import Refusal
 from incident_commander.gitops._build import Rendering
+from incident_commander.gitops._environments.readers import Readers
 from incident_commander.gitops._goal import Goal
 from incident_commander.gitops._inputs import MANIFEST_SUFFIXES, is_chart, is_template
 from incident_commander.gitops._objects import is_equal, merge_values, nest
 from incident_commander.gitops._overrides import iter_patches, iter_value_overrides, reveals_live_values
-from incident_commander.gitops._readers import Readers
 from incident_commander.gitops._text_edits import Splice, apply_splices, read_text
 from incident_commander.gitops.documents import Keys, Node, format_scalar
 from incident_commander.gitops.editable import require_unencrypted
@@ -75,7 +75,7 @@ class _Search:
         subject = f"{self._change} of {self._goal.target}"
         if not isinstance(self._change.new, str | int):
             raise Refusal("SourceAmbiguous", f"no recent commit can be reversed to restore {subject}")
-        accepted: list[tuple[int, Rendering]] = []
+        accepted: list[tuple[tuple[bool, int], Rendering]] = []
         refusal = None
         earlier = await self._step.list_side_effects(self._goal.start)
         async for tree in self._propose():
@@ -88,10 +88,11 @@ class _Search:
                 refusal = refusal or error
                 continue
             effects = await self._step.list_side_effects(build)
-            if effects.keys() <= earlier.keys():
+            may_be_shared = not self._is_revert and bool(self._readers.list_possibly_affected(build))
+            if effects.keys() <= earlier.keys() and not may_be_shared:
                 return build
             if not any(change.new is None and key in build.objects for (key, _), change in effects.items()):
-                accepted.append((len(effects), build))
+                accepted.append(((may_be_shared, len(effects)), build))
         if accepted:
             return min(accepted, key=lambda entry: entry[0])[1]
         raise refusal or Refusal(

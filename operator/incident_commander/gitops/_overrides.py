@@ -10,6 +10,7 @@ from incident_commander.actions.fields import pointer
 from incident_commander.actions.withheld import iter_strings
 from incident_commander.evidence.kube import fields
 from incident_commander.gitops._build import Rendering
+from incident_commander.gitops._environments.readers import Readers
 from incident_commander.gitops._inputs import (
     MANIFEST_SUFFIXES,
     Inputs,
@@ -20,7 +21,6 @@ from incident_commander.gitops._inputs import (
     read_valid_documents,
 )
 from incident_commander.gitops._objects import Identity, identify, merge_values, nest
-from incident_commander.gitops._readers import Readers
 from incident_commander.gitops._text_edits import MergedList, format_block, merge_yaml, read_text, write_text
 from incident_commander.gitops.documents import Keys, Node
 from incident_commander.gitops.kustomize import KUSTOMIZATION_FILES

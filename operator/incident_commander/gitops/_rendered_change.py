@@ -9,12 +9,12 @@ from dataclasses import dataclass, field, replace
 from incident_commander.errors import Refusal
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.gitops._build import NeedsClusterValues, Rendering
+from incident_commander.gitops._environments.readers import Readers
 from incident_commander.gitops._faults import Comparison
 from incident_commander.gitops._goal import Goal
 from incident_commander.gitops._manifests import Differences, Manifests, Tools
 from incident_commander.gitops._new_values import set_values
 from incident_commander.gitops._objects import Identity, has_value, identify, is_metadata
-from incident_commander.gitops._readers import Readers
 from incident_commander.gitops._reverts import find_revert
 from incident_commander.gitops._text_edits import write_text
 from incident_commander.gitops.editable import require_unencrypted
@@ -86,6 +86,10 @@ async def edit_by_rendering(tools: Tools, source: Source, head: Tree, intents: S
     draft.environments = [redact_and_truncate(name) for name in await readers.list_affected(build)]
     if len(draft.environments) > MAX_LISTED:
         draft.environments[MAX_LISTED - 1 :] = [f"{len(draft.environments) - MAX_LISTED + 1} more"]
+    if possible := readers.list_possibly_affected(build):
+        names = "; ".join(map(redact_and_truncate, possible[:3]))
+        names += f"; and {len(possible) - 3} more" if possible[3:] else ""
+        draft.warnings.append(f"Another environment may also read an edited file. Check before you merge: {names}.")
     if _changes_secret(await manifests.compare(start, build)):
         draft.warnings.append("This edit changes a Secret. Do not merge it if that restores a rotated credential.")
     if unread := " or ".join(

@@ -7,13 +7,14 @@ import re
 from collections import Counter
 from collections.abc import AsyncIterator, Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
+from datetime import timedelta
 from difflib import SequenceMatcher
 from itertools import groupby, pairwise
 
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.gitops._build import Rendering
 from incident_commander.gitops._goal import Goal
-from incident_commander.gitops._inputs import is_template, list_dependencies
+from incident_commander.gitops._inputs import is_chart_part, is_template, list_dependencies
 from incident_commander.gitops._manifests import Manifests
 from incident_commander.gitops._objects import Identity, strip_hash
 from incident_commander.gitops._text_edits import Splice, apply_splices, read_text
@@ -24,6 +25,8 @@ from incident_commander.ports.forge import Commit, FileEdit, Forge
 
 MAX_COMMITS = 30
 _MAX_PATHS = 24
+_MAX_CLOCK_SKEW = timedelta(days=1)
+_MAX_BISECTIONS = 4
 _MAX_EXACT_LINES = 2000
 _MAX_SPLIT_LINES = 40
 
@@ -42,6 +45,8 @@ async def find_newest(forge: Forge, commits: Collection[Commit]) -> Commit | Non
     """Order by ancestry, and by date only between branches, because rebased commits share one timestamp."""
     newest = None
     for commit in sorted(commits, key=lambda commit: commit.committed_at, reverse=True):
+        if newest and newest.committed_at - commit.committed_at > _MAX_CLOCK_SKEW:
+            break
         if newest is None or await forge.contains(commit.sha, newest.sha):
             newest = commit
     return newest
@@ -50,7 +55,7 @@ async def find_newest(forge: Forge, commits: Collection[Commit]) -> Commit | Non
 async def iter_revisions(manifests: Manifests, target: Identity, healthy: str = "") -> AsyncIterator[Revision]:
     """Yield the applied commits after ``healthy`` that changed the rendered object, newest first."""
     tree, forge = manifests.base.tree, manifests.base.tree.forge
-    paths = _group_paths(tree, manifests.base.list_inputs())
+    paths = _group_paths(tree, await _list_read_files(manifests))
     logs = [list(await forge.list_commits(manifests.source.revision, path, MAX_COMMITS)) for path in paths]
     after, broken = manifests.base, None
     for _ in range(MAX_COMMITS):
@@ -73,11 +78,33 @@ async def iter_revisions(manifests: Manifests, target: Identity, healthy: str = 
         yield broken
 
 
+async def _list_read_files(manifests: Manifests) -> list[str]:
+    """Return the inputs, except files in a chart's directory without which the same objects are rendered."""
+    base, tree = manifests.base, manifests.base.tree
+
+    async def find_unread(paths: list[str], depth: int) -> list[str]:
+        files = {path: tree.files[path] for path in tree.files.keys() - paths}
+        build = await manifests.try_render(replace(tree, files=files))
+        if build and not await manifests.compare(base, build):
+            return paths
+        halves = (paths[: len(paths) // 2], paths[len(paths) // 2 :]) if paths[1:] and depth < _MAX_BISECTIONS else ()
+        return [path for half in halves for path in await find_unread(half, depth + 1)]
+
+    inputs, named = base.list_inputs(), {path for build in base.iter_builds() for path in build.paths - build.bundled}
+    # Removing an empty file proves nothing, and neither does removing one that Flux has already packaged.
+    loose = [p for p in inputs if p not in named and not is_chart_part(tree, p) and await tree.read_bytes(p)]
+    return sorted({*inputs} - {*await find_unread(loose, 0)}) if loose and not base.package_version else inputs
+
+
 def _group_paths(tree: Tree, files: Sequence[str]) -> list[str]:
     """Return few enough paths to request the history of each, by merging the fullest directories first."""
     paths = {path.rpartition("templates/")[0] + "templates" if is_template(tree, path) else path for path in files}
+    # The history of a directory with unread files has unrelated commits, so merging it is the last resort.
+    mixed = {path[: match.start()] for path in tree.files.keys() - files for match in re.finditer("/", path)}
     while len(paths) > _MAX_PATHS and (parents := Counter(filter(None, map(posixpath.dirname, sorted(paths))))):
-        parent = max(parents, key=lambda name: (parents[name], name.count("/")))
+        parent = max(parents, key=lambda name: (name not in mixed, parents[name], name.count("/")))
+        if parent in mixed and len(paths) <= 4 * _MAX_PATHS:
+            break
         paths = {parent, *(path for path in paths if not path.startswith(f"{parent}/"))}
     return sorted(paths)[: 4 * _MAX_PATHS]
 

@@ -21,6 +21,7 @@ _DEFAULT_PORTS = {"http": ":80", "https": ":443", "ssh": ":22"}
 
 def normalise_url(url: str) -> str:
     """Return ``host/owner/name`` for an HTTP or SSH clone URL, without credentials. Empty if the URL is invalid."""
+    url = re.sub(r"^([^/:@]+@[^/:@]+)/", r"\1:", url.strip())  # Argo CD equates git@host/path with git@host:path.
     match = _URL.fullmatch(url.lower()) or _SCP_URL.fullmatch(url.lower())
     if match is None or not url.isascii() or {".", ".."} & set(match["path"].split("/")):
         return ""

@@ -85,7 +85,7 @@ async def find_reconciler(cluster: Cluster, obj: Object, argo_namespace: str = "
     if tracking or not instance:
         return None
     # A tracking label is truncated to 63 characters, or belongs to Helm if Argo CD is set to use another label.
-    applications = [app for app in await _list(cluster, APPLICATION) if _manages(app, obj) and _is_local(app)]
+    applications = [app for app in await _list(cluster, APPLICATION) if _manages(app, obj) and is_local(app)]
     return applications[0] if len(applications) == 1 else None
 
 
@@ -284,7 +284,8 @@ def _manages(reconciler: Object, obj: Object) -> bool:
     return _identify(obj) in list_resources(reconciler)
 
 
-def _is_local(application: Object) -> bool:
+def is_local(application: Object) -> bool:
+    """Return True if an Application deploys to the cluster that Argo CD runs in."""
     destination = fields.strings(application, "spec", "destination")
     return destination.get("name") == "in-cluster" or destination.get("server") == "https://kubernetes.default.svc"
 

@@ -23,10 +23,10 @@ ACCOUNT = "argocd-application-controller"
 
 
 @contextmanager
-def run_argocd(plane: ControlPlane, folder: Path) -> Iterator[None]:
+def run_argocd(plane: ControlPlane, folder: Path, resync_seconds: int = 15) -> Iterator[None]:
     """Install and run Argo CD with its logs in ``folder``."""
     install_argocd(str(plane.assets.kubectl), plane.kubeconfig)
-    with run_servers(plane.kubeconfig_for(f"argocd/{ACCOUNT}"), folder):
+    with run_servers(plane.kubeconfig_for(f"argocd/{ACCOUNT}"), folder, resync_seconds):
         yield
 
 

@@ -370,6 +370,12 @@ class TestDiscovery:
         assert not await cluster.offers(POD, "ephemeral")
         assert len(server.asked) == 1
 
+    async def test_the_version_is_empty_if_it_is_denied(
+        self, server: ScriptedServer, connect: Callable[..., KubernetesCluster]
+    ) -> None:
+        server.answers = [(200, {"gitVersion": "v1.34.3"}), failure(403, "Forbidden")]
+        assert [await connect().get_version() for _ in range(2)] == ["v1.34.3", ""]
+
     async def test_an_unknown_group_offers_nothing(
         self, server: ScriptedServer, connect: Callable[..., KubernetesCluster]
     ) -> None:

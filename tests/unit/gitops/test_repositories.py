@@ -13,7 +13,12 @@ ALLOWED = parse_repositories(json.dumps([ENTRY | {"aliases": ["ssh://git@ssh.exa
 
 @pytest.mark.parametrize(
     "url",
-    ["https://u:p@GIT.example:443/Acme/shop.git/", "git@git.example:acme/shop.git", "ssh://ssh.example:2222/acme/shop"],
+    [
+        "https://u:p@GIT.example:443/Acme/shop.git/",
+        "git@git.example:acme/shop.git",
+        "git@git.example/acme/shop",
+        "ssh://ssh.example:2222/acme/shop",
+    ],
 )
 def test_every_spelling_is_allowed_for_its_namespace_only(url):
     assert find_repository(ALLOWED, "shop", url) is ALLOWED[0]

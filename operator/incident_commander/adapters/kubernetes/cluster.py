@@ -323,6 +323,14 @@ class KubernetesCluster:
         name = kind.plural if subresource is None else f"{kind.plural}/{subresource}"
         return name in await self._discover(kind, fresh)
 
+    async def get_version(self) -> str:
+        """Return the API server's version, such as ``v1.34.3``. Empty if access to it is denied."""
+        try:
+            response = decode("GET /version", await self._transport.read(self._identity, "/version"))
+        except (errors.Forbidden, errors.NotFound):
+            return ""
+        return str(response.get("gitVersion", ""))
+
     async def _discover(self, kind: Kind, fresh: bool) -> frozenset[str]:
         """Return the resource names served in the kind's API group version. ``fresh`` bypasses the cache."""
         path = f"/apis/{kind.group}/{kind.version}" if kind.group else f"/api/{kind.version}"

@@ -7,12 +7,13 @@ import posixpath
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
-from incident_commander.errors import Forbidden, ForgeRefused, NotFound
+from incident_commander.errors import Forbidden, ForgeRefused, NotFound, Refusal
 from incident_commander.evidence.kube import fields
-from incident_commander.gitops._argo_build import list_value_files
-from incident_commander.gitops._build import Rendering, dump_json
+from incident_commander.gitops._argo_build import list_value_files, render_application
+from incident_commander.gitops._build import Rendering, Runner, dump_json
+from incident_commander.gitops._environments.variants import Variant, iter_variants, list_possible_values
 from incident_commander.gitops._flux_build import resolve_reference
 from incident_commander.gitops._inputs import (
     Inputs,
@@ -33,17 +34,18 @@ from incident_commander.gitops.source import (
     GIT_REPOSITORY,
     KUSTOMIZATION,
     is_in_branch,
+    is_local,
     is_same_branch,
     join_path,
     list_application_sources,
     list_resources,
 )
 from incident_commander.ports import Object
+from incident_commander.ports._renderer import HelmRequest
 
 UNKNOWN_READERS = "possibly others (the repository is too large to search)"
-_ENVIRONMENT = re.compile(
-    r"(?<![a-z])(?:(?:pre-?)?prod(?:uction)?|prd|staging|stage|stg|dev(?:elopment)?|qa|uat|test)(?![a-z])"
-)
+_MAX_RENDERS = 60
+_MAX_DEPTH = 3
 _DECLARATION = re.compile(rb"""kind["']?: *["']?(Application|Kustomization|HelmRelease)""")
 
 
@@ -54,6 +56,7 @@ class _Reader:
     reconciler: Object = field(default_factory=dict)
     file: str = ""
     """The file that declares the reconciler. Empty for a live one."""
+    variant: Variant | None = None
 
 
 class Readers:
@@ -65,6 +68,12 @@ class Readers:
         self._own = {identify(other.reconciler) for other in build.iter_builds()}
         self._live: list[Object] = []
         self._others: list[_Reader] = []
+        self._possible: list[_Reader] = []
+        """The environments that may read their inputs, which rendering could neither confirm nor rule out."""
+        self._undeclared: list[Object] = []
+        """The live reconcilers that no chart was seen to render."""
+        self._values: set[str] = set()
+        self._runner = Runner(manifests.tools.renderer, max_renders=_MAX_RENDERS)
         self._is_complete = True
 
     async def load(self) -> None:
@@ -75,6 +84,7 @@ class Readers:
         declarations = await self._find_declarations()
         pending = {key: obj for build in self._build.iter_builds() for key, obj in build.objects.items()}
         known = set(map(identify, self._live))
+        self._undeclared = [obj for obj in self._live if identify(obj) not in pending]
         self._live += [
             merge_values(obj, {"metadata": {"namespace": key.namespace}})
             for key, obj in pending.items()
@@ -82,16 +92,22 @@ class Readers:
         ]
         own = [await self._follow(build.reconciler) for build in self._build.iter_builds()]
         self._others = [await self._follow(obj) for obj in self._live if identify(obj) not in self._own]
-        declared = [await self._follow(obj, path) for path, obj in declarations]
+        declared = [reader for path, obj in declarations for reader in await self._follow_declaration(obj, path)]
         live, inputs = [*own, *self._others], self._build.list_inputs()
         for reader in declared:
             # One declaration describes the live reconciler. A second one belongs to another cluster.
             is_repeated = sum(_is_same(reader, other) for other in declared) > 1
             if reader.file not in inputs and (is_repeated or not any(_is_same(reader, other) for other in live)):
                 self._others.append(reader)
+        for reader in list(self._others):
+            if not (self._claim_live(reader.reconciler) if reader.file else is_local(reader.reconciler)):
+                await self._render_children(reader)
         if self._is_complete:
             await self._add_undeclared({*inputs, *(path for other in self._others for path in other.inputs.paths)})
-        self._add_sibling_values()
+        for build in reversed(list(self._build.iter_builds())):  # A parent's variants name values files of the child.
+            requests = {id(origin): origin for origin in build.origins.values() if isinstance(origin, HelmRequest)}
+            for request in requests.values():
+                await self._add_variants(build, request)
         for reader in (reader for reader in declared if any(_is_same(reader, other) for other in own)):
             # Every cluster that applies this declaration also reads its files.
             parents = [other for other in self._others if reader.file in other.inputs.named]
@@ -102,20 +118,31 @@ class Readers:
 
     def list_file_readers(self, path: str) -> list[str]:
         """Return the other environments that read a file."""
-        is_values = any(path in build.value_files for build in self._build.iter_builds())
-        readers = [r for r in self._others if path in r.inputs.named or (path in r.inputs.bundled and not is_values)]
+        readers = [reader for reader in self._others if self._reads(reader, path)]
         names = {reader.name for reader in readers}
         if path not in self._build.paths:  # The file configures the reconciler, and so its counterparts too.
             own = identify(self._build.reconciler)
             for reader in readers:
                 children = [Identity(*child) for child in list_resources(reader.reconciler) if child[0] == own.kind]
                 names |= {str(child) for child in children if child.name == own.name or len(children) == 1}
-        is_local = is_values or path.startswith(f"{self._manifests.source.path}/")
-        return sorted(names) + ([] if self._is_complete or is_local else [UNKNOWN_READERS])
+        is_own = self._is_values(path) or path.startswith(f"{self._manifests.source.path}/")
+        return sorted(names) + ([] if self._is_complete or is_own else [UNKNOWN_READERS])
+
+    def list_possibly_affected(self, edited: Rendering) -> list[str]:
+        """Return the other environments for which it is unknown whether they read an edited file."""
+        paths = self._tree.list_changed(edited.tree)
+        return sorted({reader.name for reader in self._possible for path in paths if self._reads(reader, path)})
 
     async def list_affected(self, edited: Rendering) -> list[str]:
         """Return the other environments that read an edited file, or whose settings the edit changes."""
-        names = {name for path in self._tree.list_changed(edited.tree) for name in self.list_file_readers(path)}
+        paths = self._tree.list_changed(edited.tree)
+        names = {name for path in paths for name in self.list_file_readers(path)}
+        for name in sorted(names):
+            readers = [r for r in self._others if r.name == name and any(self._reads(r, path) for path in paths)]
+            if len(readers) == 1 and (variant := readers[0].variant):
+                before = await variant.render(self._tree)
+                if before and before == await variant.render(edited.tree):
+                    names.remove(name)
         changed = {key for key, _ in await self._manifests.compare(self._build, edited)}
         for key, obj in ((identify(obj), obj) for obj in self._live):
             spec = fields.mapping(obj, "spec")
@@ -127,6 +154,12 @@ class Readers:
             if key in changed or key.kind != KUSTOMIZATION.kind or await self._uses_variable(obj, used, edited):
                 names.add(str(key))
         return sorted(names)
+
+    def _is_values(self, path: str) -> bool:
+        return any(path in build.value_files for build in self._build.iter_builds())
+
+    def _reads(self, reader: _Reader, path: str) -> bool:
+        return path in reader.inputs.named or (path in reader.inputs.bundled and not self._is_values(path))
 
     async def _uses_variable(self, kustomization: Object, sources: set[Identity], edited: Rendering) -> bool:
         """Return False if a Kustomization's files are known not to mention any changed variable."""
@@ -146,13 +179,15 @@ class Readers:
             if refusal.reason != "SourceUnreadable":
                 raise
             self._is_complete = False
+            shared = {*self._build.list_inputs()} - {*self._build.value_files[-1:]}
+            self._possible.append(_Reader("the repository is too large to search", Inputs(tree, shared)))
             return []
+        self._values = list_possible_values(tree, files)
         return [
-            (path, obj)
+            (path, fields.mapping(node.value))
             for path, content in files.items()
             if _DECLARATION.search(content) and not path.endswith("gotk-components.yaml")
             for node in await read_valid_documents(tree, path)
-            for obj in _iter_reconcilers(fields.mapping(node.value))
         ]
 
     async def _add_undeclared(self, known: set[str]) -> None:
@@ -167,21 +202,87 @@ class Readers:
             if inputs.named:
                 candidates[path] = _Reader(directory or ".", inputs)
         included = {name for path, reader in candidates.items() for name in reader.inputs.named - {path}}
-        self._others += [reader for path, reader in candidates.items() if path not in included]
+        for path, reader in ((path, reader) for path, reader in candidates.items() if path not in included):
+            self._others.append(reader)
+            if path.endswith("Chart.yaml") and await self._has_reconciler_templates(reader):
+                build = self._start_build({})
+                request = HelmRequest(posixpath.dirname(path), "release", "default", kube_version=build.kube_version)
+                if not await self._add_variants(build, request):
+                    await self._add_children(reader, await Variant(build, request).render(self._tree))
 
-    def _add_sibling_values(self) -> None:
-        """Add the unread values files whose paths differ from one of this release's only in the environment's name.
+    async def _add_variants(self, build: Rendering, request: HelmRequest) -> bool:
+        """Add the environments that only a values file reveals. Return True if there are any."""
+        unread = self._values.difference(
+            *(other.paths - other.bundled for other in self._build.iter_builds()),
+            *(other.inputs.named for other in self._others if not other.variant),
+        )
+        count, is_parent = len(self._others), build is not self._build
+        async for variant in iter_variants(replace(build, runner=self._runner), request, unread):
+            reader = _Reader(variant.file, Inputs(self._tree, {*variant.request.value_files}), variant=variant)
+            if isinstance(request.chart, str):
+                await reader.inputs.add_chart(request.chart)
+            (self._others if variant.is_near else self._possible).append(reader)
+            self._possible.append(_Reader(variant.file, Inputs(self._tree, {*variant.undecided})))
+            if is_parent:
+                await self._add_children(reader, await variant.render(self._tree))
+        return len(self._others) > count
 
-        Such a file may be the only trace of another cluster, which also reads the chart and the common values.
-        """
-        build = self._build
-        own = [path for path in build.value_files if not is_chart(self._tree, path.removesuffix("/values.yaml"))]
-        patterns = {_ENVIRONMENT.sub("*", path) for path in own}
-        known = {*build.value_files, *(path for other in self._others for path in other.inputs.named)}
-        siblings = [path for path in self._tree.files.keys() - known if _ENVIRONMENT.sub("*", path) in patterns]
-        inputs = Inputs(self._tree)
-        inputs.named.update(path for path in build.paths if not _ENVIRONMENT.search(path))
-        self._others += [_Reader(path, inputs) for path in sorted(siblings)]
+    async def _render_children(self, reader: _Reader, depth: int = 0) -> None:
+        """Add the reconcilers that another Application's chart renders."""
+        is_application = reader.reconciler["kind"] == APPLICATION.kind
+        if not (is_application or reader.file) or not await self._has_reconciler_templates(reader):
+            return
+        objects = None
+        for view in self._views if is_application and depth < _MAX_DEPTH else ():
+            try:
+                await render_application(build := self._start_build(reader.reconciler), view)
+                objects = list(build.objects.values())
+            except ForgeRefused:
+                raise
+            except Refusal:
+                continue
+        await self._add_children(reader, objects, depth + 1)
+
+    async def _add_children(self, parent: _Reader, objects: list[Object] | None, depth: int = 0) -> None:
+        """Add the reconcilers among a parent's objects. A parent that did not render may deploy this source."""
+        if objects is None:
+            self._possible.append(_Reader(f"{parent.name} does not render", Inputs(self._tree, self._build.paths)))
+        for obj in objects or ():
+            for child in await self._follow_declaration(obj, parent.file or parent.name):
+                if not _is_same(parent, child) and not self._claim_live(child.reconciler):
+                    self._others.append(child)
+                    await self._render_children(child, depth)
+
+    def _claim_live(self, declared: Object) -> bool:
+        """Return True for the first declaration of a live reconciler. A second one belongs to another cluster."""
+        for obj in self._undeclared:
+            if _summarise(obj) == _summarise(declared):
+                self._undeclared.remove(obj)
+                return True
+        return False
+
+    async def _has_reconciler_templates(self, reader: _Reader) -> bool:
+        templates = [path for path in reader.inputs.bundled if self._is_complete and is_template(self._tree, path)]
+        return any(map(_DECLARATION.search, (await self._tree.read_many(templates)).values()))
+
+    def _start_build(self, reconciler: Object) -> Rendering:
+        return Rendering(self._runner, self._tree, reconciler, "default", kube_version=self._build.kube_version)
+
+    async def _follow_declaration(self, document: Object, file: str) -> list[_Reader]:
+        """Follow a declared reconciler, or the Applications of an ApplicationSet."""
+        if fields.text(document, "kind") in RECONCILER_KINDS and "spec" in document:
+            return [await self._follow(document, file)]
+        if document.get("kind") != APPLICATION_SET.kind:
+            return []
+        owners = {ref.get("name") for obj in self._live for ref in fields.items(obj, "metadata", "ownerReferences")}
+        readers = []
+        for application, is_exact in _iter_applications(document):
+            reader = await self._follow(application, file)
+            if is_exact:
+                readers.append(reader)
+            elif fields.name(document) not in owners:
+                self._possible.append(_Reader(f"{identify(document)} ({file})", reader.inputs))
+        return readers
 
     async def _follow(self, reconciler: Object, file: str = "") -> _Reader:
         """Collect the files of the branch that a reconciler reads."""
@@ -229,17 +330,20 @@ def _is_same(first: _Reader, second: _Reader) -> bool:
     return (a.kind, a.name, first.inputs.named) == (b.kind, b.name, second.inputs.named)
 
 
-def _iter_reconcilers(document: Object) -> Iterator[Object]:
-    """Yield a declared reconciler, or the Applications of an ApplicationSet's list generators."""
-    if fields.text(document, "kind") in RECONCILER_KINDS and "spec" in document:
-        yield document
-    elif document.get("kind") == APPLICATION_SET.kind:
-        for generator in fields.items(document, "spec", "generators"):
-            for element in fields.items(generator, "list", "elements"):
-                text = re.sub(
-                    r"\{\{ *\.?(\w+) *\}\}", r"{{\1}}", dump_json(fields.mapping(document, "spec", "template"))
-                )
-                for name, value in element.items():
-                    text = text.replace(f"{{{{{name}}}}}", json.dumps(str(value))[1:-1])
-                if "{{" not in text:
-                    yield json.loads(text) | {"kind": APPLICATION.kind}
+def _summarise(reconciler: Object) -> tuple[object, ...]:
+    path = fields.text(reconciler, "spec", "path")
+    return reconciler["kind"], fields.name(reconciler), path, list_application_sources(reconciler)
+
+
+def _iter_applications(application_set: Object) -> Iterator[tuple[Object, bool]]:
+    """Yield each generated Application and whether it is exact. A parameter that no list gives becomes ``*``."""
+    template = re.sub(
+        r"\{\{ *\.?(\w+) *\}\}", r"{{\1}}", dump_json(fields.mapping(application_set, "spec", "template"))
+    )
+    for generator in fields.items(application_set, "spec", "generators"):
+        for element in fields.items(generator, "list", "elements") or [{}]:
+            text = template
+            for name, value in element.items():
+                text = text.replace(f"{{{{{name}}}}}", json.dumps(str(value))[1:-1])
+            text, unknown = re.subn(r'\{\{(?:[^"\\{}]|\\.)*\}\}', "*", text)
+            yield json.loads(text) | {"kind": APPLICATION.kind}, bool(element) and not unknown

@@ -1,0 +1,1 @@
+"""Finds the other environments that an edit to a repository reaches."""
