@@ -204,6 +204,10 @@ test-argocd: $(STAMP) ## install, upgrade and uninstall the chart through a real
 	@e2e/cluster/binaries kubernetes etcd helm > /dev/null
 	@$(PYTEST) tests/functional/argocd/check_*.py $(ARGS)
 
+test-gitops-rendering: $(STAMP) ## compare the executor's rendering with a real Argo CD and Flux (needs micromamba or conda)
+	@e2e/cluster/binaries kubernetes etcd helm > /dev/null
+	@$(PYTEST) tests/functional/argocd/compare_rendering.py $(ARGS)
+
 test-controllers: $(STAMP) ## compare the simulator's controllers with a real kube-controller-manager (SEED=100)
 	@$(BIN)/python -m tests.controlplane assets > /dev/null
 	@SEED=$(SEED) $(PYTEST) -rP tests/functional/rehearsal/check_controllers.py $(ARGS)
@@ -328,4 +332,4 @@ release-notes: $(STAMP) ## write release notes from the commits since the last t
 .PHONY: test-properties bench-scale bench-mutation docs test-api generate dashboards picture
 .PHONY: image manifests e2e-proposals e2e-reverts e2e-reference e2e-reference-fast e2e-chart e2e-console e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
-.PHONY: e2e-gitops test-argocd test-tracing test-terraform test-minimum test-families test-campaign test-controllers
+.PHONY: e2e-gitops test-argocd test-gitops-rendering test-tracing test-terraform test-minimum test-families test-campaign test-controllers
