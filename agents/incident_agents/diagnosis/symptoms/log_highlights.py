@@ -205,7 +205,9 @@ def is_vague_error(line: str) -> bool:
     failure = _BARE_FAILURE.search(message)
     if states_reason(line) or len(message.split()) > _MAX_VAGUE_WORDS:
         return False
-    return is_vague_error(message[failure.end() :].partition(": ")[2]) if failure else " " not in message
+    if failure is None:
+        return " " not in message or message.endswith(":")
+    return is_vague_error(message[failure.end() :].partition(": ")[2])
 
 
 def _score_severity(template: Template, line: str) -> int:
