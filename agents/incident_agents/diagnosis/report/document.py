@@ -268,7 +268,7 @@ def build_document(report: Report) -> DiagnosisReport:
 
 
 def _convert_cause(hypothesis: Hypothesis) -> Cause:
-    data = hypothesis.model_copy(update={"analyser": None}).to_json()
+    data = hypothesis.model_copy(update={"analyser": None, "brief": None}).to_json()
     return Cause.model_validate({**data, "evidence": _convert_citations(hypothesis.evidence)})
 
 
