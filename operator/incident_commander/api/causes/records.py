@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, Self
+from typing import Any, Literal, Self
 
 from incident_commander.api.causes.instruction import Instruction
 
@@ -65,6 +65,8 @@ class Record:
     """Inferred from latency or error patterns. One location that explains all symptoms is sufficient."""
     used_up: bool = False
     """A previously sufficient resource is exhausted, so the consumer's latest change is a suspect."""
+    effect: Literal["restarts", "slowdown", "stall", "failed_writes"] | None = None
+    """How the cause affects users while pods are ready. Escalations state it if no symptom was measured."""
     next_steps: tuple[str, ...] = ()
     """Next-step templates. The first whose facts are all known is shown, falling back to the advice."""
     target_facts: tuple[tuple[str, str], ...] = ()
@@ -403,6 +405,7 @@ class Cause(enum.StrEnum):
             "StorageClass), or the Event's reason"
         },
         explains="UnschedulableVolume",
+        effect="stall",
         advice=Advice(
             "pending-claim",
             "StorageClasses and provisioners are managed by cluster administrators.",
@@ -549,6 +552,7 @@ class Cause(enum.StrEnum):
         },
         explains=f"{_PROBE_SYMPTOMS} {_SCALING}",
         at_callers=True,
+        effect="restarts",
         advice=_CRASH,
         avoid="a rollback: no rollout explains it",
         by_words=True,
@@ -611,6 +615,7 @@ class Cause(enum.StrEnum):
         },
         explains=_REVISION_SYMPTOMS,
         brought_by="any",
+        effect="stall",
         advice=Advice(
             "rollout",
             "A blocked rollout needs manual action.",
@@ -656,6 +661,7 @@ class Cause(enum.StrEnum):
             "Raise its memory limit, or find what consumes the memory.",
         ),
         brought_by="image resources env config command args",
+        effect="restarts",
         advice=_MEMORY,
         avoid="a restart alone: the container would need the same amount of memory",
     )
@@ -673,6 +679,7 @@ class Cause(enum.StrEnum):
             ),
         ),
         brought_by="image env config command args",
+        effect="restarts",
         advice=_MEMORY,
         avoid="a higher limit alone: it only delays the next OOM kill",
     )
@@ -726,6 +733,7 @@ class Cause(enum.StrEnum):
                 "kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container}",
             ),
         ),
+        effect="stall",
         advice=Advice(
             "not-answering",
             "Replacing pods was not possible or did not help, so the application needs investigation.",
@@ -801,6 +809,7 @@ class Cause(enum.StrEnum):
                 "kubectl edit pvc ${object.name} -n ${object.namespace}",
             ),
         ),
+        effect="failed_writes",
         advice=Advice(
             "volume-full",
             "Data is never deleted, and a volume grows only as far as a policy allows (spec.limits.maxVolume).",
@@ -1213,6 +1222,7 @@ class Cause(enum.StrEnum):
             "Raise its CPU limit, or remove the limit.",
         ),
         brought_by="resources",
+        effect="slowdown",
         advice=Advice(
             "cpu",
             "The required CPU exceeds the policy's limit, or a higher limit did not help.",
@@ -1234,6 +1244,7 @@ class Cause(enum.StrEnum):
         facts="node usage baseline",
         explains=f"{_PROBE_SYMPTOMS} DependencySlow NetworkLatency",
         used_up=True,
+        effect="slowdown",
         advice=_SATURATION,
         avoid="a restart under load: the other replicas would receive its traffic",
     )
@@ -1244,6 +1255,7 @@ class Cause(enum.StrEnum):
         facts="node usage baseline remedy",
         explains=f"{_PROBE_SYMPTOMS} DependencySlow ReplicationLag NetworkLatency",
         used_up=True,
+        effect="slowdown",
         advice=_SATURATION,
     )
     NETWORK_LATENCY = Record(
@@ -1293,6 +1305,7 @@ class Cause(enum.StrEnum):
         at_callers=True,
         in_chains=True,
         without_alert="latency is in the application's own metrics, whose names we cannot know",
+        effect="slowdown",
         advice=_SATURATION,
         avoid="more replicas of ${facts.dependent}: they would add load on ${facts.dependency}",
     )

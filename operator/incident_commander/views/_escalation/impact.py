@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from incident_commander.api._failure import OutageMode
-from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Hypothesis
 from incident_commander.history.reports.verdicts import get_applied_attempt
@@ -15,9 +14,6 @@ _OUTAGES = {
     OutageMode.DOWN: "it is down: all of its pods fail",
     OutageMode.DEGRADED: "it runs at reduced capacity: some of its pods fail",
 }
-_RESTARTS = frozenset({Cause.CRASH_LOOP, Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
-_SLOWDOWNS = frozenset({Cause.CPU_THROTTLED, Cause.CPU_SATURATED, Cause.DISK_SATURATED, Cause.DEPENDENCY_SLOW})
-_STALLS = frozenset({Cause.APP_NOT_ANSWERING, Cause.ROLLOUT_STUCK, Cause.VOLUME_CLAIM_PENDING})
 
 
 def describe_impact(incident: Incident, *, is_measured: bool) -> str:
@@ -42,11 +38,11 @@ def describe_impact(incident: Incident, *, is_measured: bool) -> str:
         return f"{subject} is down: no pod is ready"
     if is_counted and int(ready) < int(desired):
         return f"{subject} runs at reduced capacity: {ready} of {desired} pods are ready"
-    if not is_measured and suspect and suspect.cause in _SLOWDOWNS:
+    if not is_measured and suspect and suspect.cause.record.effect == "slowdown":
         return "users get slow responses or timeouts"
     if is_measured or target.kind in _ROUTING_KINDS:
         return ""
-    if suspect and suspect.cause is Cause.VOLUME_FULL:
+    if suspect and suspect.cause.record.effect == "failed_writes":
         return "users cannot save data once no space is left"
     is_flapping = status.failure is not None and status.failure.identity.mode is OutageMode.DOWN
     if source and is_counted and not is_flapping:
@@ -60,9 +56,9 @@ def describe_impact(incident: Incident, *, is_measured: bool) -> str:
 
 def _describe_ready_workload(hypothesis: Hypothesis, count: str) -> str:
     cause, facts = hypothesis.cause, hypothesis.facts
-    if cause in _RESTARTS:
+    if cause.record.effect == "restarts":
         return f"its pods serve users ({count}), but a pod that restarts drops its requests"
-    if cause.record.startup_only or (cause in _STALLS and facts.get("recentRollout") == "true"):
+    if cause.record.startup_only or (cause.record.effect == "stall" and facts.get("recentRollout") == "true"):
         return f"the existing pods still serve users ({count}), but new pods do not become ready"
     if dependent := facts.get("dependent"):
         calls = "its calls to a dependency" if dependent == facts.get("controller") else f"calls from {dependent}"
