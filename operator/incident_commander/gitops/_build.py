@@ -177,7 +177,7 @@ class Rendering:
         """Build a directory after editing its kustomization, as both GitOps tools do, or generating one."""
         path = find_kustomization(self.checkout, directory)
         declared = await self.read_manifests([path]) if path else []
-        spec = dict(declared[0]) if declared else {"resources": [relate(name, directory) for name in resources]}
+        spec: Object = dict(declared[0]) if declared else {"resources": [relate(name, directory) for name in resources]}
         overrides = {key: value for key, value in overrides.items() if value}
         for key, value in overrides.items():
             if isinstance(value, list) and isinstance(spec.get(key), list):
