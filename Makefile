@@ -38,7 +38,7 @@ $(STAMP): requirements/bootstrap.txt requirements/dev.txt pyproject.toml
 	@$(BIN)/pip --version > /dev/null 2>&1 && $(BIN)/python -c '$(REQUIRE_VERSION)' 2> /dev/null || \
 	{ $(PYTHON) -c '$(REQUIRE_VERSION); $(REQUIRE_VENV)' && $(PYTHON) -m venv --clear $(VENV); }
 	@$(BIN)/python -m pip install --quiet --disable-pip-version-check --require-hashes -r requirements/bootstrap.txt
-	@$(BIN)/uv pip sync --python $(BIN)/python --compile-bytecode --require-hashes requirements/dev.txt
+	@UV_COMPILE_BYTECODE_TIMEOUT=600 $(BIN)/uv pip sync --python $(BIN)/python --compile-bytecode --require-hashes requirements/dev.txt
 	@$(BIN)/uv pip install --python $(BIN)/python --no-deps --no-build-isolation --editable . --quiet
 	@touch $@
 
