@@ -138,3 +138,21 @@ def read_brief(hypothesis: Hypothesis) -> Brief:
 def strip_shared_cause_advice(message: str) -> str:
     """Remove the advice that earlier releases appended to the Planned condition with the reason SharedCause."""
     return message.partition(" No fix was applied, and ")[0]
+
+
+def strip_readiness_note(message: str) -> str:
+    """Remove an escalation's opening remark that the target is ready although its alert fires."""
+    return re.sub(r"^\S+ is ready \(.*?\), but .*?\. ", "", message)
+
+
+def parse_overdue_fix(message: str) -> tuple[str, str, str]:
+    """Split a FixOverdue timeline message into the outage, the wait and the diagnosis. The last two may be empty."""
+    text, *diagnosis = re.split(r"\. (?:Cause|Diagnosis): ", message, maxsplit=1)
+    outage, *wait = re.split(r", and (?=no fix )", text, maxsplit=1)
+    return outage, "".join(wait), "".join(diagnosis)
+
+
+def parse_workload_failing_after_job(summary: str) -> str:
+    """Return the ``Kind/name`` that a Job's signed summary reports as failing since its run, or an empty string."""
+    match = re.search(r"; (\w+/[a-z0-9.-]+) has been failing since the Job ran", summary)
+    return match[1] if match else ""

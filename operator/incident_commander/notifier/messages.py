@@ -56,10 +56,11 @@ from incident_commander.notifier.pages import (
     USER_DECISIONS,
     last_phase_entry,
     page_effect,
+    paging_event,
 )
 from incident_commander.planning._fix_proposals.draft import build_draft_command
 from incident_commander.ports import Notice
-from incident_commander.views._escalation import build_escalation
+from incident_commander.views._escalation import build_escalation, build_handover
 from incident_commander.views._escalation.steps import list_open_reverts
 
 _MAX_EVIDENCE_LINES, _MAX_CHANGE_LINES, _MAX_TEXT_LENGTH = 2, 3, 160
@@ -131,6 +132,8 @@ def build_notice(
     wanted = _describe_next_step(incident, entry, event, act_by, now)
     if escalation and (incident.current_claim or event == REMINDER):
         escalation = replace(escalation, next=wanted)
+    if is_current and status.phase is not Phase.ESCALATED and _is_handover(event, entry):
+        escalation = build_handover(incident, entry, wanted)
     shown = escalation.cause if escalation else f"{message} {plan_text}"
     notice = Notice(
         event=event,
@@ -229,6 +232,12 @@ def digest_recovery(digest: str, now: datetime) -> Notice:
         policy="",
         at=now,
     )
+
+
+def _is_handover(event: str, entry: TimelineEntry) -> bool:
+    """Return True if the message pages on-call to act, rather than to review a plan."""
+    is_escalation = event == Event.ESCALATED or paging_event(entry) is Event.ESCALATED
+    return is_escalation and event in _ESCALATION_EVENTS and page_effect(event, entry) is PageState.TRIGGERED
 
 
 def _build_message(incident: Incident, entry: TimelineEntry, message: str) -> str:

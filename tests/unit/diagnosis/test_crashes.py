@@ -76,6 +76,7 @@ def test_the_summary_quotes_a_complaint_without_a_level(line: str) -> None:
         ("ln: failed to create symbolic link '/run/web/tool': File exists", "starts with an empty /run/web"),
         ("FATAL: already running, see /data/web.pid", "Delete the stale lock file /data/web.pid from PVC d"),
         ("FATAL /data/.lock exists: in use by web-7f9c, refusing to start", "Delete the stale lock file /data/.lock"),
+        ("FATAL /data/.lock exists: in use by web-7f9c, refusing to start", "so an earlier run left it"),
         ("FATAL /data/LOCK: already held by process 1: resource temporarily unavailable", "Only one process can"),
         ("ERROR could not get the lock, held by web-7f9c8d5b44-x7k2p", "Pod web-7f9c8d5b44-x7k2p no longer exists"),
         ("ERROR could not get the lock, held by jobs-7f9c8d5b44-x7k2p", ""),

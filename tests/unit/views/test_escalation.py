@@ -6,12 +6,16 @@ from typing import Any
 
 import pytest
 
+from incident_agents.diagnosis.analysers.admission.quota import _format_usage
 from incident_agents.diagnosis.analysers.scheduling.scheduling import _find_largest_request
 from incident_commander.adapters.destinations.content import build_content
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry
+from incident_commander.api.incident import Check, CheckResult, Incident, Outcome, Phase, TimelineEntry, Verification
+from incident_commander.api.paging import RelatedIncident
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import Brief, Citation, CitationKind, Diagnosis, Hypothesis
+from incident_commander.api.statement import Brief, Citation, CitationKind, Diagnosis, Hypothesis, RejectedPlan
+from incident_commander.coordinator._paging.deadline import describe_wait
+from incident_commander.coordinator._paging.outage import Outage
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.history.words.text import shorten_clauses
 from incident_commander.notifier.messages import build_notice
@@ -150,3 +154,83 @@ def test_done_keeps_a_warning_but_no_second_figure() -> None:
 @pytest.mark.parametrize("confidence", [50, 88])
 def test_the_title_names_only_a_likely_cause(confidence: int) -> None:
     assert ("CrashAfterRollout" in render_page(vary(confidence=confidence))) is (confidence == 88)
+
+
+def page_in(phase: Phase, *reasons: Reason, message: str = "", paged_in: Phase | None = None, **status: Any) -> str:
+    entries = [
+        TimelineEntry(at=NOW, actor="coordinator", reason=reason, message=message, phase=paged_in or phase, serial=n)
+        for n, reason in enumerate(reasons, 1)
+    ]
+    waiting = incident(phase, hypotheses=[CRASH], timeline=entries, **status)
+    return build_content(build_notice(waiting, len(entries), "Escalated", NOW)).text()
+
+
+@pytest.mark.parametrize(
+    ("phase", "reason"),
+    [
+        (Phase.VERIFYING, Reason.FIX_OVERDUE),
+        (Phase.VERIFYING, Reason.PAUSE_NEEDS_ATTENTION),
+        (Phase.EXECUTING, Reason.CLAIM_BLOCKS_FIX),
+        (Phase.ROLLING_BACK, Reason.UNDO_FAILED),
+    ],
+)
+def test_a_page_in_any_phase_has_four_parts_and_its_reason(phase: Phase, reason: Reason) -> None:
+    page = page_in(phase, reason, message="the sync is stuck", execution=applied())
+    assert [line.partition(":")[0] for line in page.splitlines()[1:5]] == ["Problem", "Cause", "Done", "Next"]
+    assert (page.count("sync is stuck"), "rollout undo" in page) == (1, False)
+
+
+def test_an_overdue_fix_states_the_outage_the_cause_and_the_wait_once() -> None:
+    waiting = incident(Phase.PLANNING, hypotheses=[CRASH], message="waiting for Helm")
+    message = describe_wait(waiting, Outage(is_ongoing=True, message="0 of 2 pods serve"), None, NOW)
+    lines = page_in(Phase.PLANNING, Reason.FIX_OVERDUE, message=message).splitlines()
+    parts = ("0 of 2 pods", CRASH.summary, "Helm", "--to-revision=3")
+    assert [[n for n, line in enumerate(lines) if part in line] for part in parts] == [[1], [2], [3], [4]]
+
+
+def test_a_new_failure_during_a_job_does_not_get_the_earlier_cause() -> None:
+    message = "pods now fail, and no fix can start while Job repair is running. Diagnosis: the disk is full"
+    page = page_in(Phase.EXECUTING, Reason.FAILURE_CHANGED, Reason.FIX_OVERDUE, message=message)
+    assert ("Cause: The disk is full." in page, CRASH.summary in page) == (True, False)
+
+
+def test_a_reopened_escalation_keeps_its_parts() -> None:
+    page = page_in(Phase.PLANNING, Reason.NO_PLAN, paged_in=Phase.ESCALATED)
+    assert "Done: The operator changed nothing. It is now working on a new fix." in page
+
+
+@pytest.mark.parametrize("health", [CheckResult.PASS, CheckResult.INCONCLUSIVE])
+def test_an_unverified_fix_that_seems_to_work_needs_only_a_check(health: CheckResult) -> None:
+    checks = [Check(name="WorkloadHealthy", result=health), Check(name="AlertResolved", result=CheckResult.PASS)]
+    status = {"outcome": Outcome.INCONCLUSIVE, "verification": Verification(attempt_id="1", checks=checks)}
+    page = render_page(escalate(reason=Reason.VERIFICATION_INCONCLUSIVE, execution=applied(), **status))
+    assert ("became ready" in page, "kubectl logs" not in page) == (health is CheckResult.PASS,) * 2
+
+
+def test_a_manual_revert_is_the_first_step_and_is_not_called_impossible() -> None:
+    command = "kubectl incident revert 0123456789ab -n shop"
+    top = CRASH.model_copy(update={"facts": {"remedy": f"Revert it: {command}", "revertCommand": command}})
+    message = f"Deployment/web is ready (1 of 1), but Down is still firing. {advise_by_default(incident(), top)}"
+    rejected = [RejectedPlan(runbook="revert", reason="NoTarget")]
+    parts = build_escalation(escalate(top, message=message, rejected_plans=rejected))
+    assert ("only a user may revert" in parts.done, parts.next) == (True, f"Revert it: `{command}`.")
+
+
+def test_a_blocker_outranks_a_runbook_that_does_not_apply() -> None:
+    rejected = [RejectedPlan(runbook="r", reason=name, message=name) for name in ("MissingFact", "ActionNotAllowed")]
+    assert "ActionNotAllowed" in build_escalation(escalate(rejected_plans=rejected)).done
+
+
+def test_a_workload_that_fails_since_a_job_is_checked_first() -> None:
+    parts = build_escalation(vary(summary="Job x failed; Deployment/registry has been failing since the Job ran"))
+    assert ("as a result" in parts.cause, parts.next.startswith("Check Deployment/registry")) == (True, True)
+
+
+def test_the_plan_of_another_incident_does_not_become_an_instruction() -> None:
+    related = RelatedIncident(name="proxy", message="Its plan: revert it; restart it.")
+    assert build_escalation(escalate(related=related)).cause == related.message
+
+
+@pytest.mark.parametrize(("amounts", "total"), [("1 7 6", "8"), ("192Mi 704Mi 600Mi", "896Mi"), ("100m 2 1", "2100m")])
+def test_an_exceeded_quota_states_the_total_that_is_needed(amounts: str, total: str) -> None:
+    assert _format_usage(*(f"r={amount}" for amount in amounts.split())).endswith(f"at least {total}")

@@ -64,7 +64,8 @@ def advise_on_stale_state(case: Case, workload: Workload, pod: Object, container
             and _LOCK_FILE_SUFFIX.search(path)
             and not _may_be_shared(case, pod, claim)
         ):
-            return f"Delete the stale lock file {path[:80]} from PVC {claim}: no other pod uses this PVC"
+            why = f"only the crashing {fields.name(pod)} uses this PVC, so an earlier run left it"
+            return f"Delete the stale lock file {path[:80]} from PVC {claim}: {why}"
     name, holder = _find_lock_holder(workload, pod, line)
     if name and holder is None and _has_all_pods(case, workload.namespace):
         return f"Pod {name} no longer exists: check how far its work got, then release its lock"

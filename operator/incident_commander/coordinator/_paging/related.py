@@ -107,7 +107,9 @@ def _summarise(other: Incident, now: datetime) -> RelatedIncident:
     sentences = (
         f"Probably related: {status.target or status.alert} has failed since {get_onset(other) or now:%H:%M} UTC",
         f"Its cause: {shorten_clauses(read_brief(cause).cause or cause.summary, _MAX_CAUSE_LENGTH)}" if cause else "",
-        f"Its plan: {shorten_clauses('; '.join(steps), _MAX_PLAN_LENGTH)}" if steps else "",
+        f"Its plan, which may not be applied yet: {shorten_clauses('; '.join(steps), _MAX_PLAN_LENGTH)}"
+        if steps
+        else "",
         f"See Incident {other.metadata.name}",
     )
     message = " ".join(f"{sentence.rstrip('.')}." for sentence in sentences if sentence)

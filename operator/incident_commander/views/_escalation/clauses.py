@@ -6,7 +6,12 @@ import re
 
 from incident_commander.api.incident import CheckResult, Incident
 from incident_commander.api.statement import CitationKind, Hypothesis
-from incident_commander.api.stored_text import read_brief, strip_check_names, strip_rejected_plans
+from incident_commander.api.stored_text import (
+    parse_workload_failing_after_job,
+    read_brief,
+    strip_check_names,
+    strip_rejected_plans,
+)
 from incident_commander.evidence.logs._errors import has_error_wording, is_error_line
 from incident_commander.evidence.logs.gist import extract_message
 
@@ -28,6 +33,8 @@ def split_clauses(text: str, quoted: str = "") -> list[str]:
 def read_cause(hypothesis: Hypothesis) -> tuple[list[str], str]:
     """Return the sentences of the cause without routine log lines, and the command that confirms it, if any."""
     text, _, check = (read_brief(hypothesis).cause or hypothesis.summary).partition("; to tell them apart: ")
+    if workload := parse_workload_failing_after_job(text):
+        text = text.replace(f"; {workload} ", f"; possibly as a result, {workload} ")
     lines = [citation.value for citation in hypothesis.evidence if citation.kind is CitationKind.LOG]
     for line in filter(None, lines):
         message = extract_message(line, len(line))

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from incident_commander.api._failure import OutageMode
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import CheckResult, Incident, Outcome
 from incident_commander.api.statement import Hypothesis
 from incident_commander.history.reports.verdicts import get_applied_attempt
 from incident_commander.history.words._next_step import find_suspect
+from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
 
 _ROUTING_KINDS = frozenset({"Service", "Ingress"})
 _WORKLOAD_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod"})
@@ -16,6 +17,14 @@ _OUTAGES = {
 }
 
 
+def has_unverified_recovery(incident: Incident) -> bool:
+    """Return True if verification was inconclusive although the workload became healthy and its alerts resolved."""
+    status = incident.status
+    checks = status.verification.checks if status.verification and status.outcome is Outcome.INCONCLUSIVE else []
+    passed = {check.name for check in checks if check.result is CheckResult.PASS}
+    return {WORKLOAD_HEALTHY, ALERT_RESOLVED} <= passed and get_applied_attempt(incident) is not None
+
+
 def describe_impact(incident: Incident, *, is_measured: bool) -> str:
     """State what users got at the diagnosis. Ready pods are not mentioned beside a measured symptom."""
     status, target = incident.status, incident.spec.target_ref
@@ -23,7 +32,7 @@ def describe_impact(incident: Incident, *, is_measured: bool) -> str:
         return ""
     suspect, is_workload = find_suspect(status.hypotheses), target.kind in _WORKLOAD_KINDS
     if suspect and target.kind in ("Job", "CronJob") and get_applied_attempt(incident) is None:
-        return "the job's work is not done, so its results are missing or out of date"
+        return "the job does not complete, so its results may be missing or out of date"
     own = (h for h in status.hypotheses if h.object is None or h.object.namespace == target.namespace)
     source = next((h for h in own if h.facts.get("controller") == target.short_ref), None if is_workload else suspect)
     facts = source.facts if source else {}

@@ -11,7 +11,13 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
-from incident_commander.api.stored_text import mentions_command, read_brief, strip_rejected_plans
+from incident_commander.api.stored_text import (
+    mentions_command,
+    parse_workload_failing_after_job,
+    read_brief,
+    strip_readiness_note,
+    strip_rejected_plans,
+)
 from incident_commander.history._attempts import has_undoable_change
 from incident_commander.history._current import describe_correction
 from incident_commander.history.attention import list_follow_ups, list_revert_commands
@@ -22,6 +28,7 @@ from incident_commander.history.words.git import describe_git_follow_up
 from incident_commander.planning._advice import is_default_advice, select_advice
 from incident_commander.verification.cause import CAUSE_GONE, SERVICE_RESTORED
 from incident_commander.views._escalation.clauses import read_cause, select_product, split_clauses
+from incident_commander.views._escalation.impact import has_unverified_recovery
 from incident_commander.views.blockers import describe_blocker
 
 _KINDS_WITH_LOGS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Pod", "Job", "Service"})
@@ -34,23 +41,40 @@ def list_next_steps(incident: Incident, reason: str, program: str, done: str) ->
     name = f"{incident.metadata.name} -n {incident.metadata.namespace}"
     blocker, in_git = describe_blocker(incident, program), describe_git_follow_up(incident)
     steps = [*_advise(incident, reason, program), *([in_git] if in_git else list_follow_ups(incident)), blocker]
-    if reverts := [f"`{command}`" for command in list_open_reverts(incident) if command not in " ".join(steps)]:
-        steps.append(f"to revert the suspected change, run {' and '.join(reverts)}")
+    steps = _add_reverts(incident, steps)
     if has_undoable_change(incident) and incident.is_liftable(incident.status.execution.attempts[-1]):
         return [*steps, f"`{program} undo {name} --lift` ends the temporary fix"]
-    if is_mitigated(incident):
+    if is_mitigated(incident) or has_unverified_recovery(incident):
         steps.append(f"when you have finished, run `{program} close {name}`")
     elif not blocker and reason != Reason.SHARED_APPROVAL:
         steps.append(suggest_proposal(incident, program))
     if has_undoable_change(incident) and f"undo {name}" not in done:
         steps.append(f"`{program} undo {name}` reverts the change that the operator made")
-    for command in list_open_reverts(incident):
-        steps = [step if f"`{command}" in step else step.replace(command, f"`{command}`") for step in steps]
     return steps
 
 
+def list_manual_steps(incident: Incident) -> list[str]:
+    """Return how to fix the cause manually when the Incident is not escalated."""
+    suspect = find_suspect(incident.status.hypotheses)
+    is_untried = suspect is not None and suspect.confidence >= MIN_CONFIDENCE and not has_changes(incident)
+    steps = _add_reverts(incident, _advise_on(suspect, incident.spec.target_ref) if suspect and is_untried else [])
+    may_still_act = not incident.status.phase.terminal and incident.spec.claim is None
+    return ["to fix it yourself, claim the Incident first", *steps] if steps and may_still_act else steps
+
+
+def _add_reverts(incident: Incident, steps: list[str]) -> list[str]:
+    """Return the steps with each open revert command once, formatted as code."""
+    commands = list_open_reverts(incident)
+    for command in commands:
+        steps = [step if f"`{command}" in step else step.replace(command, f"`{command}`") for step in steps]
+    missing = " and ".join(f"`{command}`" for command in commands if command not in " ".join(steps))
+    return [*steps, f"to revert the suspected change, run {missing}"] if missing else steps
+
+
 def list_open_reverts(incident: Incident) -> list[str]:
-    """Return the revert commands, unless a proposed fix has already returned to an earlier state."""
+    """Return the revert commands, unless a fix seems to work or has already returned to an earlier state."""
+    if has_unverified_recovery(incident):
+        return []
     attempt = get_applied_attempt(incident)
     is_reverted = attempt and attempt.fix_proposal and any(step.action in _REVERTS for step in attempt.steps)
     return [] if is_reverted and is_mitigated(incident) else list_revert_commands(incident)
@@ -92,7 +116,7 @@ def _advise(incident: Incident, reason: str, program: str) -> list[str]:
         brief = next((read_brief(h) for h in status.hypotheses if h.cause is Cause.UNKNOWN), None)
         return [(brief.advice if brief else "") or _suggest_inspection((brief.suspect if brief else None) or target)]
     if has_changes(incident):  # The diagnosis's own advice is often the fix that was just tried.
-        if is_mitigated(incident):
+        if is_mitigated(incident) or has_unverified_recovery(incident):
             return ["check whether the service is healthy now", suspect.facts.get("lasting", "")]
         tried = status.execution.attempts
         if all(a.fix_proposal and not any(step.action in _REVERTS for step in a.steps) for a in tried):
@@ -101,9 +125,11 @@ def _advise(incident: Incident, reason: str, program: str) -> list[str]:
         return [suspect.facts.get("nextRemedy") or inspection]
     is_foreign = suspect.object and target and suspect.object.namespace not in (None, target.namespace)
     _, check = read_cause(suspect)
+    affected = parse_workload_failing_after_job(suspect.summary)
     caution = "confirm the cause before you act" if suspect.confidence < MIN_CONFIDENCE else ""
     return [
         f"first tell the possible causes apart with `{check}`" if check else caution,
+        affected and f"check {affected} before you fix the Job, whose unfinished run may have broken it",
         *_advise_on(suspect, target),
         "the cause is in another namespace, so involve its owners" if is_foreign else "",
     ]
@@ -126,6 +152,7 @@ def _get_runbook_advice(incident: Incident, reason: str) -> str:
         return ""
     planned = find_condition(status.conditions, ConditionType.PLANNED)
     advice = strip_rejected_plans(planned.message if planned and planned.reason == reason else status.message)
+    advice = strip_readiness_note(advice)
     return "" if any(is_default_advice(advice, incident, h) for h in status.hypotheses) else advice
 
 

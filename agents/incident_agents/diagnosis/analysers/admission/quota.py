@@ -21,6 +21,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
+from incident_commander.api.quantity import format_cpu, format_memory
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.addresses import is_ip, parse_config_addresses
@@ -119,9 +120,16 @@ def _format_usage(requested: str, used: str, hard: str) -> str:
     """Format lists such as ``pods=1,limits.cpu=2`` as ``3 of 3 pods used, 1 more needed``."""
     usage, limits = (dict(pair.partition("=")[::2] for pair in text.split(",")) for text in (used, hard))
     requests = (pair.partition("=")[::2] for pair in requested.split(","))
-    return "; ".join(
-        f"{usage.get(r, '?')} of {limits.get(r, '?')} {r} used, {more} more needed" for r, more in requests
-    )
+    return "; ".join(_format_shortage(r, more, usage.get(r, "?"), limits.get(r, "?")) for r, more in requests)
+
+
+def _format_shortage(resource: str, requested: str, used: str, hard: str) -> str:
+    """Describe one resource. A quota that is already exceeded must rise by more than the request."""
+    more, usage, limit = map(fields.quantity, (requested, used, hard))
+    if more is None or usage is None or limit is None or usage <= limit:
+        return f"{used} of {hard} {resource} used, {requested} more needed"
+    total = format_memory(int(usage + more)) if used.endswith("i") else format_cpu(usage + more)
+    return f"{used} of {hard} {resource} used, so {requested} more needs a quota of at least {total}"
 
 
 def _resolve_quota(case: Case, workload: Workload, name: str, quota: Object | None) -> TargetRef | None:
