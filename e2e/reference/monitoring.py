@@ -47,7 +47,7 @@ def _read_groups(paths: Sequence[Path]) -> list[Json]:
 
 
 async def start(
-    stack: AsyncExitStack, api: Api, rules: list[Json], private: Path, logs: Path, say: Teller
+    stack: AsyncExitStack, api: Api, rules: list[Json], private: Path, logs: Path, say: Teller, cpu: str | None = None
 ) -> Monitoring:
     """Start the Prometheus Operator as a local process, and wait until its Prometheus pod scrapes the cluster."""
     await asyncio.to_thread(builds.load_monitoring_images)
@@ -71,6 +71,8 @@ async def start(
         "spec": {"groups": rules},
     }
     manifests = [rule, *read(HERE / "prometheus.yaml")]
+    if cpu:
+        manifests[-1]["spec"]["resources"]["requests"]["cpu"] = cpu
     await api.apply(manifests)
     stack.push_async_callback(api.delete, path_of(manifests[-1]))
     stack.push_async_callback(program.end)

@@ -69,10 +69,12 @@ async def start_stack(
     window_seconds: int | None = None,
     *,
     models: Path | None = None,
+    prometheus_cpu: str | None = None,
 ) -> Stack:
     """Start the stack and register its clean-up. ``out`` is emptied and receives the logs.
 
     ``models`` is a file of language models, and adds an investigator that proposes fixes.
+    ``prometheus_cpu`` replaces Prometheus's CPU request, which is low so that all reference cases fit on two cores.
     """
     say = Teller()
     shutil.rmtree(out, ignore_errors=True)
@@ -89,7 +91,7 @@ async def start_stack(
     registry = await exits.enter_async_context(EmptyRegistry())
     await take_possession(api, OPERATOR_NAMESPACE, say)
     monitors, installation, _ = await asyncio.gather(
-        monitoring.start(exits, api, rules, private, logs, say),
+        monitoring.start(exits, api, rules, private, logs, say, prometheus_cpu),
         install(api, private, say),
         asyncio.to_thread(builds.load_case_images, cases),
     )

@@ -39,7 +39,7 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add("--faults", type=Path, metavar="DIR", help="a folder with your own cases")
     add("--rules", type=Path, default=stock, metavar="DIR", help="stock alert rules (default: $STOCK_RULES)")
     add("--out", type=Path, metavar="DIR", help="results; a case found here is skipped")
-    add("--jobs", type=int, default=12, metavar="N", help="concurrent cases (default: 12)")
+    add("--jobs", type=int, metavar="N", help="concurrent cases (default: 12; with --assistant or --models, 4)")
     add("--baseline", type=float, default=240, metavar="SECONDS", help="time from deployment to fault (default: 240)")
     add("--spacing", type=float, default=25, metavar="SECONDS", help="shortest time between two cases (default: 25)")
     add("--alert-timeout", type=float, default=780, metavar="SECONDS", help="longest wait for an alert (default: 780)")
@@ -86,11 +86,13 @@ async def _run(cases: Sequence[Case], responder: Responder, options: argparse.Na
     os.environ["E2E_REVERT_OBJECTS"] = "1"
     if isinstance(responder, Proposer):
         os.environ["E2E_FIX_PROPOSALS"] = "1"
-    slots = asyncio.Semaphore(options.jobs)
+    slots = asyncio.Semaphore(options.jobs or (4 if options.assistant or options.models else 12))
     timing = Timing(options.baseline, options.alert_timeout, options.deadline or responder.deadline)
     async with AsyncExitStack() as exits:
         rules = load_rules(options.rules, cases, fast=True)
-        stack = await start_stack(exits, cases, rules, options.out / "stack", models=responder.models)
+        stack = await start_stack(
+            exits, cases, rules, options.out / "stack", models=responder.models, prometheus_cpu="500m"
+        )
         (policy,) = read(HERE / "policy.yaml")
         policy["spec"]["restoreLastWorkingState"] = True
         policy["spec"]["limits"] = {"maxPerHour": 1000, "maxPerNamespacePerHour": 10}  # Cases share no budget.
