@@ -151,3 +151,27 @@ async def test_an_unfinished_wait_reports_the_time_left_and_the_checks() -> None
     assert result["windowSecondsLeft"] == 100
     assert "40% fail" in result["pendingChecks"][0]
     assert SECRET not in str(result)
+
+
+@pytest.mark.parametrize(("reason", "advice"), [("FieldNotAllowed", "Correct"), ("PreviewUnavailable", "Retry")])
+async def test_a_refused_preview_stops_a_new_fix_but_not_a_retry(reason: str, advice: str) -> None:
+    cluster, steps = FixCluster(finish("Remediated")), FixRequest(**REQUEST).steps
+    cluster.preview = FixPreview(refusals=[PreviewRefusal(reason=reason, message="no")])
+    tools = FixTools(cluster, "ann", cluster)
+    for result in (await tools.preview_fix("shop", steps), await tools.propose_fix("shop", steps, "a guess")):
+        assert (result["refusals"][0]["reason"], advice in result["next"], cluster.fixes) == (reason, True, [])
+    name = await submit(cluster)
+    assert (await tools.propose_fix("shop", steps, "a guess"))["name"] == name
+    assert "refusals" in await tools.propose_fix("shop", steps, "a guess", after=name)
+
+
+@pytest.mark.parametrize("reason", ["ProposalTimedOut", "QuorumNotReached", "AboveBound"])
+async def test_a_retry_is_advised_only_if_the_agents_did_not_respond(reason: str) -> None:
+    name = await submit(cluster := FixCluster(finish("Refused", reason=reason)))
+    result = await FixTools(cluster, "ann", cluster).wait_for_fix("shop", name)
+    assert (f'after="{name}"' in result["next"]) is (reason != "AboveBound")
+
+
+def test_the_schema_offers_only_proposable_actions() -> None:
+    schema = str(FixRequest.model_json_schema())
+    assert ("EvictPod" in schema, "RunJob" in schema) == (True, False)

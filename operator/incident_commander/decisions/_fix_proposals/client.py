@@ -99,7 +99,8 @@ async def preview_fix(cluster: Cluster, namespace: str, spec: FixProposalSpec, *
     if failed:
         return failed[-1]
     message = f"the operator did not respond to the preview within {sum(_PREVIEW_POLL_SECONDS):.0f} s"
-    raise FixProposalsUnavailable(message, f"{_ENABLE}, and that the verification agent is running", "")
+    advice = f"try again; if that fails too, {_ENABLE}, and that the verification agent is running"
+    raise FixProposalsUnavailable(message, advice, "")
 
 
 def _decode_preview(response: str, key: X25519PrivateKey) -> FixPreview:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Annotated, Any, Self
 
-from pydantic import ConfigDict, Field, model_validator
+from pydantic import ConfigDict, Field, WithJsonSchema, model_validator
 
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import (
@@ -17,8 +17,9 @@ from incident_commander.api._fix_proposal import (
     StepTarget,
 )
 from incident_commander.api.meta import Model, ShortText
-from incident_commander.api.plan import ActionName, PromQLCheck
+from incident_commander.api.plan import ACTION_TRAITS, ActionName, PromQLCheck
 
+_ACTIONS = [name.value for name, traits in ACTION_TRAITS.items() if traits.is_proposable]
 _SHORT_NAMES = {
     "deploy": "deployment",
     "sts": "statefulset",
@@ -55,7 +56,7 @@ class FixStep(_Input):
     """Default: json for a list, otherwise strategic, which merges containers and variables by name."""
     revert: ShortText | None = None
     """The 12-digit hexadecimal ID of a recorded change to the target."""
-    action: ActionName | None = None
+    action: Annotated[ActionName, WithJsonSchema({"type": "string", "enum": [*_ACTIONS]})] | None = None
     """For example RestartRollout, RollbackRollout (toRevision), ScaleWorkload (replicas) or DeletePod."""
     parameters: Annotated[dict[str, ShortText], Field(max_length=16)] = {}
     """The action's parameters, for example {"replicas": "4"}."""

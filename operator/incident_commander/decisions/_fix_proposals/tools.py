@@ -8,8 +8,9 @@ from typing import Annotated, Any
 
 from pydantic import Field, ValidationError
 
-from incident_commander.api import kinds
+from incident_commander.api import kinds, reasons
 from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProposal, FixVerdict
+from incident_commander.api._fix_proposal.preview import PREVIEW_UNAVAILABLE, FixPreview
 from incident_commander.api.incident import CheckResult, Incident
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.decisions._fix_proposals import client
@@ -30,6 +31,8 @@ _WAIT_SECONDS, _MAX_WAIT_SECONDS, _VOTE_SECONDS = 45, 900, 20
 """Many MCP clients abandon a call after 60 s."""
 _UNGUARDED_KINDS = (kinds.INCIDENT, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.CONFIG_MAP)
 _DEPENDANTS_CAVEAT = "dependants are inferred, so proxies and other callers may be missing"
+_TIMEOUTS = (reasons.Reason.PROPOSAL_TIMED_OUT, reasons.Reason.QUORUM_NOT_REACHED, reasons.Reason.EXECUTION_TIMED_OUT)
+_RETRY = "Nothing was changed. The operator is busy or unavailable, so it did not judge the fix. Retry in a minute"
 _NEXT_STEPS = {
     FixVerdict.REMEDIATED: "The fix is verified and stays in place.",
     FixVerdict.NO_HARM: "The change stays in place and did no harm. No failure was measured, so it is no verified fix.",
@@ -71,7 +74,7 @@ class FixTools:
             "passedGuards": len(preview.passed_guards),
             "blastRadius": radius and f"{describe_disruption(radius, namespace)} ({_DEPENDANTS_CAVEAT})",
             "warning": await self.describe_excess_permissions(namespace),
-            "next": _NEXT_STEPS[FixVerdict.REFUSED] if preview.refusals else "If the diff is right, call propose_fix.",
+            "next": advise_on_refusal(preview) or "If the diff is right, call propose_fix.",
         }
         return {key: value for key, value in redact(preview.to_json() | summary).items() if value}
 
@@ -90,6 +93,13 @@ class FixTools:
         Put all changes that the recovery needs into one fix. Repeating the call returns the same fix.
         """
         spec = FixRequest(steps=steps, reason=reason, incident=incident, checks=checks).to_spec(self.author)
+        started = self.clock.now()
+        # A retry skips the preview, which would find nothing left to change.
+        earlier = await client.find_submitted_fix(self.cluster, namespace, spec, started)
+        if earlier is None or (earlier.metadata.name == after and client.is_settled(earlier)):
+            preview = await client.preview_fix(self.cluster, namespace, spec, clock=self.clock)
+            if advice := advise_on_refusal(preview):
+                return redact({"refusals": preview.to_json()["refusals"], "next": f"Not submitted. {advice}"})
         proposal, is_new = await client.submit_fix(self.cluster, namespace, spec, clock=self.clock, after=after)
         name = proposal.metadata.name
         proposal = await client.wait_for_fix(
@@ -97,7 +107,7 @@ class FixTools:
             namespace,
             name,
             clock=self.clock,
-            timeout_seconds=_VOTE_SECONDS,
+            timeout_seconds=_VOTE_SECONDS - (self.clock.now() - started).total_seconds(),
             until=lambda fix: fix.status.phase not in (FixPhase.PENDING, FixPhase.VOTING),
         )
         note = "" if is_new else f'This fix was submitted earlier. Once it has finished, after="{name}" repeats it.'
@@ -168,7 +178,9 @@ class FixTools:
     def _present(self, proposal: FixProposal, **remarks: str) -> Json:
         result, namespace = build_result(proposal), proposal.metadata.namespace
         next_step = "Call wait_for_fix, with seconds=600 unless your client times out sooner."
-        if result.finished and result.verdict:
+        if result.verdict is FixVerdict.REFUSED and result.reason in _TIMEOUTS:
+            next_step = f'{_RETRY}: call propose_fix with the same steps and after="{result.name}".'
+        elif result.finished and result.verdict:
             next_step = _NEXT_STEPS[result.verdict]
         elif result.phase is FixPhase.AWAITING_APPROVAL:
             command = f"kubectl incident approve {result.incident} -n {namespace}"
@@ -177,6 +189,13 @@ class FixTools:
             remarks["url"] = f"{self.console_url.rstrip('/')}/incidents/{namespace}/{result.incident}"
         content = result.to_json() | remarks | {"next": next_step}
         return {key: value for key, value in content.items() if value not in ("", [])}
+
+
+def advise_on_refusal(preview: FixPreview, correction: str = _NEXT_STEPS[FixVerdict.REFUSED]) -> str:
+    """Return the next step after a refused preview, or an empty string if it has no refusals."""
+    if any(refusal.reason not in (PREVIEW_UNAVAILABLE, "RateLimited") for refusal in preview.refusals):
+        return correction
+    return f"{_RETRY} with the same steps." if preview.refusals else ""
 
 
 def is_refusal(result: Json) -> bool:
