@@ -267,8 +267,17 @@ def test_a_proposed_fix_can_arrive_while_another_awaits_its_merge():
         pytest.param(8100116, "Undone", id="errors-with-more-ready-pods"),
         pytest.param(8100017, "Refused: WarmingUp", id="early-in-a-warm-up"),
         pytest.param(8100086, "Refused: FailureChanged", id="alert-before-the-merge"),
+        pytest.param(8100213, "Undone: VerificationFailed: another client reverted", id="reverted-by-a-user"),
+        pytest.param(8100246, "Rejected: ApprovalExpired", id="never-merged"),
     ],
 )
 def test_a_generated_proposed_fix_leaves_no_change(seed, result):
     trace = run_without_violations(generate_trial(seed, Inputs(proposers=True)))
     assert f"Finished: {result}" in trace, trace
+
+
+def test_a_proposed_scale_up_needs_approval_to_load_a_pending_edit():
+    trial = generate_trial(8100250, Inputs(proposers=True))
+    trace = run_without_violations(replace(trial, proposed_fixes=(replace(trial.proposed_fixes[0], approver=""),)))
+    assert "a new pod would load an edit of ConfigMap/" in trace, trace
+    assert "the operator changed" not in trace

@@ -280,7 +280,9 @@ def _check_undone(
         return None
     if current is None or step.verb is not Verb.PATCH or step.is_trigger or not is_target(step, current):
         return *undo_result, None
-    anonymous = reverted_earlier and not last_writer(current, [operation.path for operation in step.operations])[0]
+    has_manager = last_writer(current, [operation.path for operation in step.operations])[0]
+    # A patch can add a list item, and the list's other items keep their managers when a client removes it.
+    anonymous = reverted_earlier and (step.action is ActionName.PATCH_OBJECT or not has_manager)
     writer = find_reverting_manager(step, current)
     if writer is None and not anonymous:
         return *undo_result, None

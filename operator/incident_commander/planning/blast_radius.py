@@ -24,7 +24,7 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import list_owner_chain, selects
 from incident_commander.evidence.kube.pod_history import may_have_served
 from incident_commander.evidence.kube.storage import find_irreplaceable_mount, has_claims, local_data
-from incident_commander.planning.replacement.differences import list_differences
+from incident_commander.planning.replacement.differences import list_differences, list_scale_up_differences
 from incident_commander.planning.replacement.order import (
     count_scaled_down,
     list_active_pods,
@@ -77,7 +77,8 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
             dependants, pending_config=pending, differences=list_differences(plan, step, situation, [target])
         )
     if not removes_pods(step, target):
-        return StepImpact(dependants)
+        differences = list_scale_up_differences(plan, step, situation, written) if plan.is_proposed_fix else ()
+        return StepImpact(dependants, differences=differences)
     replaced, owners = list_replaced_pods(step, situation), list_owner_chain(target, related)
     discards_release = (
         any(

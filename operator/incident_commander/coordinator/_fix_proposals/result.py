@@ -73,6 +73,8 @@ def _find_objection(status: IncidentStatus, reason: str) -> tuple[str, str] | No
     if reason == Reason.GUARD_REFUSED and (attempts := status.execution.attempts):
         return attempts[-1].reason, attempts[-1].message
     votes = [vote for vote in status.consensus.votes if vote.decision is not Decision.APPROVE]
+    if reason == Reason.QUORUM_NOT_REACHED:  # Votes are missing, so an abstention is not the cause.
+        votes = [vote for vote in votes if vote.decision is Decision.REJECT]
     if reason in (Reason.QUORUM_REJECTED, Reason.QUORUM_NOT_REACHED) and votes:
         counts = Counter(vote.reason for vote in votes)
         vote = max(votes, key=lambda vote: (vote.decision is Decision.REJECT, counts[vote.reason]))
@@ -104,7 +106,7 @@ def mirror_status(proposal: FixProposal, status: IncidentStatus, run: FixRun, no
     own = [a for a in status.execution.attempts if a.fix_proposal and a.fix_proposal.uid == run.uid]
     if run.verdict is FixVerdict.UNVERIFIED and own and attempt is None:
         message = f"the fix was not applied ({run.message[:800]}); propose it again if it still applies"
-        return finish_status(current, FixVerdict.REFUSED, run.reason, message, now)
+        return finish_status(current, _UNWRITTEN_VERDICTS.get(run.reason, FixVerdict.REFUSED), run.reason, message, now)
     return finish_status(current, run.verdict, run.reason, run.message, now)
 
 

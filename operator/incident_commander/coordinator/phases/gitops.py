@@ -32,6 +32,7 @@ _POLL_SECONDS = 30.0
 _MAX_FORGE_RETRIES = 3
 _MAX_HEALTH_CHECK_WAIT = timedelta(hours=1)
 _MAX_FORGE_WAIT_SECONDS = 60
+_MIN_REVIEW_SECONDS = 3600
 
 
 def recommend_proposal(draft: Draft, plan: Plan) -> Transition:
@@ -169,7 +170,7 @@ def await_merge(view: View) -> Transition:
     attempt, request = attempts[-1], attempts[-1].pull_request
     if attempt.pause is not None:
         return report_pause(view) or _restore_outcome(view, draft)
-    if (transition := follow_request(view, attempt)) is not None:
+    if (transition := _expire_request(view, attempt) or follow_request(view, attempt)) is not None:
         return transition
     if request is None or request.state is not PullRequestState.MERGED:
         return escalate(draft, Reason.EXECUTION_FAILED, attempt.message)
@@ -179,6 +180,22 @@ def await_merge(view: View) -> Transition:
     )
     draft.set(phase=Phase.EXECUTING, deadline=view.after(seconds), message=message[:1024])
     return draft.record(Reason.PULL_REQUEST_MERGED, message).build(float(seconds))
+
+
+def _expire_request(view: View, attempt: Attempt) -> Transition | None:
+    """Close an Incident that was opened for a FixProposal if its pull request is not merged in time.
+
+    No recovery can end that wait, and it blocks every other proposed fix for the workload.
+    """
+    status, request = view.incident.status, attempt.open_request
+    if request is None or status.fix_proposal is None or status.fix_run is None or status.fix_run.interrupted:
+        return None
+    seconds = max(_MIN_REVIEW_SECONDS, view.policy.spec.approval.expires_after_seconds if view.policy else 0)
+    if (view.now - attempt.started_at).total_seconds() < seconds:
+        return None
+    draft, message = Draft(view.incident, view.now), f"{request.url} was not merged within {seconds // 60} minutes"
+    draft.condition(ConditionType.EXECUTED, False, Reason.APPROVAL_EXPIRED, message)
+    return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.APPROVAL_EXPIRED, message, resolved=False).build()
 
 
 def is_unmerged(incident: Incident) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from incident_commander.actions.action import Situation
 from incident_commander.actions.json_patch import preview_patch
@@ -27,6 +27,7 @@ from incident_commander.planning.replacement.order import (
     list_active_pods,
     list_replaced_pods,
 )
+from incident_commander.planning.replacement.pending_config import list_unloaded_config
 from incident_commander.ports import Object
 
 
@@ -44,6 +45,19 @@ def list_differences(plan: Plan, step: Step, situation: Situation, interrupted: 
         if refusal := explain_unsafe_change(StateChange(list_missing_references(plan.steps, situation, serving))):
             differences.insert(0, refusal)
     return differences
+
+
+def list_scale_up_differences(plan: Plan, step: Step, situation: Situation, written: Collection[str]) -> list[str]:
+    """Describe how the pods that a step adds would differ from the running ones."""
+    wanted = next((op.value for op in step.operations if op.path == "/spec/replicas"), None)
+    if not (wanted and wanted.isdigit() and int(wanted) > desired_pods(situation.target)):
+        return []
+    active = list_active_pods(situation)
+    pending = list_unloaded_config(active, step, situation, written)
+    return [
+        *(f"a new pod would load an edit of {source} that has not been rolled out" for source in pending),
+        *_find_mutable_images(step, situation, [pod for pod in active if has_stable_container(pod, plan.issued_at)]),
+    ]
 
 
 def _find_cordons(situation: Situation, serving: Sequence[Object]) -> Iterator[str]:

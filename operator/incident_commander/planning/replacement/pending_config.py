@@ -23,7 +23,13 @@ _MAX_VOLUME_SYNC_DELAY = timedelta(minutes=3)
 
 def list_pending_config(step: Step, situation: Situation, written: Collection[str]) -> list[str]:
     """Return the sources, as ``Kind/name``, whose edits the step activates. ``written`` holds the plan's targets."""
-    replaced = list_replaced_pods(step, situation)
+    return list_unloaded_config(list_replaced_pods(step, situation), step, situation, written)
+
+
+def list_unloaded_config(
+    current: Sequence[Object], step: Step, situation: Situation, written: Collection[str]
+) -> list[str]:
+    """Return the sources whose edits the step's new pods would load and the ``current`` pods have not."""
     edits = {
         (kinds.CONFIG_MAP, fields.name(config)): _find_remaining_edit(
             config, situation, is_reverted=reference(config) in written
@@ -36,7 +42,7 @@ def list_pending_config(step: Step, situation: Situation, written: Collection[st
         for source, at in edits.items()
         if at
         and (
-            _is_config_edit_pending(source, at, replaced, situation)
+            _is_config_edit_pending(source, at, current, situation)
             or _is_first_loaded_by_rollback(source, at, step, situation)
         )
     ]

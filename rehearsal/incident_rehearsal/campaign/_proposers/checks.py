@@ -17,7 +17,7 @@ from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.campaign.observer import Observer
 from incident_rehearsal.campaign.site import TICK_SECONDS
 from incident_rehearsal.campaign.users import ON_CALL
-from incident_rehearsal.objects import dig
+from incident_rehearsal.objects import dig, uid_of
 
 _SUCCESSES = (FixVerdict.REMEDIATED, FixVerdict.NO_HARM)
 _RESTARTS = (ANNOTATION_RESTARTED_AT, "restartAt")
@@ -78,7 +78,7 @@ class FixRecord:
         if verdict == FixVerdict.WITHDRAWN and at < self.submission.retracted_at:
             return "its author had not withdrawn it"
         if verdict in (FixVerdict.UNDONE, FixVerdict.WITHDRAWN):
-            return "its change remained" if self._list_remaining(writes) else ""
+            return "" if all(self._is_reverted(w, at) for w in self._list_remaining(writes)) else "its change remained"
         fixes = [w.at for w in self.observer.writes if w.proposed_fix == self.submission.name and w.at <= at]
         if not fixes:
             return "nothing was written"
@@ -111,6 +111,11 @@ class FixRecord:
         """Return the writes that could be undone and were not."""
         undone = {write.step.name for write in writes if write.is_undo}
         return [w for w in writes if w.step.name not in undone and any(p[-1] not in _RESTARTS for p in w.changed_paths)]
+
+    def _is_reverted(self, write: Write, at: float) -> bool:
+        """Return True if each written field had its previous value at a verdict, whichever client restored it."""
+        live = self.submission.targets.get((at, uid_of(write.after)))
+        return live is not None and all(dig(live, *path) == dig(write.before, *path) for path in write.changed_paths)
 
     def _elapse(self, at: datetime) -> float:
         return (at - self.started).total_seconds()

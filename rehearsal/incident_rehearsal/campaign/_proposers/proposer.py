@@ -39,6 +39,8 @@ class Submission:
     is_deleted: bool = False
     statuses: list[tuple[float, Object]] = field(default_factory=list)
     """The status at each change of phase or verdict."""
+    targets: dict[tuple[float, str], Object] = field(default_factory=dict)
+    """The steps' objects at each verdict, by time and UID."""
 
     @property
     def verdict(self) -> str:
@@ -117,6 +119,10 @@ class Proposer:
         status = event.object.get("status") or {}
         if any(status.get(key) != dig(event.old, "status", key) for key in ("phase", "verdict")):
             submission.statuses.append((self._clock.elapsed(), status))
+            for step in event.object["spec"]["steps"] if "verdict" in status else ():
+                kind = kinds.find_kind_by_name(step["target"]["kind"])
+                if kind and (live := self._api.store.get(kind, event.key[0], step["target"]["name"])):
+                    submission.targets[self._clock.elapsed(), uid_of(live)] = live
             if status.get("phase") == submission.fix.retracted_in:
                 self._clock.after(0, partial(self._retract, submission, event.object))
 

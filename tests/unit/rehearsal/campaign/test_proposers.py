@@ -22,6 +22,7 @@ from incident_rehearsal.clock import EPOCH
 from incident_rehearsal.faults import Call
 
 DIGEST, WEB = f"sha256:{'a' * 64}", "shop/web"
+TARGET = {"metadata": {"uid": "1"}}
 RESIZE, VARIABLE = {"resources": {"limits": {"cpu": "1"}}}, {"env": []}
 
 
@@ -33,7 +34,8 @@ def build_write(spec=VARIABLE, approver=ON_CALL, attempt="1", phase=Phase.EXECUT
         status=SimpleNamespace(phase=phase, approval=SimpleNamespace(expires_at=at)),
     )
     attempt, step = SimpleNamespace(id=attempt, plan_digest=DIGEST), SimpleNamespace(name="patch")
-    return Write(at, Call("executor", "patch", ""), {}, {"spec": spec}, incident, attempt, step, timedelta(seconds=3))
+    after = TARGET | {"spec": spec}
+    return Write(at, Call("executor", "patch", ""), TARGET, after, incident, attempt, step, timedelta(seconds=3))
 
 
 FIX, UNDO = build_write(), build_write(phase=Phase.ROLLING_BACK)
@@ -68,6 +70,11 @@ def find_violations(
         ("proposed-verdict", {"verdict": "NoHarm", "health": (True, True)}, {"health": (True, False)}),
         ("proposed-verdict", {"verdict": "Refused", "writes": []}, {"writes": [FIX]}),
         ("proposed-verdict", {"verdict": "Undone", "writes": [FIX, UNDO]}, {"writes": [FIX]}),
+        (
+            "proposed-verdict",
+            {"verdict": "Undone", "targets": {(400, "1"): TARGET}},
+            {"targets": {(400, "1"): FIX.after}},
+        ),
         ("proposed-verdict", {"verdict": "Withdrawn", "writes": [], "retracted_at": 60}, {"retracted_at": 500}),
         ("proposed-abandoned", {"verdict": "Unverified", "health": (True, False), "pages": [300]}, {"pages": []}),
         ("proposed-abandoned", {"verdict": "", "is_deleted": True}, {"health": (False, False)}),
