@@ -27,8 +27,14 @@ export PYTHONDONTWRITEBYTECODE :=
 
 ##@ Getting started
 
-help: ## list the targets
-	@awk -F':.*## ' '/^##@ /{print "\n" substr($$0, 5)} /^[a-z0-9-]+:.*## /{printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+COMMON_TARGETS := demo console try try-open try-down venv image test test-all lint docs help-all
+
+help: ## list the common targets
+	@for target in $(COMMON_TARGETS); do \
+	awk -F':.*## ' -v target=$$target '$$1 == target {printf "  make %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST); done
+
+help-all: ## list all targets, including benchmarks, end-to-end tests and releases
+	@awk -F':.*## ' '/^##@ /{print "\n" substr($$0, 5)} /^[a-z0-9-]+:.*## /{printf "  make %-20s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 # The stamp outlives an environment whose interpreter was upgraded or whose folder was moved.
 .PHONY: $(shell $(BIN)/python -I -c 'import incident_agents' 2> /dev/null || echo $(STAMP))
@@ -324,7 +330,7 @@ image-archive: $(STAMP) ## build only the image archive, with Docker or buildah
 release-notes: $(STAMP) ## write release notes from the commits since the last tag
 	@$(BIN)/python -m release notes
 
-.PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
+.PHONY: help help-all venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
 .PHONY: test-request-metrics try try-open try-down e2e-kind
 .PHONY: test-simulation test-integration e2e-failed bench-reliability
 .PHONY: console console-packages console-pages console-lint test-browser test-login node browser

@@ -14,79 +14,41 @@ markdown_extensions:
         - {name: mermaid, class: mermaid, format: !!python/name:pymdownx.superfences.fence_code_format ""}
 nav:
   - Home: index.md
-  - Getting started:
-      - Try it:
-          - first-hour.md
-          - diagnose.md
-      - Install it:
-          - install.md
-          - alertmanager.md
-          - install-special-cases.md
-          - aws.md
-          - network-policies.md
-          - sizing.md
-  - Guides:
-      - Respond to an incident:
-          - deciding.md
-          - proposing-fixes.md
-          - mcp.md
-          - console.md
-          - operations.md
-          - troubleshooting.md
-          - changes.md
-          - investigation.md
-      - Enable remediation:
-          - policies.md
-          - observe-to-auto.md
-          - rehearse.md
-          - runbooks.md
-          - custom-fixes.md
-          - custom-resource-fixes.md
-          - gitops.md
-          - gitops-checks.md
-          - gitops-layouts.md
-          - gitops-rendering.md
-      - Set up on-call:
-          - notifications.md
-          - destinations.md
-          - console-install.md
-      - Act earlier:
-          - detection.md
-          - release-analysis.md
-          - forecasting.md
-      - Improve diagnoses:
-          - diagnosis-rules.md
-          - logs-and-traces.md
-          - language-models.md
-      - Review and audit:
-          - reports.md
-          - memory.md
-          - audit.md
-          - soc2.md
-      - Maintain the operator:
-          - observability.md
-          - backup.md
-          - upgrade.md
+  - Start:
+      - first-hour.md
+      - diagnose.md
+      - install.md
+  - On call:
+      - paged.md
+      - deciding.md
+      - proposing-fixes.md
+      - troubleshooting.md
   - Concepts:
-      - Overview:
-          - architecture.md
-          - glossary.md
-      - From alert to cause:
-          - alert-handling.md
-          - diagnosis.md
-          - errors-and-latency.md
-          - common-cause.md
-      - From plan to fix:
-          - rollbacks.md
-          - restores.md
-          - last-working-state.md
-          - blast-radius.md
-          - consensus.md
-          - verification.md
-      - Security:
-          - security.md
-          - secrets.md
+      - architecture.md
+      - diagnosis.md
+      - rollbacks.md
+      - verification.md
+      - security.md
+      - benchmarks.md
+  - Guides:
+      - policies.md
+      - runbooks.md
+      - gitops.md
+      - notifications.md
+      - console.md
+      - detection.md
+      - forecasting.md
+      - mcp.md
+      - investigation.md
+      - reports.md
+  - Operate:
+      - alertmanager.md
+      - upgrade.md
   - Reference:
+      - Terms and reasons:
+          - reference/glossary.md
+          - reference/reasons.md
+          - reference/lifecycle.md
       - Custom resources:
           - reference/incidents.md
           - reference/remediationpolicies.md
@@ -97,30 +59,80 @@ nav:
           - reference/fixproposals.md
           - reference/changequeries.md
           - reference/agents.md
-      - Causes and fixes:
-          - reference/causes.md
-          - reference/recordings.md
+      - Alerts and detection:
+          - reference/alerts.md
+          - reference/detection.md
+          - reference/release-analysis.md
           - reference/request-metrics.md
-          - reference/built-in-runbooks.md
+          - reference/forecasting.md
+      - Diagnosis:
+          - reference/causes.md
+          - reference/diagnosis.md
+          - reference/evidence.md
+          - reference/recordings.md
+          - reference/errors-and-latency.md
+          - reference/cascades.md
+          - reference/changes.md
+      - Fixes:
           - reference/actions.md
+          - reference/built-in-runbooks.md
+          - reference/runbook-matching.md
+          - reference/rollbacks.md
+          - reference/restores.md
+          - reference/proposed-fixes.md
           - reference/patchable-fields.md
-          - reference/guards.md
+          - reference/custom-fixes.md
+          - reference/custom-resource-fixes.md
+          - reference/gitops.md
+          - reference/gitops-layouts.md
+      - Safeguards:
+          - reference/policy-rules.md
           - reference/approval-rules.md
-          - simulator.md
+          - reference/guards.md
+          - reference/blast-radius.md
+          - reference/consensus.md
+          - reference/verification.md
+          - reference/circuit-breaker.md
+          - reference/scorecard.md
+          - reference/rehearsal.md
+          - reference/simulator.md
+      - On call:
+          - reference/decisions.md
+          - reference/paging.md
+          - reference/destination-types.md
+          - reference/destinations.md
+          - reference/console.md
+          - reference/console-login.md
+      - Models:
+          - reference/assistant-tools.md
+          - reference/investigation.md
+          - reference/model-providers.md
+          - reference/language-models.md
+      - Records:
+          - reference/reports.md
+          - reference/memory.md
+          - reference/audit.md
+          - reference/sinks.md
+          - reference/soc2.md
+          - reference/retention.md
+      - Installation:
+          - reference/installation.md
+          - reference/settings.md
+          - reference/aws.md
+          - reference/network-policies.md
+          - reference/security.md
+          - reference/secrets.md
+          - reference/monitoring.md
+          - reference/upgrade-notes.md
       - Interfaces:
           - reference/commands.md
-          - api.md
+          - reference/api.md
           - reference/metrics.md
           - reference/diagnosisreport.md
-          - formats.md
-      - Configuration:
-          - reference/settings.md
-          - reference/destinations.md
-          - reference/language-models.md
-          - reference/sinks.md
+          - reference/formats.md
       - Project:
-          - benchmarks.md
-          - stability.md
+          - reference/stability.md
+          - reference/code-structure.md
           - developing.md
   - Alert runbooks:
       - runbooks/alerts/IncidentCommanderAPIErrors.md

@@ -120,7 +120,7 @@ gateway:
         kind: ClusterIssuer
 
 console:
-  # -- Run the web console and REST API; see docs/console-install.md.
+  # -- Run the web console and REST API; see docs/console.md.
   enabled: false
   # -- The address that users open, for example https://incidents.example.com. Sets the host and path of the Ingress or HTTPRoute, the OIDC redirect URI and the links in notifications. Leave it empty to use kubectl port-forward.
   url: ""
@@ -253,7 +253,7 @@ scanner:
   namespaces: []
   # -- Built-in resources to skip, such as hpa.
   exclude: []
-  # -- User-defined series, each with name, usage, limit and labels. See docs/forecasting.md.
+  # -- User-defined series, each with name, usage, limit and labels. See docs/reference/forecasting.md.
   series: []
   # -- Open an Incident if exhaustion is likely within this many seconds.
   horizonSeconds: 14400
@@ -346,7 +346,7 @@ changes:
 notifications:
   # -- Notification destinations, as NAME: {type: slack, ...}; see docs/destinations.md. Options ending in File accept a Secret reference, for example urlFile: {name: chat, key: url}.
   destinations: {}
-  # -- Users who may make decisions with chat buttons, as [{user: ann@example.com, slack: T012/U034}], where user is the Kubernetes username. The coordinator can impersonate every listed user; see docs/deciding.md for the implications.
+  # -- Users who may make decisions with chat buttons, as [{user: ann@example.com, slack: T012/U034}], where user is the Kubernetes username. The coordinator can impersonate every listed user; see docs/notifications.md for the implications.
   people: []
   # -- Links to include in notifications, as NAME: URL, for example Dashboard: https://grafana.example/d/1?var-ns={namespace}. {namespace}, {name}, {kind}, {target}, {alert} and {runbook} are filled in from the Incident.
   links: {}

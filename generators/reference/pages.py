@@ -49,11 +49,17 @@ def pages() -> dict[Path, str]:
     return {**files, REFERENCE / report.SCHEMA: report.text()}
 
 
+def find_generated() -> set[Path]:
+    """Return the generated files on disk. The folder's other pages are edited directly."""
+    files = REFERENCE.glob("*.*")
+    return {file for file in files if file.suffix == ".json" or "<!-- Made by `make generate`" in file.read_text()}
+
+
 def write() -> None:
     """Write all pages and delete obsolete ones."""
     files = pages()
     REFERENCE.mkdir(exist_ok=True)
-    for file in set(REFERENCE.glob("*.*")) - set(files):
+    for file in find_generated() - set(files):
         file.unlink()
     for file, text in files.items():
         file.write_text(text)

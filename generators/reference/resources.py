@@ -20,13 +20,13 @@ _GUIDES = {
     "FixProposal": "The [security model](../security.md#proposed-fixes) explains the permissions that it needs.",
     "Incident": "Other pages explain the [phases](../architecture.md#phases), [outcomes](../architecture.md#outcomes), "
     "[causes](causes.md), [actions](actions.md), [hypothesis checks](../diagnosis.md#checks), "
-    "[votes](../consensus.md) and [reasons](../troubleshooting.md).",
+    "[votes](../consensus.md) and [reasons](reasons.md).",
     "NotificationPolicy": "See [notifications](../notifications.md) for examples and events, and the list of "
     "[outcomes](../architecture.md#outcomes).",
     "RemediationPolicy": "See [policies](../policies.md) for examples, and the list of [actions](actions.md). In the "
     "[quorum](../consensus.md#rounds-and-quorums) formula, n is the number of agents and f how many may be faulty.",
     "Runbook": "See [Runbooks](../runbooks.md) for an example, and the lists of [causes](causes.md), "
-    "[actions](actions.md) and [preconditions](../runbooks.md#preconditions).",
+    "[actions](actions.md) and [preconditions](runbook-matching.md#preconditions).",
     "ServiceProfile": "The estimates appear in [reports](../reports.md).",
 }
 """Links to the pages that explain each kind's usage and enum values."""

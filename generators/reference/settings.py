@@ -29,7 +29,7 @@ _HEAD = """# Settings
 
 <!-- Made by `make generate` from operator/incident_commander/settings.py and the commands' options; change those. -->
 
-This page lists the environment variables of the operator's [components](../architecture.md#components). Add the prefix
+This page lists the environment variables of the operator's [components](lifecycle.md#components). Add the prefix
 `INCIDENT_COMMANDER_` to each name, as in `INCIDENT_COMMANDER_LOG_LEVEL=debug`. With Helm, use the
 [chart values](../../charts/incident-commander/README.md#values), or `extraEnv` for a setting that has none.
 

@@ -1,6 +1,7 @@
-"""The Makefile's virtualenv and image targets, with scripts in place of Python and the container engines."""
+"""The Makefile's help, virtualenv and image targets, with scripts in place of Python and the container engines."""
 
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -52,3 +53,9 @@ def test_the_missing_venv_package_is_named(make):
 def test_the_image_is_built_for_the_requested_platform(make, running, expected):
     scripts = {"uname": "echo arm64", "docker": "exit 1", "podman": "exit 1", running: ""}
     assert expected in make(scripts, "image", "IMAGE=a", "PLATFORM=linux/amd64").stderr
+
+
+def test_help_lists_twelve_of_the_targets_in_help_all(make):
+    common, every = (set(re.findall(r"^  make (\S+) +\w", make({}, *goal).stdout, re.M)) for goal in ([], ["help-all"]))
+    assert len(common) == 12
+    assert {"demo", "test", "help-all"} < common < every

@@ -32,7 +32,7 @@ ADMISSION_POLICIES = (
     "people-decide-only",
     "rules-of-people",
 )
-"""Policy names without the ``.incidentcommander.io`` suffix. See docs/security.md."""
+"""Policy names without the ``.incidentcommander.io`` suffix. See docs/reference/security.md."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -82,7 +82,7 @@ def check_agents(facts: Facts) -> Iterator[Finding]:
         yield fail(
             "Quorum",
             f"{len(members)} agents have a valid key; {MIN_MEMBERS} are needed",
-            "no plan can be certified: renew or add keys (docs/operations.md)",
+            "no plan can be certified: renew or add keys (docs/upgrade.md)",
         )
     elif excluded:
         eligible, needed = len(members) - len(excluded), quorum(len(members))
@@ -112,7 +112,7 @@ def check_agents(facts: Facts) -> Iterator[Finding]:
     expiries = {a.metadata.name: max(key.not_after for key in a.spec.public_keys) for a in parsed}
     expiring = [name for name, expiry in expiries.items() if expiry <= facts.now + _EXPIRES_SOON]
     if expiring and len(members) >= MIN_MEMBERS:
-        yield warn("Keys", f"keys expire within 30 days: {', '.join(expiring)}", "rotate them (docs/operations.md)")
+        yield warn("Keys", f"keys expire within 30 days: {', '.join(expiring)}", "rotate them (docs/upgrade.md)")
 
 
 def check_signing_keys(facts: Facts) -> Iterator[Finding]:

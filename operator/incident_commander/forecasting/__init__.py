@@ -1,1 +1,1 @@
-"""Forecasts of when a resource reaches its limit. Pure; docs/forecasting.md describes the method."""
+"""Forecasts of when a resource reaches its limit. Pure; docs/reference/forecasting.md describes the method."""

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-_FOLDERS = ("docs/*.md", "docs/runbooks/**/*.md", "README.md", "charts/*/README.md", "deploy/README.md")
+_FOLDERS = ("docs/**/*.md", "README.md", "charts/*/README.md", "deploy/README.md")
 PAGES = sorted(page for folder in _FOLDERS for page in ROOT.glob(folder))
 MODES = Path(__file__).with_name("modes.md")
 _BLOCK = re.compile(

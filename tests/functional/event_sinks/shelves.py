@@ -62,7 +62,7 @@ class InFile(Shelf):
 
 
 class InPostgresql(Shelf):
-    """As docs/audit.md has its table and its grants."""
+    """As docs/reports.md has its table and its grants."""
 
     type = "postgresql"
 
@@ -211,7 +211,7 @@ def _moto() -> Iterator[str]:
 
 def sql() -> str:
     """The table and the grants that the manual gives."""
-    page = (Path(__file__).parents[3] / "docs" / "audit.md").read_text()
+    page = (Path(__file__).parents[3] / "docs" / "reports.md").read_text()
     return page.split("```sql\n", 1)[1].split("```", 1)[0]
 
 

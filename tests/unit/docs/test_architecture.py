@@ -14,7 +14,7 @@ from generators.reference import ROOT
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.coordinator import decide
 
-PAGE = (ROOT / "docs" / "architecture.md").read_text()
+PAGE = (ROOT / "docs" / "reference" / "lifecycle.md").read_text()
 _ROW = re.compile(r"^\| (?!Phase )(?P<phase>[A-Z]\w+) \|(?:[^|]*\|){2} (?P<then>[\w, ]*?) ?\|$", re.M)
 _ARROW = re.compile(r"^ +(?P<one>\w+) --> (?P<other>\w+)", re.M)
 

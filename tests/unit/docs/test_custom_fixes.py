@@ -7,7 +7,9 @@ from incident_commander.api.policy import RemediationPolicy
 from tests.unit.cli.stage import Stage
 from tests.unit.docs.test_pages import ROOT, blocks
 
-FIX, POLICY = (text for page, text in blocks() if page.name == "custom-fixes.md")
+BLOCKS = [text for page, text in blocks() if page == ROOT / "docs/runbooks.md"]
+(FIX,) = (text for text in BLOCKS if "kind: CronJob" in text)
+(POLICY,) = (text for text in BLOCKS if "kind: RemediationPolicy" in text)
 EXAMPLES = {path.stem: path.read_text() for path in sorted(ROOT.glob("deploy/custom-fixes/*.yaml"))}
 
 

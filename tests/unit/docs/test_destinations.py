@@ -27,4 +27,4 @@ def test_the_examples_work(tmp_path: Path) -> None:
         for one in parse_destinations(yaml.safe_dump(destinations)).values():
             one.make()
             shown.add(one.driver.name)
-    assert shown == DRIVERS.keys() - {"webhook"}, "notifications.md has that one"
+    assert shown == DRIVERS.keys() - {"webhook"}, "the page describes that one without a block"

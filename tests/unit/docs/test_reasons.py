@@ -12,7 +12,7 @@ from generators.reference.refusals import refusals
 from incident_commander.api.reasons import PolicyReason, Reason, VoteReason
 from incident_commander.guards.chain import CHAIN
 
-EXPLAINED = set(re.findall(r"`([A-Z][A-Za-z]+)`", (ROOT / "docs" / "troubleshooting.md").read_text()))
+EXPLAINED = set(re.findall(r"`([A-Z][A-Za-z]+)`", (ROOT / "docs" / "reference" / "reasons.md").read_text()))
 GOES_ON = {
     *(
         "AlertReceived",
@@ -62,5 +62,5 @@ def test_every_refusal_outside_of_the_actions_is_explained(room: str) -> None:
 
 
 def test_every_word_about_a_policy_is_explained() -> None:
-    page = (ROOT / "docs" / "policies.md").read_text()
+    page = (ROOT / "docs" / "reference" / "policy-rules.md").read_text()
     assert {reason for reason in PolicyReason if f"`{reason}`" not in page} == {"Accepted"}

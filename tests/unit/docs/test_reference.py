@@ -11,20 +11,20 @@ import pytest
 import yaml
 
 from generators.reference import commands, recordings, report, resources, settings
-from generators.reference.pages import REFERENCE, ROOT, pages
+from generators.reference.pages import REFERENCE, ROOT, find_generated, pages
 from incident_commander.settings import Settings
 
 CRDS = sorted((ROOT / "crds").glob("*.yaml"))
 made = cache(pages)
 
 
-@pytest.mark.parametrize("file", sorted(REFERENCE.glob("*.*")), ids=lambda file: file.name)
+@pytest.mark.parametrize("file", sorted(find_generated()), ids=lambda file: file.name)
 def test_a_page_is_what_the_code_says(file: Path) -> None:
     assert file.read_text() == made()[file], "run `make generate`"
 
 
 def test_there_is_every_page_and_none_of_what_is_gone() -> None:
-    assert set(REFERENCE.glob("*.*")) == set(made())
+    assert find_generated() == set(made())
 
 
 @pytest.mark.parametrize("crd", CRDS, ids=lambda crd: crd.stem)

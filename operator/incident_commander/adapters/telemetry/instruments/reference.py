@@ -27,7 +27,7 @@ _HEAD = """# Metrics
 <!-- Made by `make generate` from operator/incident_commander/adapters/telemetry/instruments; change that. -->
 
 This page lists the Prometheus metrics that the operator exports, for your dashboards and alerts. Each entry gives the
-metric's type, the [component](../architecture.md#components) that exports it, and its labels with their values. The
+metric's type, the [component](lifecycle.md#components) that exports it, and its labels with their values. The
 [glossary](../glossary.md) defines the terms. The metrics that diagnosis reads are [listed separately](recordings.md).
 
 Every process serves `GET /metrics`: the gateway on its own port (8080), the others on 8081. All names begin with
@@ -38,8 +38,8 @@ the number of series does not grow with workloads, namespaces or Incidents.
 With several coordinator replicas, use the `max` of gauges and `sum` of counters. Counters whose labels are
 all listed here are initialised to 0 so that `increase()` sees the first event.
 
-Label values are explained under [phases and outcomes](../architecture.md), [votes and offences](../consensus.md) and
-[reasons](../troubleshooting.md).
+Label values are explained under [phases and outcomes](lifecycle.md), [votes and offences](../consensus.md) and
+[reasons](reasons.md).
 """
 
 
