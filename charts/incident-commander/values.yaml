@@ -38,7 +38,7 @@ prometheus:
   # -- Filter queries by clusterLabels. Set to false if Prometheus serves only this cluster and uses them only as external labels.
   shared: true
   sigv4:
-    # -- AWS Region of an Amazon Managed Prometheus workspace. If set, queries are signed with each pod's IAM role; see docs/aws.md.
+    # -- AWS Region of an Amazon Managed Prometheus workspace. If set, queries are signed with each pod's IAM role; see docs/reference/aws.md.
     region: ""
 
 alertPolling:
@@ -48,7 +48,7 @@ alertPolling:
   matchers: []
 
 traceStore:
-  # -- Jaeger query service with your applications' traces, for example http://jaeger-query.monitoring:16686; see docs/logs-and-traces.md.
+  # -- Jaeger query service with your applications' traces, for example http://jaeger-query.monitoring:16686; see docs/reference/evidence.md.
   jaegerUrl: ""
   # -- Tempo query frontend, instead of Jaeger, for example http://tempo.monitoring:3200.
   tempoUrl: ""
@@ -66,7 +66,7 @@ traceStore:
     key: ca.crt
 
 tracing:
-  # -- OTLP/HTTP endpoint for traces, for example http://otel-collector.monitoring:4318; see docs/observability.md. If empty, tracing is off.
+  # -- OTLP/HTTP endpoint for traces, for example http://otel-collector.monitoring:4318; see docs/reference/monitoring.md. If empty, tracing is off.
   endpoint: ""
   # -- Fraction of Incidents to trace, from 0 to 1.
   sampleRatio: 1
@@ -269,7 +269,7 @@ scanner:
 detector:
   # -- Open Incidents from the cluster's state, without waiting for an alert, where a policy sets detection to Watch. See docs/detection.md.
   enabled: false
-  # -- Judge releases from request metrics, where a policy sets releaseAnalysis. This lets the detector query Prometheus and read ConfigMaps. See docs/release-analysis.md.
+  # -- Judge releases from request metrics, where a policy sets releaseAnalysis. This lets the detector query Prometheus and read ConfigMaps. See docs/detection.md.
   releaseAnalysis: false
   # -- How long to leave a Helm upgrade to roll back by itself. Set it to your longest --timeout.
   helmTimeoutSeconds: 300
@@ -326,7 +326,7 @@ gitOps:
   # -- Seconds after which a pause pages on-call. The pause stays in effect.
   maxPauseSeconds: 14400
   renderer:
-    # -- URL prefixes (https, http or oci) from which the renderer may fetch charts and Kustomize bases; see docs/gitops-rendering.md.
+    # -- URL prefixes (https, http or oci) from which the renderer may fetch charts and Kustomize bases; see docs/reference/gitops-layouts.md.
     sources: []
     # -- ConfigMap whose ca.crt has additional CA certificates for the sources.
     caConfigMap: ""
@@ -344,7 +344,7 @@ changes:
   resources: []
 
 notifications:
-  # -- Notification destinations, as NAME: {type: slack, ...}; see docs/destinations.md. Options ending in File accept a Secret reference, for example urlFile: {name: chat, key: url}.
+  # -- Notification destinations, as NAME: {type: slack, ...}; see docs/reference/destination-types.md. Options ending in File accept a Secret reference, for example urlFile: {name: chat, key: url}.
   destinations: {}
   # -- Users who may make decisions with chat buttons, as [{user: ann@example.com, slack: T012/U034}], where user is the Kubernetes username. The coordinator can impersonate every listed user; see docs/notifications.md for the implications.
   people: []
@@ -366,13 +366,13 @@ notifications:
     key: token
 
 audit:
-  # -- Up to four external audit sinks, as NAME: {type: postgresql, ...}; see docs/audit.md. Options ending in File accept a Secret reference.
+  # -- Up to four external audit sinks, as NAME: {type: postgresql, ...}; see docs/reference/audit.md. Options ending in File accept a Secret reference.
   sinks: {}
   # -- Existing PersistentVolumeClaim for sinks of type file; mounted at /var/lib/incident-commander/audit.
   volumeClaim: ""
 
 languageModels:
-  # -- Language models that explain Incidents, as NAME: {type: bedrock, ...}; see docs/language-models.md. If empty, no data is sent to any model. Options ending in File accept a Secret reference.
+  # -- Language models that explain Incidents, as NAME: {type: bedrock, ...}; see docs/reference/model-providers.md. If empty, no data is sent to any model. Options ending in File accept a Secret reference.
   models: {}
   # -- Models per task in order of preference, as explain: [NAME, NAME]. Defaults to all models, sorted by name; [] disables a task. Tasks: explain, investigate, hypotheses, guidance, recall, classify, summary, translate and compare (embedding models only).
   tasks: {}
@@ -380,7 +380,7 @@ languageModels:
   language: ""
   # -- Budgets per hour, day and month, as hour: {dollars: 1, tokens: 500000}. reserve: 20 sets aside 20 percent for Critical Incidents. Per-namespace budgets: namespaces: {shop: {day: {dollars: 1}}}, where "*" applies to each unlisted namespace.
   limits: {}
-  # -- Guardrail that screens all prompts and responses, as {type: bedrock, region: ...}; see docs/language-models.md.
+  # -- Guardrail that screens all prompts and responses, as {type: bedrock, region: ...}; see docs/reference/model-providers.md.
   guardrail: {}
 
 investigator:
@@ -399,11 +399,11 @@ investigator:
   # -- ServiceAccount annotations, such as the IAM role for Bedrock.
   serviceAccountAnnotations: {}
 
-# -- Log store for diagnosis and investigations, as {type: loki, url: ...}; see docs/logs-and-traces.md. Options ending in File accept a Secret reference.
+# -- Log store for diagnosis and investigations, as {type: loki, url: ...}; see docs/reference/evidence.md. Options ending in File accept a Secret reference.
 logStore: {}
 
 memory:
-  # -- Store that is searched for incidents similar to each new one, as {type: opensearch, url: ...}; see docs/memory.md. Options ending in File accept a Secret reference.
+  # -- Store that is searched for incidents similar to each new one, as {type: opensearch, url: ...}; see docs/reference/memory.md. Options ending in File accept a Secret reference.
   store: {}
   # -- Existing PersistentVolumeClaim with a local store named memory.db, as an alternative to memory.store.
   volumeClaim: ""
@@ -507,7 +507,7 @@ prometheusRule:
     enabled: false
 
 networkPolicies:
-  # -- Create NetworkPolicies that limit each pod to the ports it needs. The values ending in To and From also limit the peers; see docs/network-policies.md.
+  # -- Create NetworkPolicies that limit each pod to the ports it needs. The values ending in To and From also limit the peers; see docs/reference/network-policies.md.
   enabled: true
   # -- NetworkPolicyPeers allowed to post alerts. Empty allows all sources.
   alertsFrom: []

@@ -3,7 +3,7 @@
 #
 # Needs three or more voting members with the JSON gateway (on by default) and without etcd's user authentication.
 # For mutual TLS, use an https ENDPOINT and create the Secret `defragment-etcd` with ca.crt, tls.crt and tls.key.
-# Adapt the target, ENDPOINT and the `service` label. See docs/custom-fixes.md.
+# Adapt the target, ENDPOINT and the `service` label. See docs/runbooks.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: defragment-etcd}

@@ -3,7 +3,7 @@
 #
 # Needs an Unleash token that may toggle the flag. Limit it to one project and environment if your edition allows that:
 #   kubectl create secret generic disable-feature-flag -n NAMESPACE --from-file=token
-# Adapt the target, the flags, PROJECT_URL, ENVIRONMENT and the queries. See docs/custom-fixes.md.
+# Adapt the target, the flags, PROJECT_URL, ENVIRONMENT and the queries. See docs/runbooks.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: disable-feature-flag}

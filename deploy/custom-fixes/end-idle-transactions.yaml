@@ -4,7 +4,7 @@
 # Needs PostgreSQL 14 or newer, postgres_exporter, and a role without access to your tables:
 #   CREATE ROLE session_reaper LOGIN PASSWORD '...' IN ROLE pg_signal_backend, pg_read_all_stats;
 #   kubectl create secret generic end-idle-transactions -n NAMESPACE --from-file=password
-# Adapt both targets, the databases, PGHOST and the `service` label. See docs/custom-fixes.md.
+# Adapt both targets, the databases, PGHOST and the `service` label. See docs/runbooks.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: end-idle-transactions}

@@ -33,7 +33,7 @@ write a Runbook step. An action runs only if the chart value `actions` enables i
 - An *undo* restores the previous values, unless stated otherwise.
 - *Risk* is shown in the plan. It ranges from Low (local and reversible) to High (disruptive or irreversible).
 
-The [glossary](../glossary.md) defines plan, target and change journal.
+The [glossary](glossary.md) defines plan, target and change journal.
 
 | action | acts on | parameters |
 |---|---|---|

@@ -23,7 +23,7 @@ Three more reasons come from earlier decisions and from the vote, and no setting
 
 - A user [rejected](../deciding.md) an earlier plan for the same target. The executor repeats this check.
 - The plan rests on logs that only the diagnosis agent can read.
-- An agent that reads logs did not approve the plan, and too few others can read logs to [overrule](../consensus.md) it.
+- An agent that reads logs did not approve the plan, and too few others can read logs to [overrule](consensus.md) it.
 """
 
 

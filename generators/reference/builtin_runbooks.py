@@ -26,7 +26,7 @@ that ship with the chart, so you can see what the operator would propose for a f
 These Runbooks change the cluster, if a [RemediationPolicy](../policies.md) (the *policy*) allows their actions. If
 several match, the one with the highest priority is tried first. The last column lists the required
 [preconditions](runbook-matching.md#preconditions) and *confidence*, which is the diagnosis's score from 0 to 100.
-The [change journals](../changes.md) are the operator's history of edits to objects.
+The [change journals](changes.md) are the operator's history of edits to objects.
 
 | Runbook | causes | object kinds | actions | priority | description | requires |
 |---|---|---|---|---|---|---|

@@ -16,7 +16,7 @@ _HEAD = """# Commands
 
 <!-- Made by `make generate` from operator/incident_commander/cli; change that. -->
 
-This page has the `--help` text of every command. The [glossary](../glossary.md) defines the terms that it uses.
+This page has the `--help` text of every command. The [glossary](glossary.md) defines the terms that it uses.
 
 INDEX
 

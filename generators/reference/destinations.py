@@ -16,7 +16,7 @@ _HEAD = """\
 
 A destination is a chat channel, pager, mailbox or webhook that receives notifications about Incidents. Each entry in
 the chart value `notifications.destinations` has a `type` and takes that type's options below.
-[Destinations](../destinations.md) describes the types and how to set up each service.
+[Destinations](destination-types.md) describes the types and how to set up each service.
 """
 _SINKS = """\
 # Audit sink options
@@ -25,7 +25,7 @@ _SINKS = """\
 
 An audit sink is external storage for the events of every Incident, so that the audit trail outlives the Incident.
 Each entry in the chart value `audit.sinks` has a `type` and takes that type's options below. See the
-[audit guide](../audit.md) for examples.
+[audit guide](audit.md) for examples.
 """
 _MODELS = """\
 # Language model options
@@ -35,7 +35,7 @@ _MODELS = """\
 Language models are optional. They explain Incidents and can propose fixes, but never approve a change. Each entry
 in the chart value `languageModels.models` has a `type`, which selects the provider's API, and takes that type's
 options below. The operator uses the prices to report costs and enforce spending caps.
-[Language models](../language-models.md) describes the types, with examples.
+[Language models](model-providers.md) describes the types, with examples.
 """
 _GUARDRAIL = """
 ## Guardrail options

@@ -13,7 +13,7 @@ _HEAD = """\
 <!-- Made by `make generate` from operator/incident_commander/guards; change that. -->
 
 A guard is a safety check that can block a fix. Use this page to find out why a plan was refused or is waiting;
-[troubleshooting](../troubleshooting.md#guards) explains the refusal reasons.
+[troubleshooting](reasons.md#guards) explains the refusal reasons.
 
 The executor, the component that applies changes, evaluates the guards in this order immediately before each write.
 All must pass. Results appear in the Incident's `status.execution.guards`, except passes without a message. The agents
@@ -23,7 +23,7 @@ evaluate the same guards before they propose a plan and before they vote on it.
 - The *policy* is the [RemediationPolicy](remediationpolicies.md) that applies. The `spec` fields below are the
   policy's, except `spec.claim` and `spec.approval`, which are the Incident's.
 - A *dependant* is a workload that uses an object that the plan changes. It is part of the plan's
-  [blast radius](../blast-radius.md).
+  [blast radius](blast-radius.md).
 - A *temporary* reason defers the plan until the condition clears.
 
 | guard | check | refusal reasons |

@@ -18,7 +18,7 @@ This page describes the output of [`incident-commander diagnose -o json`](../dia
 output is one ASCII JSON object. Read `verdict` first, then `hypotheses[0]` for the most likely cause.
 
 A *hypothesis* is a possible [cause](causes.md) with its evidence. An *analyser* looks for one kind of failure, and
-the [checks](../diagnosis.md#checks) try to disprove its result. A [bundle](../diagnose.md) is a snapshot of cluster
+the [checks](diagnosis.md#checks) try to disprove its result. A [bundle](../diagnose.md) is a snapshot of cluster
 data. In field paths, `[]` marks the items of a list.
 
 `apiVersion` is `{API_VERSION}` and `kind` is `{KIND}`; a [JSON Schema]({SCHEMA}) is available. Within a

@@ -56,7 +56,7 @@ Each value is a selector, without functions or ranges. Quote a name with dots, a
 The selector is restricted to the profile's namespace and the workload's
 pods. If `targets` names exactly one workload and its pods lack the metric, every series with that `namespace` or
 `exported_namespace` is read. A selector that is invalid or matches nothing
-[prevents a `Good` verdict](../release-analysis.md#unreliable-metrics).
+[prevents a `Good` verdict](release-analysis.md#unreliable-metrics).
 
 ## Counting
 

@@ -13,18 +13,18 @@ import yaml
 Schema = Mapping[str, Any]
 
 _GUIDES = {
-    "ChangeQuery": "See the [change journal](../changes.md#permissions) for its use.",
+    "ChangeQuery": "See the [change journal](changes.md#permissions) for its use.",
     "Agent": "Agents are the [six processes](../architecture.md#agents) that diagnose Incidents and vote on fixes. "
-    "[Consensus](../consensus.md#quarantine) explains suspicion, quarantine and each offence.",
-    "DiagnosisRule": "See [diagnosis rules](../diagnosis-rules.md) for examples.",
-    "FixProposal": "The [security model](../security.md#proposed-fixes) explains the permissions that it needs.",
-    "Incident": "Other pages explain the [phases](../architecture.md#phases), [outcomes](../architecture.md#outcomes), "
-    "[causes](causes.md), [actions](actions.md), [hypothesis checks](../diagnosis.md#checks), "
-    "[votes](../consensus.md) and [reasons](reasons.md).",
+    "[Consensus](consensus.md#quarantine) explains suspicion, quarantine and each offence.",
+    "DiagnosisRule": "See [diagnosis rules](../diagnosis.md) for examples.",
+    "FixProposal": "The [security model](security.md#proposed-fixes) explains the permissions that it needs.",
+    "Incident": "Other pages explain the [phases](lifecycle.md#phases), [outcomes](lifecycle.md#outcomes), "
+    "[causes](causes.md), [actions](actions.md), [hypothesis checks](diagnosis.md#checks), "
+    "[votes](consensus.md) and [reasons](reasons.md).",
     "NotificationPolicy": "See [notifications](../notifications.md) for examples and events, and the list of "
-    "[outcomes](../architecture.md#outcomes).",
+    "[outcomes](lifecycle.md#outcomes).",
     "RemediationPolicy": "See [policies](../policies.md) for examples, and the list of [actions](actions.md). In the "
-    "[quorum](../consensus.md#rounds-and-quorums) formula, n is the number of agents and f how many may be faulty.",
+    "[quorum](consensus.md#rounds-and-quorums) formula, n is the number of agents and f how many may be faulty.",
     "Runbook": "See [Runbooks](../runbooks.md) for an example, and the lists of [causes](causes.md), "
     "[actions](actions.md) and [preconditions](runbook-matching.md#preconditions).",
     "ServiceProfile": "The estimates appear in [reports](../reports.md).",
@@ -92,7 +92,7 @@ def page(crd: Path) -> str:
         schema["description"],
         "",
         f"This page lists the fields of the `{names['kind']}` custom resource. {_GUIDES[names['kind']]} "
-        "The [glossary](../glossary.md) defines the project's terms.",
+        "The [glossary](glossary.md) defines the project's terms.",
         "",
         f"- API version: `{spec['group']}/{version['name']}`",
         f"- Scope: {spec['scope']}",

@@ -35,7 +35,7 @@ This page lists the environment variables of the operator's [components](lifecyc
 
 The last column names the flag that overrides a variable, and the [commands](commands.md) that accept it. On an invalid
 value, the process reports the setting and its valid values, and exits with code 2.
-The console also has [login settings](../console-install.md#settings).
+The console also has [login settings](console-login.md#settings).
 
 | setting | default | meaning | flag (commands) |
 |---|---|---|---|

@@ -8,7 +8,7 @@
 image:
   repository: 111122223333.dkr.ecr.eu-central-1.amazonaws.com/incident-commander
 imagePullSecrets: []
-# The coordinator calls Bedrock, SNS, SES and the audit sinks; see docs/aws.md. When one of
+# The coordinator calls Bedrock, SNS, SES and the audit sinks; see docs/reference/aws.md. When one of
 # these is configured, its NetworkPolicy also allows the EKS Pod Identity agent.
 coordinator:
   serviceAccountAnnotations:

@@ -1,5 +1,5 @@
 # For kube-prometheus-stack, installed as the release kube-prometheus-stack in the namespace monitoring.
-# docs/install-special-cases.md has the matching values for that chart.
+# docs/reference/installation.md has the matching values for that chart.
 prometheus:
   url: http://kube-prometheus-stack-prometheus.monitoring.svc:9090
 

@@ -116,7 +116,7 @@ Rejects invalid combinations of values that values.schema.json accepts individua
 {{- fail "console.httpRoute.parentRefs is empty; name the Gateway, for example [{name: public, namespace: gateways}]" -}}
 {{- end -}}
 {{- if and (or (gt (int .replicas) 1) .autoscaling.enabled) (not .session.keySecret.name) -}}
-{{- fail "console.session.keySecret.name is required for several replicas, or each rejects the others' sessions; see docs/console-install.md" -}}
+{{- fail "console.session.keySecret.name is required for several replicas, or each rejects the others' sessions; see docs/reference/console-login.md" -}}
 {{- end -}}
 {{- if ne (empty .oidc.issuer) (empty .oidc.clientId) -}}
 {{- fail "console.oidc needs both issuer and clientId; set the missing one" -}}

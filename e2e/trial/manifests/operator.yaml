@@ -4,7 +4,7 @@ metadata:
   name: incident-commander
   labels: {pod-security.kubernetes.io/enforce: restricted}
 ---
-# The console's user. docs/console-install.md lists the narrower roles for a real cluster.
+# The console's user. docs/console.md lists the narrower roles for a real cluster.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: on-call, namespace: monitoring}

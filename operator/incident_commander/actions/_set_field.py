@@ -28,7 +28,7 @@ class SetField(Action):
     ``type`` is String (default), Integer or Boolean, each with a ``value``, or Timestamp, the time of the plan.
     A trigger is an annotation that starts a one-off operation, such as a restart. It has no undo.
     With ``undo: Manual``, only a user can undo the step. The default is Automatic.
-    See [custom resources](../custom-resource-fixes.md).
+    See [custom resources](custom-resource-fixes.md).
     """
 
     name = ActionName.SET_FIELD

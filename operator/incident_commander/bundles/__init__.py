@@ -1,1 +1,1 @@
-"""Incident bundles: recorded cluster data served through the ports. See docs/formats.md for the layout."""
+"""Incident bundles: recorded cluster data served through the ports. See docs/reference/formats.md for the layout."""

@@ -40,7 +40,7 @@ async def probe_egress_peers(cluster: Cluster, facts: Facts) -> list[Finding]:
         warn(
             "Egress",
             f"networkPolicies.{limited} has no effect on port {port}, which another rule opens to every host",
-            f"also set the chart value networkPolicies.{unlimited} (docs/network-policies.md)",
+            f"also set the chart value networkPolicies.{unlimited} (docs/reference/network-policies.md)",
         )
         for limited, unlimited, port in sorted({overlap for listed in by_pod for overlap in _find_overlaps(listed)})
     ]
@@ -50,7 +50,7 @@ async def probe_egress_peers(cluster: Cluster, facts: Facts) -> list[Finding]:
     peers = fields.items(api_server, "to")
     if missing := await _find_missing_addresses(cluster, peers):
         message = f"networkPolicies.apiServerTo does not include the API server at {', '.join(missing)}"
-        findings.append(warn("Egress", message, "add its addresses or subnets (docs/network-policies.md)"))
+        findings.append(warn("Egress", message, "add its addresses or subnets (docs/reference/network-policies.md)"))
     crds = map(fields.name, _or_empty(facts.list_objects(kinds.CUSTOM_RESOURCE_DEFINITION)))
     if "ciliumnetworkpolicies.cilium.io" in crds and (peers or await _uses_pod_identity(cluster, facts.namespace)):
         message = f"Cilium may not match the ipBlock for {'the API server' if peers else 'the EKS Pod Identity agent'}"

@@ -62,7 +62,7 @@ def check_write_back(checks: WorkloadChecks | Unread, now: datetime) -> Iterator
     for repository in {entry.url: entry for entry in repositories}.values():
         yield from _check_access(repository, now)
     yield from dict.fromkeys(
-        warn(_RULES, f"{entry.url}: {violation}", "see docs/gitops-checks.md#push-rules")
+        warn(_RULES, f"{entry.url}: {violation}", "see docs/reference/gitops.md#push-rules")
         for entry in repositories
         for violation in entry.violations
     )

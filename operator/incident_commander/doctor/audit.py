@@ -84,13 +84,13 @@ def _check_sink(sink: Sink, now: datetime) -> Finding:
             "Audit events",
             f"{sink.name} has been failing since at least {sink.failed:%Y-%m-%d %H:%M} and is missing "
             f"{len(sink.undelivered)} finished Incidents: {sink.problem}",
-            "fix the error; missing events are then sent automatically (docs/audit.md)",
+            "fix the error; missing events are then sent automatically (docs/reference/audit.md)",
         )
     if late:
         return warn(
             "Audit events",
             f"{sink.name} is missing {len(late)} finished Incidents, the oldest from {min(late):%Y-%m-%d %H:%M}",
-            "check the coordinator's log for delivery errors (docs/audit.md)",
+            "check the coordinator's log for delivery errors (docs/reference/audit.md)",
         )
     if sink.last_delivered_at is None:
         return skipped(

@@ -56,7 +56,7 @@ def _check_rule(path: str, rule: Object) -> Finding | None:
             return warn(
                 "Inhibition",
                 f"while {description} fires, {path} keeps alerts such as {', '.join(muted)} from the gateway",
-                f'add `alertname !~ "{"|".join(muted)}"` to its target_matchers (docs/install-special-cases.md)',
+                f'add `alertname !~ "{"|".join(muted)}"` to its target_matchers (docs/reference/installation.md)',
             )
     return None
 

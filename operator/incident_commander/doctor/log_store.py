@@ -21,7 +21,7 @@ from incident_commander.settings import PREFIX, Settings
 
 _CHECK = "Log store"
 _VARIABLE = f"{PREFIX}LOG_STORE_FILE"
-_FROM_HERE = f"to check it from here, forward its port and set {_VARIABLE}; see docs/logs-and-traces.md"
+_FROM_HERE = f"to check it from here, forward its port and set {_VARIABLE}; see docs/reference/evidence.md"
 _WINDOW = timedelta(hours=24)
 _MAX_CANDIDATES = 5
 

@@ -29,7 +29,7 @@ _ENDPOINT_VARIABLE = "AWS_ENDPOINT_URL_BEDROCK"
 _GUARDRAIL = "(guardrail)"
 """The key of the guardrail's finding, which cannot be a model's name."""
 _END_OF_LIFE_WARNING = timedelta(days=90)
-_IAM_HINT = "see docs/aws.md for the IAM permissions"
+_IAM_HINT = "see docs/reference/aws.md for the IAM permissions"
 _AWS_ERROR_MESSAGES = {
     "NoCredentialsError": (
         "no local AWS credentials found",
@@ -68,7 +68,7 @@ async def check_models(
             )
     except ConfigurationError as error:
         if not isinstance(error.__cause__, NotInstalled):
-            advice = "fix `languageModels` in the chart's values; docs/language-models.md has examples"
+            advice = "fix `languageModels` in the chart's values; docs/reference/model-providers.md has examples"
             general_findings[""] = warn(
                 _CHECK, f"invalid configuration, so Incidents are handled without models: {error}", advice
             )
@@ -146,7 +146,7 @@ async def _check_guardrail(options: Options) -> Finding:
     try:
         await BedrockGuardrail(_drop_missing_credentials(options)).objection("The pod is ready.", answer=False)
     except NotAnswered as error:
-        advice = "run doctor in the coordinator's pod to test its role; see Guardrails in docs/aws.md"
+        advice = "run doctor in the coordinator's pod to test its role; see Guardrails in docs/reference/aws.md"
         if isinstance(error.__cause__, aws.ServiceError) and error.__cause__.status:
             return warn(_CHECK, f"no model is called while the guardrail fails: {error}", advice)
         return skipped(_CHECK, f"the guardrail cannot be tested from here: {error}", advice)

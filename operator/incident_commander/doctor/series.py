@@ -56,7 +56,7 @@ def check_series(facts: Facts) -> Iterator[Finding]:
             "Series",
             f"Prometheus lacks {', '.join(missing)}, needed for {', '.join(purposes)}",
             "check metricRelabelings, remote-write filters and kube-state-metrics' allowlist "
-            "(docs/install-special-cases.md)",
+            "(docs/reference/installation.md)",
         )
     if not results.get(_OWN_LABELS):
         yield warn(

@@ -37,7 +37,7 @@ class Cluster:
     def __init__(self, plane: ControlPlane, namespace: str) -> None:
         self.plane, self.namespace = plane, namespace
         self.by_hand: dict[str, str] = {}
-        """By path within the bundle, what nobody asks for who makes one, and people add to it (docs/formats.md)."""
+        """Files that users add to a bundle, by path (docs/reference/formats.md)."""
         plane.request("POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
 
     def make(self, group: str, plural: str, name: str, **parts: Any) -> None:

@@ -1,4 +1,4 @@
-"""The YAML in docs/custom-fixes.md and deploy/custom-fixes."""
+"""The YAML in docs/runbooks.md and deploy/custom-fixes."""
 
 import pytest
 import yaml
@@ -18,6 +18,12 @@ def test_runbook_check_accepts_the_fix(name, tmp_path):
     (tmp_path / "fix.yaml").write_text(EXAMPLES.get(name, FIX))
     ran = Stage().run("runbook", "check", str(tmp_path / "fix.yaml"))
     assert (ran.code, ran.out.partition("@")[0], ran.err) == (0, f"valid {name}", "")
+
+
+def test_runbook_check_accepts_the_first_example(tmp_path):
+    (tmp_path / "restart.yaml").write_text(BLOCKS[0])
+    ran = Stage().run("runbook", "check", str(tmp_path / "restart.yaml"))
+    assert (ran.code, ran.err) == (0, "")
 
 
 def test_the_how_to_needs_under_40_lines_and_a_valid_policy():

@@ -1,4 +1,4 @@
-"""docs/destinations.md shows every type of destination, with options that it has and without which it does not work."""
+"""The manual has a working example of every type of destination."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import yaml
 from incident_commander.adapters.destinations import DRIVERS
 from incident_commander.runtime.destinations import parse_destinations
 
-PAGE = (Path(__file__).parents[3] / "docs/destinations.md").read_text()
+PAGE = (Path(__file__).parents[3] / "docs/reference/destination-types.md").read_text()
 KEYS = {"secretFile": "whsec_" + "A" * 32, "urlFile": "https://chat.example/abc"}
 
 

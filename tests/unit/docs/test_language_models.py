@@ -1,4 +1,4 @@
-"""docs/language-models.md shows every type of language model with options that work, and the limits that there are."""
+"""The manual has a working example of every type of language model, and the default limits."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from incident_commander.errors import ConfigurationError
 from incident_commander.llm.budget import DEFAULT
 from incident_commander.runtime.language_models import parse_model_config
 
-PAGE = (Path(__file__).parents[3] / "docs/language-models.md").read_text()
+PAGE = (Path(__file__).parents[3] / "docs/reference/model-providers.md").read_text()
 
 
 def shown() -> dict[str, dict[str, dict[str, object]]]:

@@ -58,7 +58,7 @@ def bundle(
     miss secrets, so review the bundle before sharing it.
 
     To build a bundle manually, put `kubectl get -o yaml` output in objects/ and logs in
-    logs/NAMESPACE/POD/CONTAINER.log. All parts are optional; see `incident-commander docs formats`.
+    logs/NAMESPACE/POD/CONTAINER.log. All parts are optional; see `incident-commander docs reference/formats`.
     """
     from incident_commander.cli.work import bundle
     from incident_commander.cli.work.gather import Addresses

@@ -103,7 +103,7 @@ def _show(transcript: Transcript, outputs: Outputs) -> ExitCode:
         _save(outputs.transcript, transcript.model_dump_json(by_alias=True, indent=1))
         if outputs.draft_rule and not (investigation.cause and transcript.draft_rule):
             problem = "the answer has no cause that an abnormal log line or Event supports"
-            raise CommandError("draft a rule", problem, "write one as in `incident-commander docs diagnosis-rules`")
+            raise CommandError("draft a rule", problem, "write one as in `incident-commander docs diagnosis`")
         _save(outputs.draft_rule, transcript.draft_rule, "; review its pattern and add a remedy before you apply it")
     except CommandError as error:
         return fail(error, "save the result", "")

@@ -138,7 +138,7 @@ def _filter_versions(ctx: CommandContext, versions: Sequence[Version], target: s
         advice = (
             f"did you mean {suggestions[0]}?"
             if suggestions
-            else "`incident-commander docs changes` lists the recorded kinds"
+            else "`incident-commander docs reference/changes` lists the recorded kinds"
         )
         raise CommandError(
             f"list changes to {target!r}", f"{kind_name!r} is not a recorded kind", advice, ExitCode.USAGE

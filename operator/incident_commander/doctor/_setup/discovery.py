@@ -167,7 +167,7 @@ async def _inspect_prometheus(stack: Stack, endpoint: Endpoint, reader: Promethe
         own = await reader.list_series(f'count by ({_CLUSTER_LABELS}) (kube_service_info{{uid="{uid}"}})')
         stack.cluster_labels = own[0] if len(own) == 1 else {}
         if not stack.cluster_labels:
-            advice = "add clusterLabels to the values (docs/install-special-cases.md)"
+            advice = "add clusterLabels to the values (docs/reference/installation.md)"
             stack.findings.append(warn("Discovery", f"{endpoint.url} holds the series of several clusters", advice))
     if endpoint.product is PROMETHEUS and endpoint.service:  # Other stores leave rules to a separate process.
         stack.lacks_alert_rules = not any(rule.is_alert for rule in await reader.list_rules())

@@ -141,7 +141,7 @@ def _restrict_egress(setup: Setup, stack: Stack) -> None:
         setup.findings.append(warn("Egress", "the values allow only the API server's current addresses", advice))
     else:
         message = "the API server's addresses may change, so its ports stay open to every host"
-        advice = "put the control plane's subnets in networkPolicies.apiServerTo (docs/network-policies.md)"
+        advice = "put the control plane's subnets in networkPolicies.apiServerTo (docs/reference/network-policies.md)"
         setup.findings.append(warn("Egress", message, advice))
 
 

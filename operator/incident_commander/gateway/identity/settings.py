@@ -1,4 +1,4 @@
-"""The console's login settings, from ``INCIDENT_COMMANDER_CONSOLE_*``. docs/console-install.md describes them."""
+"""The console's login settings, from ``INCIDENT_COMMANDER_CONSOLE_*``. See docs/reference/console-login.md."""
 
 from __future__ import annotations
 

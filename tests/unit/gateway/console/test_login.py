@@ -161,5 +161,5 @@ def test_kubeconfig_mode_listens_only_on_loopback() -> None:
 
 
 def test_every_setting_is_documented() -> None:
-    page = (Path(__file__).parents[4] / "docs/console-install.md").read_text()
+    page = (Path(__file__).parents[4] / "docs/reference/console-login.md").read_text()
     assert [field.name for field in fields(ConsoleSettings) if f"`CONSOLE_{field.name.upper()}`" not in page] == []

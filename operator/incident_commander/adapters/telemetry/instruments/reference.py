@@ -28,7 +28,7 @@ _HEAD = """# Metrics
 
 This page lists the Prometheus metrics that the operator exports, for your dashboards and alerts. Each entry gives the
 metric's type, the [component](lifecycle.md#components) that exports it, and its labels with their values. The
-[glossary](../glossary.md) defines the terms. The metrics that diagnosis reads are [listed separately](recordings.md).
+[glossary](glossary.md) defines the terms. The metrics that diagnosis reads are [listed separately](recordings.md).
 
 Every process serves `GET /metrics`: the gateway on its own port (8080), the others on 8081. All names begin with
 `incident_commander_`, and all units are base units (seconds, bytes). Each process also exports `process_*` and
@@ -38,7 +38,7 @@ the number of series does not grow with workloads, namespaces or Incidents.
 With several coordinator replicas, use the `max` of gauges and `sum` of counters. Counters whose labels are
 all listed here are initialised to 0 so that `increase()` sees the first event.
 
-Label values are explained under [phases and outcomes](lifecycle.md), [votes and offences](../consensus.md) and
+Label values are explained under [phases and outcomes](lifecycle.md), [votes and offences](consensus.md) and
 [reasons](reasons.md).
 """
 
