@@ -53,6 +53,7 @@ def test_ci_runs_each_target_once(tmp_path: Path) -> None:
     assert sorted(targets) == [
         "console-lint",
         "console-packages",
+        "e2e-reference-fast",
         "lint",
         "lint-workflows",
         "test",
@@ -64,7 +65,9 @@ def test_ci_runs_each_target_once(tmp_path: Path) -> None:
     ]
 
 
-@pytest.mark.parametrize("target", ["venv", "lint", "test", "test-campaign", "test-integration", "test-simulation"])
+@pytest.mark.parametrize(
+    "target", ["venv", "lint", "test", "test-campaign", "test-integration", "test-simulation", "e2e-reference-fast"]
+)
 def test_ci_fails_if_any_target_fails(tmp_path: Path, target: str) -> None:
     result = run_ci(tmp_path, failing=target)
     assert result.returncode == 1
