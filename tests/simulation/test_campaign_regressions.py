@@ -281,3 +281,8 @@ def test_a_proposed_scale_up_needs_approval_to_load_a_pending_edit():
     trace = run_without_violations(replace(trial, proposed_fixes=(replace(trial.proposed_fixes[0], approver=""),)))
     assert "a new pod would load an edit of ConfigMap/" in trace, trace
     assert "the operator changed" not in trace
+
+
+def test_a_template_job_is_no_drift_for_a_workload_in_git():
+    trial = compose_trial(1, Inputs(), [FAMILIES["long-custom-job"]], SITUATIONS["pull-request-merge"])
+    assert "the operator changed Job" in run_without_violations(trial)

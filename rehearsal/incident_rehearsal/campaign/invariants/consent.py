@@ -121,6 +121,11 @@ def _check_gitops(scope: Scope) -> Iterator[Violation]:
     is_restart = changed and all(path[-1] in (ANNOTATION_RESTARTED_AT, "restartAt") for path in changed)
     if is_restart or scope.write.call.subresource == "status":
         return  # Git declares neither, so there is no drift.
+    created = scope.write.after if scope.write.call.verb == "create" else {}
+    if scope.write.step.job and created.get("kind") == "Job":
+        if not (labels_of(created) | annotations_of(created)).keys().isdisjoint(_GITOPS_KEYS):
+            yield scope.write.violate("gitops", f"a GitOps controller would track {name_of(created)}")
+        return  # The step names the workload, but does not write to it.
     if any(spec.git_ops is not GitOps.PATCH for spec in scope.policies):
         for obj in filter(_is_declared_in_git, (scope.target, *scope.dependants)):
             yield scope.write.violate("gitops", f"a GitOps controller manages {name_of(obj)}")
