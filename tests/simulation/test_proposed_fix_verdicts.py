@@ -109,6 +109,13 @@ async def test_harm_is_undone_before_the_window_ends(step):
     assert (status.verdict, status.effect, store.seconds < 200) == ("Undone", "Worse", True), status.message
 
 
+async def test_an_emptied_service_is_restored_if_no_requests_are_counted():
+    store = Store("flaky", monitoring=RequestMonitoring())
+    status = await store.propose(DIVERT)
+    assert (status.verdict, store.seconds < 100) == ("Undone", True), status.message
+    assert "selects no Ready pod" in status.message
+
+
 async def test_a_fix_to_a_dependency_is_measured_in_its_caller_too():
     store = Store("errors", "web")
     Service(

@@ -11,6 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Attempt, Check, CheckResult, Incident
 from incident_commander.api.plan import ACTION_TRAITS, ActionName, Plan, Step
+from incident_commander.coordinator._served.routes import find_lost_route
 from incident_commander.errors import NotFound
 from incident_commander.evidence import queries
 from incident_commander.evidence._service.history import ServiceHistory
@@ -98,6 +99,7 @@ async def read_signals(
         is_alert_new=bool(unmeasured) and not await _find_unmeasured_alert(metrics, tenant, history, at),
         reroutes=any(map(_is_rerouting, plan.steps)),
         is_scraping=await is_scraping(metrics, now),
+        lost_route=await find_lost_route(cluster, plan, symptoms, change),
     )
 
 

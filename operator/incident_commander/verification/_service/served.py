@@ -57,6 +57,8 @@ class Signals:
     is_alert_new: bool = False
     reroutes: bool = False
     is_scraping: bool = True
+    lost_route: str = ""
+    """How the write cut the workload off from its clients, which request counts need not show."""
 
 
 def build_served_check(result: CheckResult, reason: ServedReason, message: str) -> Check:
@@ -71,6 +73,8 @@ def build_unknown_check(message: str) -> Check:
 
 def check_served(history: ServiceHistory, change: Change, signals: Signals) -> Check:
     """Pass if requests succeed on every source that had them. Without requests, unaltered readiness is enough."""
+    if signals.lost_route:
+        return _build_not_served(signals.lost_route, True)
     if change.delivered_at is None or not signals.is_scraping:
         return build_unknown_check("not all pods run the fix" if signals.is_scraping else "Prometheus scrapes nothing")
     before, latest, pods = measure_before(history, change), measure_latest(history), change.pods_before
