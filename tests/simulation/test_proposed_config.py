@@ -89,3 +89,16 @@ async def test_the_escalation_names_the_steps_that_a_colleague_did_not_overwrite
     await shop.finish()
     assert shop.pager.open
     assert "run kubectl edit deployment/web -n shop (the undo: env MODE broken → fast)" in shop.incident.status.message
+
+
+@pytest.mark.parametrize(
+    ("bounds", "adds_pods"),
+    [("minReplicas: 3", True), ("maxReplicas: 5", True), ("minReplicas: 2", False), ("maxReplicas: 3", False)],
+)
+async def test_a_higher_hpa_bound_needs_approval_to_load_a_pending_edit(bounds, adds_pods):
+    shop, kind = await Shop().wait(300), kinds.HORIZONTAL_POD_AUTOSCALER
+    shop.world.set_config("shop", "settings", {"COLOUR": "green"})
+    spec = {"maxReplicas": 4, "scaleTargetRef": kinds.DEPLOYMENT.body(name="web")}
+    shop.world.apply(kind, "shop", {"metadata": {"name": "web"}, "spec": spec})
+    await shop.propose({"target": kind.body(name="web"), "patch": f"spec: {{{bounds}}}"})
+    assert ("would load an edit of ConfigMap/settings" in shop.incident.status.plan.approval_reason) == adds_pods

@@ -23,6 +23,7 @@ from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.collect.narrowing import format_exclusion, select_skippable
 from incident_commander.evidence.collect.scope import VOTER_SCOPE
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import Source, get_sources, pod_spec, read_by, skip_identical_replicas
 from incident_commander.evidence.kube.owners import MAX_OWNER_DEPTH, Objects, Owner, find_controller, selects
@@ -146,9 +147,14 @@ async def read_situation(
     members = related[kinds.POD.resource] if target.kind == "StatefulSet" else []
     uid = fields.text(obj, "metadata", "uid")
     records = await read_revision_records(changes, [uid]) if history is not None else {}
+    is_scaler = with_callers and kind == kinds.HORIZONTAL_POD_AUTOSCALER
+    scaled = build_target_ref(ancestors[0][1]) if is_scaler and ancestors else None
     return Situation(
         target=obj,
         is_deleted=is_deleted,
+        scale_target=await read_situation(cluster, scaled, changes, with_config=with_config, with_callers=False)
+        if scaled
+        else None,
         revision_records=records.get(uid, {}),
         related=related,
         resize_offered=resize,

@@ -49,6 +49,8 @@ class Situation:
     """Whether the target no longer exists. ``target`` is then its last recorded manifest, with its last UID."""
     remote_callers: Sequence[Dependant] = field(default=(), repr=False)
     """Callers in other namespaces, which agents read for an automatic revert. No message may name them."""
+    scale_target: Situation | None = field(default=None, repr=False)
+    """The workload that the target scales, if the target is an HPA."""
 
     @cached_property
     def revision_history(self) -> RevisionHistory:

@@ -48,9 +48,15 @@ def list_differences(plan: Plan, step: Step, situation: Situation, interrupted: 
 
 
 def list_scale_up_differences(plan: Plan, step: Step, situation: Situation, written: Collection[str]) -> list[str]:
-    """Describe how the pods that a step adds would differ from the running ones."""
-    wanted = next((op.value for op in step.operations if op.path == "/spec/replicas"), None)
-    if not (wanted and wanted.isdigit() and int(wanted) > desired_pods(situation.target)):
+    """Describe how the pods that a step adds, directly or through an HPA, would differ from the running ones."""
+    raised = [
+        int(op.value)
+        for op in step.operations
+        if op.path in ("/spec/replicas", "/spec/minReplicas", "/spec/maxReplicas") and op.value and op.value.isdigit()
+        if int(op.value) > fields.integer(situation.target, "spec", op.path.removeprefix("/spec/"))
+    ]
+    situation = situation.scale_target or situation
+    if not raised or max(raised) <= desired_pods(situation.target):
         return []
     active = list_active_pods(situation)
     pending = list_unloaded_config(active, step, situation, written)
