@@ -9,6 +9,7 @@ from incident_agents.resolution.agent import ResolutionAgent
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FixPhase, FixVerdict
 from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.consensus.digest import with_digest
@@ -141,13 +142,39 @@ async def test_a_release_during_approval_or_verification_is_not_overwritten():
     assert shop.mode == "released"
 
 
-@pytest.mark.parametrize("is_proven", [True, False])
-@pytest.mark.parametrize("delivery", test_gitops.MODES)
-def test_a_patch_is_delivered_through_git_only_if_its_edit_is_proven(delivery, is_proven, monkeypatch):
+@pytest.fixture
+def with_proposals(monkeypatch):
     def build_system(*arguments, **options):
         return RehearsedSystem(*arguments, **options | {"fix_proposals": True})
 
     monkeypatch.setattr("incident_rehearsal.campaign.run.RehearsedSystem", build_system)
+
+
+def approve(shop):
+    request = {k: v for k, v in shop.incident.status.approval.to_json().items() if k in ("planDigest", "permissions")}
+    shop.decide(approval={"decision": "Approve", "approver": "ann", **request})
+
+
+@pytest.mark.usefixtures("with_proposals")
+@pytest.mark.parametrize("phase", [Phase.AWAITING_APPROVAL, Phase.ESCALATED])
+def test_an_unmerged_request_expires_and_the_outage_keeps_its_page(phase):
+    shop = test_gitops.Shop("PullRequest", mode=Mode.APPROVE).reach(phase, 7200)
+    status = partial(Shop.status, shop)
+    Shop.submit(shop, set_mode("slow"))
+    assert shop.run(600, lambda: status().phase is FixPhase.AWAITING_APPROVAL), status()
+    approve(shop)
+    shop.run(3500)
+    assert status().phase is FixPhase.AWAITING_MERGE
+    shop.run(400)
+    assert (status().verdict, status().reason) == (FixVerdict.REJECTED, Reason.APPROVAL_EXPIRED)
+    assert (shop.attempt.pull_request.state, shop.incident.status.phase) == ("Withdrawn", phase)
+    assert (shop.pager.pages_opened, len(shop.pager.open)) == (1, 1)
+
+
+@pytest.mark.usefixtures("with_proposals")
+@pytest.mark.parametrize("is_proven", [True, False])
+@pytest.mark.parametrize("delivery", test_gitops.MODES)
+def test_a_patch_is_delivered_through_git_only_if_its_edit_is_proven(delivery, is_proven, monkeypatch):
     if not is_proven:
         monkeypatch.setattr(GitContext, "translate", AsyncMock(side_effect=Refusal("SourceEncrypted", "SOPS")))
     shop = test_gitops.Shop(delivery, broken=(), users=("merge",))
@@ -159,15 +186,7 @@ def test_a_patch_is_delivered_through_git_only_if_its_edit_is_proven(delivery, i
         assert (status().verdict, "SOPS" in status().message, shop.git.requests) == (FixVerdict.REFUSED, True, [])
         return
     assert status().verdict is None, status().message
-    permissions = shop.incident.status.approval.to_json()["permissions"]
-    shop.decide(
-        approval={
-            "planDigest": status().plan_digest,
-            "decision": "Approve",
-            "approver": "ann",
-            "permissions": permissions,
-        }
-    )
+    approve(shop)
     shop.run(2400, lambda: bool(status().verdict))
     assert status().verdict is FixVerdict.NO_HARM, status().message
     assert "it may help" in shop.body

@@ -924,6 +924,11 @@ class IncidentStatus(Model):
         """The attempts to fix the current failure."""
         return [attempt for attempt in self.execution.attempts if attempt.round > self.earlier_rounds]
 
+    def has_request_expired(self, attempt: Attempt) -> bool:
+        """Return True if the attempt is a proposed fix whose pull request was not merged in time."""
+        run, fix = self.fix_run, attempt.fix_proposal
+        return run is not None and fix is not None and run.uid == fix.uid and run.reason == Reason.APPROVAL_EXPIRED
+
     @property
     def current_rounds(self) -> list[PastRound]:
         """The finished rounds about the current failure."""

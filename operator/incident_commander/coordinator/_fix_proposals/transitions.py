@@ -139,6 +139,8 @@ def follow_fix(view: View, transition: Transition) -> Transition:
         resumes = after.phase is not Phase.DIAGNOSING and after.timeline[-1].reason not in _KEPT_ENDS
     elif attempt.outcome is StepOutcome.UNDONE:
         resumes = after.timeline[-1].reason == Reason.VERIFICATION_FAILED and not describe_lost_pods(view, attempt)
+    elif run.reason == Reason.APPROVAL_EXPIRED:
+        resumes = run.interrupted is not None
     else:
         resumes = run.reason == UNDO_REFUSED and run.verdict is FixVerdict.NO_HARM
     if not resumes:
@@ -155,7 +157,7 @@ def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
     """Return the Incident to the work or the outcome that the proposed fix interrupted."""
     incident, status, earlier = view.incident, view.incident.status, run.interrupted
     draft, consensus = Draft(incident, view.now), status.consensus
-    is_written = find_written_attempt(status, run) is not None
+    is_written = find_written_attempt(status, run) is not None and reason is not Reason.APPROVAL_EXPIRED
     message = f"proposed fix {run.name}{'' if is_written else ' was not applied'}: {run.message}"[:1024]
     reason = (
         Reason.FIX_WITHDRAWN

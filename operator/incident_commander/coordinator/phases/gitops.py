@@ -128,7 +128,11 @@ def follow_escalation(view: View) -> Transition | None:
     attempt, plan, check = next(iter(status.current_attempts[-1:]), None), status.plan, status.verification
     if status.phase is not Phase.ESCALATED or incident.spec.closure or attempt is None or plan is None:
         return None
-    if (request := attempt.pull_request) is None or plan.digest != attempt.plan_digest:
+    if (
+        (request := attempt.pull_request) is None
+        or plan.digest != attempt.plan_digest
+        or status.has_request_expired(attempt)
+    ):
         return None
     if not attempt.is_mitigation:
         return follow_request(view, attempt) if attempt.open_request else None
@@ -183,12 +187,12 @@ def await_merge(view: View) -> Transition:
 
 
 def _expire_request(view: View, attempt: Attempt) -> Transition | None:
-    """Close an Incident that was opened for a FixProposal if its pull request is not merged in time.
+    """End a proposed fix whose pull request is not merged in time, because it blocks all other fixes for the workload.
 
-    No recovery can end that wait, and it blocks every other proposed fix for the workload.
+    ``follow_fix`` then resumes the Incident, unless it was opened for the fix.
     """
     status, request = view.incident.status, attempt.open_request
-    if request is None or status.fix_proposal is None or status.fix_run is None or status.fix_run.interrupted:
+    if request is None or status.fix_proposal is None:
         return None
     seconds = max(_MIN_REVIEW_SECONDS, view.policy.spec.approval.expires_after_seconds if view.policy else 0)
     if (view.now - attempt.started_at).total_seconds() < seconds:

@@ -331,6 +331,8 @@ def _explain_withdrawal(incident: Incident, attempt: Attempt) -> str:
         return "the same change made the service worse in the cluster, and was undone"
     if incident.undo_asked(attempt) and attempt.outcome is StepOutcome.UNDONE:
         return "the fix was undone at a user's request"
+    if attempt.open_request and status.has_request_expired(attempt):
+        return "it was not merged in time"
     if status.phase in (Phase.RESOLVED, Phase.CLOSED) or incident.spec.closure:
         return "the Incident has ended"
     if all(other.id != attempt.id for other in status.current_attempts):
