@@ -9,6 +9,7 @@ import pytest
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import (
     AlertStatus,
+    Check,
     Outcome,
     Phase,
     StepOutcome,
@@ -358,6 +359,12 @@ class TestActing:
         executed(board, StepOutcome.UNDONE, "Undone")
         board.step(now=later(200_000), undo_seen=True)
         assert (board.status.phase, board.status.outcome) == (Phase.CLOSED, Outcome.ROLLED_BACK)
+
+    def test_a_fix_that_another_client_reverted_is_not_called_useless(self) -> None:
+        board, reverted = self.verifying(), Check(name="ChangeInPlace", result="Fail", message="it was reverted")
+        board.step(now=later(300), observation=replace(SICK, checks=(reverted, *SICK.checks)))
+        entry = board.status.timeline[-1]
+        assert (entry.reason, entry.message.partition(":")[0]) == ("UndoStarted", "the fix is not in effect")
 
     def test_what_the_executor_does_not_take_back_without_a_persons_word_stays_with_people(self) -> None:
         board = self.verifying()

@@ -315,6 +315,8 @@ def _handle_failure(view: View, draft: Draft, verdict: Verdict) -> Transition:
         return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. This custom fix has no undo")
     if view.observation and SERVICE_NOT_WORSE in view.observation.failing and not is_reversible(incident):
         return escalate(draft, Reason.VERIFICATION_FAILED, f"{message}. The fix cannot be undone")
+    if view.observation and CHANGE_IN_PLACE in view.observation.failing:
+        message = f"the fix is not in effect: {verdict.message[:700]}"
     # No Event here: the undo's result or timeout emits one.
     draft.record(Reason.VERIFICATION_FAILED, verdict.message, event=False)
     return roll_back(view, draft, message)
