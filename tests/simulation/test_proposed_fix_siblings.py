@@ -4,15 +4,17 @@ from __future__ import annotations
 
 from datetime import timedelta
 from types import SimpleNamespace
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FixVerdict
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import Check, Incident
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Hypothesis
+from incident_commander.coordinator._fix_proposals import backends, siblings
 from incident_commander.coordinator._fix_proposals.siblings import (
     _find_unreported_failure,
     _get_onset,
@@ -168,6 +170,29 @@ async def test_a_proxy_may_move_its_backends_traffic_but_not_drop_it(is_linked, 
     status = await shop.apply(set_mode(mode))
     assert (status.verdict, shop.mode) == (("Undone", "fast") if mode == "stub" else ("Remediated", mode)), status
     assert ("Deployment/pages gets 0.0 requests/s" in str(status)) == (mode == "stub")
+    assert "not measured" not in status.message
+
+
+async def test_backend_reads_are_bounded_and_the_verdict_names_the_unmeasured(monkeypatch):
+    read = AsyncMock(wraps=backends.read_requests, return_value=[])  # No backend has request metrics.
+    monkeypatch.setattr(backends, "read_requests", read)
+    shop = await ProxyShop(is_linked=True).wait(600)
+    shop.has_fault = True
+    status = await (await shop.wait(360)).apply(set_mode("spare"))
+    assert status.verdict is FixVerdict.REMEDIATED
+    assert "not measured whether requests still reach Deployment/spare, Deployment/pages" in status.message
+
+    cluster, metrics, incident = shop.world.cluster(), read.call_args.args[0], shop.incident
+    served, attempt = Check(name="UsersServed", result="Pass"), incident.status.execution.attempts[-1]
+    monkeypatch.setattr(shop.world.api, "list", listing := Mock(wraps=shop.world.api.list))
+    for limit in (2, 1):
+        monkeypatch.setattr(backends, "_MAX_BACKENDS", limit)
+        read.reset_mock(return_value=True)
+        listing.reset_mock()
+        check = await siblings.confirm_served(cluster, metrics, incident, attempt, served, shop.world.clock.now())
+        lists = [call for call in listing.call_args_list if kinds.INCIDENT in call.args]
+        assert (read.call_count, len(lists), check.result) == (limit, 1, "Pass")
+        assert ("not measured" in check.message) == (limit < 2)
 
 
 @pytest.mark.parametrize(("cause", "is_sibling"), [(Cause.NETWORK_LATENCY, True), (Cause.MEMORY_LEAK, False)])

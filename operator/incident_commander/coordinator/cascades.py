@@ -187,12 +187,17 @@ def _parse_ongoing(obj: Object) -> Incident | None:
         incident = Incident.model_validate(obj)
     except ValidationError:
         return None
+    return incident if is_ongoing(incident) else None
+
+
+def is_ongoing(incident: Incident) -> bool:
+    """Return True if the Incident's failure continues or is under verification."""
     status = incident.status
     is_unfixed = status.phase is Phase.ESCALATED or status.outcome in REOPENABLE_OUTCOMES
     has_ended = status.phase.terminal and not (is_unfixed and status.finished_at)
     if has_ended or incident.metadata.deletion_timestamp is not None or has_only_early_warnings(incident):
-        return None
-    return incident if build_member(incident) is not None else None
+        return False
+    return build_member(incident) is not None
 
 
 def has_only_early_warnings(incident: Incident) -> bool:

@@ -215,3 +215,7 @@ def test_a_past_rise_in_request_metrics_is_no_remaining_cause(cause, result):
 def test_a_backends_usual_traffic_must_go_somewhere(backends, result):
     check = check_backends(backends, 150)
     assert (check and check.result) == result
+
+
+def test_a_backend_beyond_the_limit_may_have_taken_the_traffic():
+    assert check_backends([Backend("api", 10, 10, 0)], 150, is_partial=True).result == "Inconclusive"

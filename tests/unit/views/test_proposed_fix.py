@@ -91,7 +91,16 @@ def test_only_the_changed_lines_of_a_file_are_shown(store):
     plan = build_detail(propose({"app.yaml": (store(old, new, "s"), store(new, old, "s"))})).plan
     lines = [line.mark + line.text for hunk in plan.steps[0].diff for line in hunk]
     assert lines == ['data["app.yaml"] line 3', '-"pool: 5"', '+"pool: \\u202e05"']
-    assert not plan.fix_proposal.warning
+    assert "redacted" not in plan.fix_proposal.warning
+
+
+@pytest.mark.parametrize("action", [ActionName.PATCH_OBJECT, ActionName.RESTART_ROLLOUT, ActionName.ROLLBACK_ROLLOUT])
+def test_the_approver_of_new_settings_learns_what_verification_can_miss(action):
+    proposed = propose({"POOL": ("5", "50")})
+    steps = proposed.status.plan.steps
+    steps[0] = steps[0].model_copy(update={"action": action})
+    for text in (build_detail(proposed).plan.fix_proposal.warning, *(send(render, proposed) for render in RENDERERS)):
+        assert ("no request metrics" in text) == (action is ActionName.PATCH_OBJECT), text
 
 
 @pytest.mark.parametrize("value", ["postgres://app:hunter2secret@db/app", build_digest_reference("hunter2secret", "s")])

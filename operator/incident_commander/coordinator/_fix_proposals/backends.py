@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import datetime, timedelta
+from functools import partial
 from statistics import median_high
 
+from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt, Check, Incident
 from incident_commander.errors import MetricsUnavailable
@@ -20,11 +22,12 @@ from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
 from incident_commander.evidence.situation import read_config_maps
 from incident_commander.ports import Cluster, Metrics, Object
-from incident_commander.verification._service.backends import Backend, check_backends
+from incident_commander.verification._service.backends import Backend, check_backends, note_unmeasured
 from incident_commander.verification._service.harm import LOOKBACK
 from incident_commander.verification._service.served import build_unknown_check
 
-_MINUTE = timedelta(minutes=1)
+_MINUTE, _MAX_SHARED_RANGE = timedelta(minutes=1), timedelta(hours=1)
+_MAX_BACKENDS = 20
 
 
 async def observe_backends(
@@ -33,28 +36,35 @@ async def observe_backends(
     incident: Incident,
     attempt: Attempt,
     *,
+    served: Check,
     sibling_targets: set[str],
     onset: datetime,
     now: datetime,
-) -> Check | None:
-    """Return the UsersServed check if a callee or a sibling's target lost its traffic. Raises ``ClusterError``."""
+) -> Check:
+    """Revise ``served`` for callees and siblings' targets that are idle or unmeasured. Raises ``ClusterError``."""
     namespace = incident.metadata.namespace or ""
     topology, objects = await _read_topology(cluster, namespace), await read_objects(cluster, namespace)
     calls = PossibleCalls(topology)
     subjects = {str(incident.spec.target_ref), *([str(attempt.before.workload)] if attempt.before else [])}
-    called = list(subjects)
+    called = sorted(subjects)
     for ref in called:
-        called += calls.callees.get(ref, set()).difference(called)
+        called += sorted(calls.callees.get(ref, set()).difference(called))
     # The steps' pre-images have the addresses that the fix removed.
-    steps = (*attempt.steps, *(incident.status.plan.steps if incident.status.plan else ()))
-    hosts = extract_hosts(step.model_dump_json(exclude={"target"}) for step in steps)
+    planned = incident.status.plan.steps if incident.status.plan else []
+    hosts = extract_hosts(step.model_dump_json(exclude={"target"}) for step in (*attempt.steps, *planned))
     named = {ref for service, refs in calls.backends if fields.name(service) in hosts for ref in refs}
-    watched, period = {*called, *named, *sibling_targets} - subjects, max(_MINUTE, (now - attempt.started_at) / 2)
+    others = {reference(workload): workload for workload in topology.workloads if reference(workload) not in subjects}
+    watched = [others[ref] for ref in dict.fromkeys([*sorted(named | sibling_targets), *called]) if ref in others]
+    period = max(_MINUTE, (now - attempt.started_at) / 2)
+    since = max(onset - LOOKBACK - _MINUTE, now - _MAX_SHARED_RANGE)
 
     async def measure(workload: Object) -> Backend:
+        read = partial(read_requests, metrics, workload, objects)
+        recent = await read(since, now) or await read(since, now, discovered_at=onset)  # Its series may have ended.
+
         async def read_rate(end: datetime, length: timedelta, count: int = 1) -> float | None:
-            series = await read_requests(metrics, workload, objects, end - count * length - _MINUTE, end)
-            return _measure_median_rate(series, end, length, count)
+            start = end - count * length - _MINUTE
+            return _measure_median_rate(recent if start >= since else await read(start, end), end, length, count)
 
         before = await read_rate(attempt.started_at, _MINUTE) or 0
         usual = await read_rate(onset, _MINUTE, LOOKBACK // _MINUTE)
@@ -62,10 +72,13 @@ async def observe_backends(
         return Backend(name, before if usual is None else usual, before, after, ref in called, ref in named)
 
     try:
-        backends = [await measure(workload) for workload in topology.workloads if reference(workload) in watched]
+        backends = [await measure(workload) for workload in watched[:_MAX_BACKENDS]]
     except MetricsUnavailable as error:
         return build_unknown_check(f"the backends' requests cannot be counted: {error}")
-    return check_backends(backends, period.total_seconds())
+    skipped = [build_target_ref(workload).short_ref for workload in watched[_MAX_BACKENDS:]]
+    unmeasured = [] if all(map(is_low_risk, planned)) else [b.name for b in backends if b.after is None] + skipped
+    loss = check_backends(backends, period.total_seconds(), is_partial=bool(skipped))
+    return loss or note_unmeasured(served, unmeasured)
 
 
 async def _read_topology(cluster: Cluster, namespace: str) -> Topology:

@@ -16,7 +16,7 @@ from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.coordinator._fix_proposals.backends import observe_backends
 from incident_commander.coordinator._symptom_check import observe_symptoms
 from incident_commander.coordinator.alerts import check_alerts_resolved
-from incident_commander.coordinator.cascades import read_unresolved
+from incident_commander.coordinator.cascades import is_ongoing
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence import queries
 from incident_commander.ports import Cluster, Metrics
@@ -34,21 +34,20 @@ async def confirm_served(
     """Return the UsersServed check, revised for failing siblings and idle backends. Raises ``ClusterError``."""
     if served.result is not CheckResult.PASS or served.reason == ServedReason.NOTHING_FAILED:
         return served
+    incidents, onset = await _read_incidents(cluster, incident.metadata.namespace), _get_onset(incident, now)
+    siblings = [other for other in incidents if _may_share_outage(incident, other, abs(_get_onset(other, now) - onset))]
     if metrics:
-        targets, onset = await _read_sibling_targets(cluster, incident, now), _get_onset(incident, now)
-        loss = await observe_backends(
-            cluster, metrics, incident, attempt, sibling_targets=targets, onset=onset, now=now
+        targets = {str(other.spec.target_ref) for other in siblings}
+        served = await observe_backends(
+            cluster, metrics, incident, attempt, served=served, sibling_targets=targets, onset=onset, now=now
         )
-        if loss and loss.result is CheckResult.FAIL:
-            return loss
-        served = loss or served
-    others = await read_unresolved(cluster, incident.metadata.namespace or "")
+        if served.result is CheckResult.FAIL:
+            return served
+    others = list(filter(is_ongoing, incidents))
     if metrics and (message := await _find_unreported_failure(metrics, incident, others, now)):
         served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
-    for other in others:
-        gap = abs(_get_onset(other, now) - _get_onset(incident, now))
-        if other.key == incident.key or not _may_share_outage(incident, other, gap):
-            continue
+    for other in (other for other in siblings if other.key != incident.key and is_ongoing(other)):
+        gap = abs(_get_onset(other, now) - onset)
         spec = incident.spec.model_copy(update={"alerts": other.spec.alerts, "target_ref": other.spec.target_ref})
         symptom, _ = await observe_symptoms(
             cluster, metrics, incident.model_copy(update={"spec": spec}), attempt, now, is_overtaken=False
@@ -65,17 +64,14 @@ async def confirm_served(
     return served
 
 
-async def _read_sibling_targets(cluster: Cluster, incident: Incident, now: datetime) -> set[str]:
-    """Return the targets of the outage's Incidents, also of resolved ones: an alert resolves when requests stop."""
-    targets = set()
-    async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, incident.metadata.namespace):
+async def _read_incidents(cluster: Cluster, namespace: str | None) -> list[Incident]:
+    """List the namespace's Incidents, including resolved ones: an alert also resolves when requests stop."""
+    incidents = []
+    async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
         for obj in page:
             with suppress(ValidationError):
-                other = Incident.model_validate(obj)
-                gap = abs(_get_onset(other, now) - _get_onset(incident, now))
-                if _may_share_outage(incident, other, gap):
-                    targets.add(str(other.spec.target_ref))
-    return targets
+                incidents.append(Incident.model_validate(obj))
+    return incidents
 
 
 async def _find_unreported_failure(metrics: Metrics, incident: Incident, others: list[Incident], now: datetime) -> str:

@@ -15,7 +15,12 @@ from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.words.plans import Marked
 from incident_commander.history.words.text import to_printable
 from incident_commander.ports import Notice
-from incident_commander.views._proposed_fix import build_fix_view, build_whole_diff, hides_new_values
+from incident_commander.views._proposed_fix import (
+    build_fix_view,
+    build_whole_diff,
+    describe_blind_spot,
+    hides_new_values,
+)
 
 _MAX_DIFF_LINES, _MAX_DIFF_LENGTH, _MAX_REASON_LENGTH = 8, 1000, 400
 """A diff of this size fits into the smallest destination's message."""
@@ -36,7 +41,7 @@ def add_proposed_fix(notice: Notice, incident: Incident, plan: Plan, now: dateti
     if notice.act_by is None:
         return notice
     message = f"Proposed by {author}. The operator has not confirmed that this change will help."
-    notice = replace(notice, message=message, proposer_claim=claim)
+    notice = replace(notice, message=f"{message} {describe_blind_spot(plan)}".rstrip(), proposer_claim=claim)
     hunks = [(step, hunk) for step in plan.steps for hunk in build_whole_diff(step, is_shared=True)]
     lines = tuple(f"{step.target.short_ref} {_format_hunk(hunk)}" for step, hunk in hunks)
     if len(lines) > _MAX_DIFF_LINES or len(html.escape("".join(lines), quote=False)) > _MAX_DIFF_LENGTH:

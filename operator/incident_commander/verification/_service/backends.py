@@ -12,6 +12,7 @@ from incident_commander.verification._service.served import ServedReason, build_
 _MAX_RESIDUAL_RATIO = 0.05
 """Monitoring may still call a backend that users no longer reach."""
 _MIN_EXPECTED_REQUESTS, _MIN_GROWTH = 20, 1.2
+_MAX_NAMES = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,8 +28,11 @@ class Backend:
     is_named_by_fix: bool = False
 
 
-def check_backends(backends: Sequence[Backend], seconds: float) -> Check | None:
-    """Return the UsersServed check if a backend's traffic vanished for ``seconds`` and no other took it over."""
+def check_backends(backends: Sequence[Backend], seconds: float, *, is_partial: bool = False) -> Check | None:
+    """Return the UsersServed check if a backend's traffic vanished for ``seconds`` and no other took it over.
+
+    ``is_partial`` means that further backends were not read.
+    """
     doubt = None
     for lost in (b for b in backends if (b.after or 0) < _MAX_RESIDUAL_RATIO * b.usual):
         others = [b for b in backends if b.is_called and b is not lost]
@@ -40,10 +44,20 @@ def check_backends(backends: Sequence[Backend], seconds: float) -> Check | None:
             continue
         message = f"{lost.name} gets {lost.after:,.1f} requests/s with the fix ({lost.usual:,.1f} before the outage)"
         # The fix replaced a backend's address, or named a backend that is not measured.
-        if grown or any(b.is_named_by_fix and (b.after is None if b.is_called else b.usual) for b in backends):
+        is_rerouted = any(b.is_named_by_fix and (b.after is None if b.is_called else b.usual) for b in backends)
+        if grown or is_rerouted or is_partial:
             doubt = build_unknown_check(f"{message}, and no metric shows whether another backend took them over")
         elif lost.usual * seconds < _MIN_EXPECTED_REQUESTS:
             doubt = build_unknown_check(message)
         else:
             return build_served_check(CheckResult.FAIL, ServedReason.NOT_SERVED, message)
     return doubt
+
+
+def note_unmeasured(served: Check, names: Sequence[str]) -> Check:
+    """Name the backends without request counts. A fix that bypasses them looks like a right one, so both pass."""
+    if not names:
+        return served
+    listed = ", ".join(names[:_MAX_NAMES]) + (f" and {len(names) - _MAX_NAMES} more" if names[_MAX_NAMES:] else "")
+    message = f"{served.message}, but it was not measured whether requests still reach {listed}"
+    return served.model_copy(update={"message": message[:1024]})

@@ -1,4 +1,4 @@
-"""What an escalated failure means for users, from the facts of its diagnosis. Pure."""
+"""Describe the user impact of an escalated Incident, based on its diagnosis. Pure."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def has_unverified_recovery(incident: Incident) -> bool:
 
 
 def describe_impact(incident: Incident, *, is_measured: bool) -> str:
-    """State what users got at the diagnosis. Ready pods are not mentioned beside a measured symptom."""
+    """Describe the impact at the time of diagnosis. If the symptom ``is_measured``, omit that the pods are ready."""
     status, target = incident.status, incident.spec.target_ref
     if target is None:
         return ""

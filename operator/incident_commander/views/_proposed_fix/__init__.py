@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from incident_commander.actions._patch.effects import list_effects
 from incident_commander.api.meta import Model
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.evidence.redaction.outbound import redact
@@ -22,7 +23,7 @@ class ProposedFixView(Model):
     reason: str
     """The author's unchecked claim."""
     warning: str
-    """Set if the diff hides a new value. Commands are in backticks."""
+    """What verification can miss, and whether the diff hides a new value. Commands are in backticks."""
 
 
 def build_fix_view(plan: Plan, live: Mapping[str, object] | None = None) -> ProposedFixView | None:
@@ -34,11 +35,22 @@ def build_fix_view(plan: Plan, live: Mapping[str, object] | None = None) -> Prop
         f"`kubectl get fixproposal {fix.name} -n {plan.object.namespace} -o yaml`"
     )
     diffs = (build_whole_diff(step, live=(live or {}).get(str(step.target))) for step in plan.steps)
+    warnings = (describe_blind_spot(plan), warning if any(map(hides_new_values, diffs)) else "")
     return ProposedFixView(
         name=fix.name,
         author=to_printable(fix.author),
         reason=to_printable(" ".join(redact(fix.reason).split())),
-        warning=warning if any(map(hides_new_values, diffs)) else "",
+        warning=" ".join(filter(None, warnings)),
+    )
+
+
+def describe_blind_spot(plan: Plan) -> str:
+    """Warn that new settings can fake a recovery. Return an empty string for a restart, resize or revert."""
+    if not any(list_effects(step) & {ActionName.PATCH_OBJECT, ActionName.SET_ENV} for step in plan.steps):
+        return ""
+    return (
+        "Check that the change does not bypass a backend, for example with a fixed 200 response. "
+        "Verification can miss that if the backend has no request metrics or is outside the namespace."
     )
 
 
