@@ -74,6 +74,8 @@ def test_a_ready_pods_error_needs_an_age_a_level_and_no_later_success(
         ('"GET /items?limit=500 HTTP/1.1" 200 12', "200"),
         ("POST /parcels SSLError peeraddr=10.96.0.7:443 state=error", ""),
         ('{"request":"GET /items","status":503}', "503"),
+        ('web app/app 0/0/0/569/569 200 1403 - - ---- 2/1/0/0/0 0/0 "GET / HTTP/1.1"', "200"),
+        ('web app/app 0/0/0/202/+202 500 +268 - - SD-- 5/4/3/3/0 0/0 "GET / HTTP/1.1"', "500"),
     ],
 )
 def test_a_query_parameter_or_port_is_no_http_status(line: str, status: str) -> None:

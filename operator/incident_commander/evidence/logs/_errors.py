@@ -14,10 +14,10 @@ _REQUEST = compile_lazily(
     r"\b(?:GET|POST|PUT|PATCH|DELETE|HEAD)\b(?> +/[^\s\"|,]*|).{0,300}?(?:[\s=|\"]|(?<!\d):)"
     r"(?P<after>[1-5]\d\d)(?![\w.-])"
     r"|\b(?:HTTP[ :=]{1,2}|status=)(?P<alone>[1-5]\d\d)(?![\w.-])"
-    r"|(?<![\w.*-])(?<!\d[,:])(?P<before>[1-5]\d\d)(?:[ |]|(?<=\d{4} \[\d{3})\]: )"
+    r"|(?<![\w.*-])(?<!\d[,:/])(?<!\d/\+)(?P<before>[1-5]\d\d)(?:[ |]|(?<=\d{4} \[\d{3})\]: )"
     r".{0,80}?\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) +\"?/"
 )
-"""Matches a status after the path or before the method, but not a parameter, port, connection ID or milliseconds."""
+"""Matches a status after the path or before the method, but not a parameter, port, connection ID or duration."""
 _REQUEST_MARKERS = ("GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "HTTP", "status=")
 _FAILED = compile_lazily(r"(?<![\w=\"'-])(?<!\b0 )(?:failed(?::| with\b)|failed to |error: )", re.IGNORECASE)
 """Error wording in scripts that have no log levels."""
