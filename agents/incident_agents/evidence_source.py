@@ -115,6 +115,11 @@ class EvidenceSource:
         """Return True if evidence from ``diagnosis`` or ``certain`` lacks no log that could affect the result."""
         return self._full_scope.logs and not evidence.has_unread_logs
 
+    def restrict(self, scope: Scope) -> Scope:
+        """Return the scope without the kinds and logs that this identity may not read."""
+        kinds = tuple(kind for kind in scope.kinds if kind in self._full_scope.kinds)
+        return replace(scope, kinds=kinds, logs=scope.logs and self._full_scope.logs)
+
     async def evidence(self, incident: Incident, scope: Scope | None = None) -> Evidence:
         """Return evidence at most two seconds old. A cached wider snapshot also serves a narrower scope."""
         if scope is not None:

@@ -5,15 +5,17 @@ import json
 from dataclasses import replace
 from datetime import timedelta
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
+from incident_agents import evidence_source
 from incident_agents.agent import Case
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.policy import Mode
-from incident_commander.api.role import Role
+from incident_commander.api.role import LOG_READERS, Role
 from incident_commander.errors import Refusal
 from incident_commander.evidence.edited import list_edits
 from incident_commander.executor import check
@@ -254,3 +256,15 @@ async def test_only_a_recent_change_is_restored_outside_the_allow_list(shop, cha
         assert getattr(result, "reason", None) == (None if is_allowed else "FieldNotAllowed"), result
         if is_allowed and failing:
             await shop.expect_accepted(result)
+
+
+@pytest.mark.parametrize("name", ["web", "db"])
+async def test_a_vote_on_a_linked_workload_collects_no_namespace_metrics(shop, name, monkeypatch):
+    plan = await shop.propose(patch(f"Deployment/{name}", spec={"replicas": 3}), failing=True)
+    incident = shop.store(plan)
+    status = incident.status.model_copy(update={"phase": Phase.VOTING})
+    shop.case = replace(shop.case, incident=incident.model_copy(update={"status": status}))
+    monkeypatch.setattr(evidence_source, "gather", gather := AsyncMock(wraps=evidence_source.gather))
+    await shop.expect_accepted(plan)
+    assert all(call.kwargs["scope"].target_only or not call.kwargs["scope"].metrics for call in gather.call_args_list)
+    assert {role for role in Role if (await shop.build_agent(role).vote(shop.case, plan)).read_logs} == LOG_READERS

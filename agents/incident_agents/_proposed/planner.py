@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 
 from incident_agents._review import Review, compare_with_expected
@@ -37,7 +37,7 @@ from incident_commander.ports import Cluster
 _LINK_SCOPE = Scope(
     (*WORKLOAD_KINDS, kinds.SERVICE, kinds.ENDPOINT_SLICE, kinds.INGRESS, kinds.CONFIG_MAP), logs=False, metrics=False
 )
-"""Enough to find most links, at a fraction of the cost of a vote's evidence."""
+"""Enough to find most links, at a fraction of the cost of all evidence."""
 Links = dict[str, str | None]
 """For each changed object of another workload, its link to the failure. None if only a log could show one."""
 
@@ -70,9 +70,13 @@ class FixPlanner:
         if not measurement.measurable:
             raise Refusal(VoteReason.NOT_MEASURABLE, f"the fix could not be verified: {measurement.message}")
         others = list_other_objects(plan, rulebook.situations)
-        if not others and incident.status.phase is not Phase.VOTING:
+        is_vote, scope = incident.status.phase is Phase.VOTING, self.source.restrict(replace(_LINK_SCOPE, logs=True))
+        if not others and not (is_vote and scope.logs):
             return plan, rulebook, False  # Only a vote must state whether the logs were read.
-        links, has_logs = await self.check_relevance(incident, plan, others)
+        if is_vote:
+            links, has_logs = await self._find_links(incident, plan, others, scope)
+        else:  # The approver sees the proposer's reasons, so they use all evidence.
+            links, has_logs = await self.check_relevance(incident, plan, others)
         return add_approval_reasons(plan, links), rulebook, has_logs
 
     async def build_plan(
@@ -96,7 +100,7 @@ class FixPlanner:
         An agent without logs cannot rule a link out, and leaves that to the log readers.
         """
         evidence = await self.source.evidence(incident, scope)
-        has_logs = scope is None and self.source.has_read_logs(evidence)
+        has_logs = (scope is None or scope.logs) and self.source.has_read_logs(evidence)
         is_listed = others and evidence.was_collected(kinds.CONFIG_MAP)
         configs = await self.cluster.list(kinds.CONFIG_MAP, incident.metadata.namespace) if is_listed else []
         links = {str(refs[0]): explain_link(incident, evidence, plan, refs, configs) for refs in others}
@@ -109,11 +113,17 @@ class FixPlanner:
         """Return the links from as few reads as possible. Raises ``Refusal``."""
         if not (others := list_other_objects(plan, rulebook.situations)):
             return {}
+        return (await self._find_links(incident, plan, others, _LINK_SCOPE))[0]
+
+    async def _find_links(
+        self, incident: Incident, plan: Plan, others: list[list[TargetRef]], scope: Scope
+    ) -> tuple[Links, bool]:
+        """Check relevance within the scope, and with all evidence if a link is missing."""
         with suppress(Refusal):
-            links, _ = await self.check_relevance(incident, plan, others, _LINK_SCOPE)
+            links, has_logs = await self.check_relevance(incident, plan, others, scope)
             if all(links.values()):
-                return links
-        return (await self.check_relevance(incident, plan, others))[0]
+                return links, has_logs
+        return await self.check_relevance(incident, plan, others)
 
     async def propose(self, case: Case, ref: FixProposalRef) -> Proposal | None:
         """Return the statement with the fix's plan or refusal, or None if the published one is current."""
