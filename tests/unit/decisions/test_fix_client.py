@@ -9,6 +9,7 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api._fix_proposal.preview import FixPreview, PreviewRefusal
+from incident_commander.api.names import vote_annotation
 from incident_commander.decisions._fix_proposals import client
 from incident_commander.decisions._fix_proposals.request import FixRequest
 from incident_commander.decisions._fix_proposals.tools import FixTools
@@ -175,3 +176,22 @@ async def test_a_retry_is_advised_only_if_the_agents_did_not_respond(reason: str
 def test_the_schema_offers_only_proposable_actions() -> None:
     schema = str(FixRequest.model_json_schema())
     assert ("EvictPod" in schema, "RunJob" in schema) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("phase", "awaited"),
+    [
+        ("Planning", "the resolution agent"),
+        ("Voting", "votes from detection, prediction ("),
+        ("Executing", "the executor"),
+    ],
+)
+async def test_an_unfinished_wait_names_the_awaited_components(phase: str, awaited: str) -> None:
+    cluster, stored = FixCluster({"phase": "Voting", "incident": "web-crash"}), incident().to_json()
+    members = [{"agent": role, "role": role, "keyIds": []} for role in ("detection", "prediction")]
+    deadline = cluster.now() + timedelta(seconds=40)
+    stored["status"] |= {"phase": phase, "deadline": deadline.isoformat(), "consensus": {"members": members}}
+    stored["metadata"]["annotations"] = {vote_annotation("detection"): "malformed"}
+    cluster.put(kinds.INCIDENT, stored)
+    result = await FixTools(cluster, "ann", cluster).wait_for_fix("shop", await submit(cluster), 0)
+    assert (result["waitingFor"].startswith(awaited), result["timeoutSecondsLeft"]) == (True, 40)

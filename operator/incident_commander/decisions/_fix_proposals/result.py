@@ -8,8 +8,15 @@ from pydantic import ConfigDict
 
 from incident_commander.api._effect import FixEffect, ServiceMeasure
 from incident_commander.api._fix_proposal import FixPhase, FixProposal, FixVerdict
+from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import Model
+from incident_commander.api.names import vote_annotation
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import Vote
+from incident_commander.consensus.envelope import read_unverified
 from incident_commander.decisions._fix_proposals.client import is_settled
+from incident_commander.errors import InvalidStatement
 from incident_commander.evidence.redaction.outbound import redact
 
 
@@ -49,6 +56,29 @@ def build_result(proposal: FixProposal) -> FixProposalResult:
     ]
     name, finished = proposal.metadata.name, is_settled(proposal)
     return redact(FixProposalResult(**dict(proposal.status), name=name, finished=finished, measurements=measurements))
+
+
+def describe_wait(incident: Incident) -> str:
+    """Name the components that must respond before the Incident's fix is applied, if any."""
+    status, consensus = incident.status, incident.status.consensus
+    if status.phase is Phase.VOTING:
+        silent = ", ".join(member.agent for member in consensus.members if not _has_voted(incident, member.agent))
+        quorum = f"{consensus.quorum} of {len(consensus.members)} agents must approve"
+        return f"votes from {silent} ({quorum})" if silent else "the coordinator to count the votes"
+    if status.phase is Phase.PLANNING:
+        vote = find_condition(status.conditions, ConditionType.CONSENSUS_REACHED)
+        if vote and vote.reason in (Reason.HELD_UP, Reason.FREEZE_WINDOW):
+            return "a guard to allow the fix"
+        return f"the {status.proposing_role} agent to plan the fix for voting round {consensus.round + 1}"
+    return "the executor to check and apply the fix" if status.phase is Phase.EXECUTING else ""
+
+
+def _has_voted(incident: Incident, agent: str) -> bool:
+    try:
+        vote = read_unverified(incident.metadata.annotations.get(vote_annotation(agent), "")).body
+    except InvalidStatement:
+        return False
+    return isinstance(vote, Vote) and vote.round == incident.status.consensus.round
 
 
 def _iter_metrics(measure: ServiceMeasure | None) -> Iterator[tuple[tuple[str, str], str]]:

@@ -9,13 +9,13 @@ from typing import Annotated, Any
 from pydantic import Field, ValidationError
 
 from incident_commander.api import kinds, reasons
-from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProposal, FixVerdict
+from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProposal, FixProposalStatus, FixVerdict
 from incident_commander.api._fix_proposal.preview import PREVIEW_UNAVAILABLE, FixPreview
 from incident_commander.api.incident import CheckResult, Incident
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.decisions._fix_proposals import client
 from incident_commander.decisions._fix_proposals.request import After, Checks, FixRequest, IncidentName, Reason, Steps
-from incident_commander.decisions._fix_proposals.result import build_result
+from incident_commander.decisions._fix_proposals.result import build_result, describe_wait
 from incident_commander.errors import ClusterError
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
@@ -127,8 +127,8 @@ class FixTools:
         Only the verdict Remediated means that the failure is fixed.
         """
         proposal = await client.wait_for_fix(self.cluster, namespace, name, clock=self.clock, timeout_seconds=seconds)
-        is_verifying = proposal.status.phase is FixPhase.VERIFYING
-        progress = await self._read_progress(namespace, proposal.status.incident) if is_verifying else {}
+        is_running = proposal.status.phase in (FixPhase.VOTING, FixPhase.APPLYING, FixPhase.VERIFYING)
+        progress = await self._read_progress(namespace, proposal.status) if is_running else {}
         return self._present(proposal) | progress
 
     async def undo_fix(self, namespace: Namespace, name: FixName) -> Json:
@@ -159,12 +159,16 @@ class FixTools:
             "The user should give it its own ServiceAccount; see `incident-commander docs mcp`."
         )
 
-    async def _read_progress(self, namespace: str, name: str) -> Json:
-        """Return the rest of an Incident's verification window and its latest checks, if they can be read."""
+    async def _read_progress(self, namespace: str, fix: FixProposalStatus) -> Json:
+        """Return the components or checks that a fix waits for and the time left, if its Incident can be read."""
         try:
-            incident = Incident.model_validate(await self.cluster.get(kinds.INCIDENT, namespace, name))
+            incident = Incident.model_validate(await self.cluster.get(kinds.INCIDENT, namespace, fix.incident))
         except (ClusterError, ValidationError):
             return {}
+        if fix.phase is not FixPhase.VERIFYING:
+            awaited, now = describe_wait(incident), self.clock.now()
+            seconds = max(0, round(((incident.status.deadline or now) - now).total_seconds()))
+            return {"waitingFor": awaited, "timeoutSecondsLeft": seconds} if awaited else {}
         verification = incident.status.verification
         if verification is None or verification.deadline is None or verification.result:
             return {}

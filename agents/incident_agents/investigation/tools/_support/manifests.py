@@ -25,6 +25,10 @@ from incident_commander.evidence.redaction.markers import has_marker, redact_con
 from incident_commander.ports import Object
 
 _MAX_PART_LENGTH = 7000
+_REDACTION_NOTE = (
+    "leave values with a REDACTED marker out of a patch. A patch replaces a whole ConfigMap file, so do not patch one"
+    " that has a marker: override its settings with the application's environment variables or arguments"
+)
 _REFERENCE = re.compile(r"([A-Za-z0-9.-]+)/(?:([a-z0-9-]+)/)?([A-Za-z0-9][A-Za-z0-9_.:-]*)")
 
 
@@ -70,7 +74,7 @@ async def read_manifests(
         for number, part in enumerate(parts, 1):
             suffix = f", part {number} of {len(parts)}" if len(parts) > 1 else ""
             rows.append(FieldRow(object=ref, field=label + suffix, value=part))
-    note = "leave values with a REDACTED marker out of a patch" if has_marker([row.value for row in rows]) else ""
+    note = _REDACTION_NOTE if has_marker([row.value for row in rows]) else ""
     return Rows(rows, note, gaps, is_verbatim=True)
 
 
