@@ -63,12 +63,12 @@ class Api:
             await self._proxy.wait()
 
     async def get(self, path: str, **query: str) -> Json:
-        """Get an object or list, retrying on 429."""
+        """Get an object or list, retrying on 429 and on timeouts."""
         for pause in _PAUSES:
             try:
                 return await self._request("GET", path, query=query)
-            except ApiError as error:
-                if error.status != 429:
+            except (ApiError, TimeoutError) as error:
+                if isinstance(error, ApiError) and error.status not in (429, 504):
                     raise
             await asyncio.sleep(pause)
         return await self._request("GET", path, query=query)

@@ -119,6 +119,7 @@ async def _run(cases: Sequence[Case], responder: Responder, options: argparse.Na
             await slots.acquire()
             tasks.append(asyncio.create_task(run_case(case, tuple(tasks) if case.fault.alone else ())))
             exits.callback(tasks[-1].cancel)
+        await asyncio.wait(tasks)  # An error in one case must not cancel the others.
         await asyncio.gather(*tasks)
 
 
