@@ -1,5 +1,6 @@
 """Proposed fixes that meet a held Incident, a faulty agent, a release, an earlier fix or a GitOps tool."""
 
+import copy
 from functools import partial
 from unittest.mock import AsyncMock
 
@@ -8,16 +9,17 @@ import pytest
 from incident_agents.resolution.agent import ResolutionAgent
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FixPhase, FixVerdict
-from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.consensus.digest import with_digest
+from incident_commander.decisions._fix_proposals.result import describe_wait
 from incident_commander.decisions.rules import get_undoable_attempt
 from incident_commander.errors import Refusal
 from incident_commander.executor.gitops.context import GitContext
 from incident_commander.ports import PatchType
-from incident_rehearsal.behaviour import Behaviour, Exit
+from incident_rehearsal.behaviour import Behaviour, Exit, Image
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem
 from tests.simulation import test_gitops
@@ -74,6 +76,35 @@ async def test_a_fix_that_names_a_callers_incident_runs_on_its_workloads_inciden
     assert (shop.status().verdict, shop.incident.spec.target_ref.name) == (None, fixed), shop.status().message
     shop.decide("Approve")
     assert (await shop.finish()).verdict is verdict, shop.status().message
+
+
+async def test_a_fix_to_a_dependency_replaces_its_stuck_stateful_pod():
+    shop = Mall()
+    db = Service(shop.world, "shop", "db", shop._run, ("1.0",), 1, env={"MODE": "safe"})
+    shop.world.registry.publish(Image(db.repository, frozenset(db.tags), db.program))
+    body = db.build_deployment()
+    del body["spec"]["strategy"]
+    shop.world.apply(kinds.STATEFUL_SET, "shop", body)
+    incident = await shop.hold(Reason.ESCALATION_PLANNED)
+    spec = copy.deepcopy(shop.world.api.get(kinds.STATEFUL_SET, "shop", "db")["spec"])
+    spec["template"]["spec"]["containers"][0]["env"][0]["value"] = "broken"
+    shop.world.edit(kinds.STATEFUL_SET, "shop", "db", spec=spec)
+    await shop.wait(40)
+    step = fix_workload("db") | {"target": {"kind": "StatefulSet", "name": "db"}}
+    shop.submit(step, set_mode("safe"), incident=incident.metadata.name)
+    await shop.until(lambda: shop.status().phase is FixPhase.AWAITING_APPROVAL or shop.status().verdict)
+    assert shop.incident.status.plan.steps[-1].target.short_ref == "Pod/db-0", shop.status().message
+    shop.decide("Approve")
+    assert (await shop.finish()).verdict is FixVerdict.REMEDIATED, shop.status().message
+
+
+async def test_a_fix_that_names_a_jobs_incident_runs_on_its_workloads_incident():
+    shop = await Shop().escalate()
+    own, job = shop.incident.metadata.name, kinds.JOB.body(namespace="shop", name="backup")
+    shop.world.apply(kinds.INCIDENT, "shop", {"metadata": {"name": "backup"}, "spec": {"targetRef": job}})
+    shop.submit(set_mode("safe"), incident="backup")
+    await shop.until(lambda: shop.status().reason)
+    assert shop.status().incident == own, shop.status().message
 
 
 async def test_a_plan_that_a_guard_holds_yields_to_a_fix_and_returns():
@@ -192,3 +223,13 @@ def test_a_patch_is_delivered_through_git_only_if_its_edit_is_proven(delivery, i
     assert "it may help" in shop.body
     shop.assert_converged()
     assert all("slow" in str(manifest) for manifest in (shop.web.read(), shop.git.read(shop.web.read())))
+
+
+async def test_only_votes_of_the_open_round_end_the_wait():
+    shop = await Shop().wait(60)
+    await shop.propose(set_mode("safe"))
+    stored = shop.incident.to_json()
+    stored["status"]["phase"] = "Voting"
+    assert "count the votes" in describe_wait(Incident.model_validate(stored))
+    stored["status"]["consensus"]["round"] += 1
+    assert "votes from" in describe_wait(Incident.model_validate(stored))

@@ -46,7 +46,7 @@ from incident_commander.planning._symptoms import apply_plan_target, list_matchi
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.recompute import confirm_step, describe_changed_field
 from incident_commander.planning.runbooks import parse_runbooks
-from incident_commander.planning.stuck_pods import describe_failing_successor
+from incident_commander.planning.stuck_pods import describe_failing_successor, list_fixed_workloads
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification._preconditions import require_symptom
 from incident_commander.verification.cause import is_cause_check_requested
@@ -288,10 +288,10 @@ async def _recheck_stuck_pods(cluster: Cluster, incident: Incident) -> str:
     if (approval is not None and approval.plan_digest == plan.digest) or are_alerts_resolved(incident):
         return ""  # Deleting a pod resolves its alerts, and a new plan might fail the vote without one.
     try:
-        workload = await read_situation(cluster, plan.object, with_callers=False)
+        workloads = [await read_situation(cluster, ref, with_callers=False) for ref in list_fixed_workloads(plan)]
     except (Forbidden, NotFound):
         return ""
-    return describe_failing_successor(plan, workload.related.get(kinds.POD.resource, ()))
+    return describe_failing_successor(plan, [pod for w in workloads for pod in w.related.get(kinds.POD.resource, ())])
 
 
 async def _read_plan_policy(

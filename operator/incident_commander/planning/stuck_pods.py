@@ -6,13 +6,14 @@ container with a corrected ConfigMap. Deployments and DaemonSets replace failing
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 
 from incident_commander.actions._patch.effects import only_resizes
 from incident_commander.actions.action import Situation
 from incident_commander.actions.rollback_rollout import select_revisions
 from incident_commander.api import kinds
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
@@ -30,31 +31,43 @@ MAX_REPLACED_PODS = 10
 TEMPLATE_NOT_OBSERVED = "TemplateNotObserved"
 
 
+def list_fixed_workloads(plan: Plan) -> list[TargetRef]:
+    """Return the plan's object, and the other StatefulSets to which a proposed fix gives a new pod template."""
+    rollouts = (step.target for step in plan.steps if plan.fix_proposal and step.changes_pod_template)
+    return [plan.object, *(ref for ref in rollouts if ref.kind == "StatefulSet" and str(ref) != str(plan.object))]
+
+
+def _iter_pods(plan: Plan, situations: Mapping[str, Situation]) -> Iterator[tuple[Object, TargetRef]]:
+    """Yield each pod of the fixed workloads, with its workload."""
+    for ref in () if plan.proposal_only else list_fixed_workloads(plan):
+        if workload := situations.get(str(ref)):
+            yield from ((pod, ref) for pod in workload.related.get(kinds.POD.resource, ()))
+
+
 def list_stuck_pods(plan: Plan, situations: Mapping[str, Situation]) -> list[Object]:
-    """Return the failing pods of the plan's workload that get its fix late or never, in ordinal order."""
-    workload = situations.get(str(plan.object))
-    if workload is None or plan.proposal_only or plan.object.kind not in ("Deployment", "StatefulSet", "DaemonSet"):
-        return []
+    """Return the failing pods of the plan's workloads that get its fix late or never, in ordinal order."""
     planned = {str(step.target) for step in plan.steps}
-    failing = (pod for pod in workload.related.get(kinds.POD.resource, ()) if is_failing(pod))
-    stuck = [pod for pod in failing if str(build_target_ref(pod)) not in planned and _is_stuck(pod, plan, situations)]
+    stuck = [
+        pod
+        for pod, ref in _iter_pods(plan, situations)
+        if ref.kind in ("Deployment", "StatefulSet", "DaemonSet") and is_failing(pod)
+        if str(build_target_ref(pod)) not in planned and _is_stuck(pod, ref, plan, situations)
+    ]
     return sorted(stuck, key=lambda pod: (len(fields.name(pod)), fields.name(pod)))[:MAX_REPLACED_PODS]
 
 
 def list_flapping_pods(plan: Plan, situations: Mapping[str, Situation], now: datetime) -> list[Object]:
     """Return the crash-looping pods that ``list_stuck_pods`` includes or omits, depending on when they are read."""
-    workload = situations.get(str(plan.object))
-    if workload is None or plan.proposal_only:
-        return []
-    members = workload.related.get(kinds.POD.resource, ())
-    return [pod for pod in members if is_flapping(pod, now) and _is_stuck(pod, plan, situations, is_crashing=True)]
+    flapping = ((pod, ref) for pod, ref in _iter_pods(plan, situations) if is_flapping(pod, now))
+    return [pod for pod, ref in flapping if _is_stuck(pod, ref, plan, situations, is_crashing=True)]
 
 
 def require_still_stuck(plan: Plan, step: Step, situation: Situation) -> None:
     """Raise ``Refusal`` unless deleting the step's pod now delivers the fix that the earlier steps wrote."""
     pod = situation.target
     owner = list_owner_chain(pod, situation.related)[-1]
-    if reference(owner) != str(plan.object):
+    workload = next((ref for ref in list_fixed_workloads(plan) if str(ref) == reference(owner)), None)
+    if workload is None:
         raise Refusal("NotTied", f"{step.target} does not belong to {plan.object}")
     if not is_failing(pod):
         raise Refusal(Reason.NO_OP, f"{step.target} is no longer failing")
@@ -64,12 +77,12 @@ def require_still_stuck(plan: Plan, step: Step, situation: Situation) -> None:
         others = (
             other for other in situation.related.get(kinds.POD.resource, ()) if fields.name(other) != fields.name(pod)
         )
-        if _find_rollout(plan) is None or not all(map(pods.is_ready, others)):
+        if _find_rollout(plan, workload) is None or not all(map(pods.is_ready, others)):
             raise Refusal("RestartUnwanted", f"container {main.name} of {step.target} is ready and may be serving")
-    if plan.object.kind == "StatefulSet" and _find_rollout(plan) is not None:
+    if workload.kind == "StatefulSet" and _find_rollout(plan, workload) is not None:
         if not is_generation_observed(owner):
             # The controller would recreate the pod from the previous template.
-            raise Refusal(TEMPLATE_NOT_OBSERVED, f"the controller has not observed the new template of {plan.object}")
+            raise Refusal(TEMPLATE_NOT_OBSERVED, f"the controller has not observed the new template of {workload}")
         if is_in_newest_revision(pod, owner, ()) is False:
             return
     if not _list_config_steps(plan, pod):
@@ -96,13 +109,15 @@ def is_failing(pod: Object) -> bool:
     return pods.phase(pod) == "Pending" or bool(pods.find_container_problems(pod))
 
 
-def _is_stuck(pod: Object, plan: Plan, situations: Mapping[str, Situation], *, is_crashing: bool = False) -> bool:
+def _is_stuck(
+    pod: Object, workload: TargetRef, plan: Plan, situations: Mapping[str, Situation], *, is_crashing: bool = False
+) -> bool:
     """Return True if the plan changes what a failing pod runs with, and no controller would replace the pod."""
     is_crashing |= _is_crashing(pod)
-    rollout = _find_rollout(plan)
-    if rollout is not None and _is_outdated_by(rollout, pod, situations[str(plan.object)]):
+    rollout = _find_rollout(plan, workload)
+    if rollout is not None and _is_outdated_by(rollout, pod, situations[str(workload)]):
         # A member that is only unready may be replaying its log, which a higher limit must not interrupt.
-        return plan.object.kind == "StatefulSet" and (is_crashing or not only_resizes(rollout))
+        return workload.kind == "StatefulSet" and (is_crashing or not only_resizes(rollout))
     edits = [edited_at(situations[str(step.target)].target, pod) for step in _list_config_steps(plan, pod)]
     # A container that failed without restarting has reloaded the edit, and will reload the revert.
     return any(is_crashing or (at is not None and has_started_since(pod, at)) for at in edits)
@@ -121,8 +136,8 @@ def _is_outdated_by(rollout: Step, pod: Object, workload: Situation) -> bool:
     return not pods_of_revision(select_revisions(workload, int(number) if number.isdigit() else None)[1], [pod])
 
 
-def _find_rollout(plan: Plan) -> Step | None:
-    return next((s for s in plan.steps if s.changes_pod_template and str(s.target) == str(plan.object)), None)
+def _find_rollout(plan: Plan, workload: TargetRef) -> Step | None:
+    return next((s for s in plan.steps if s.changes_pod_template and str(s.target) == str(workload)), None)
 
 
 def _list_config_steps(plan: Plan, pod: Object) -> list[Step]:

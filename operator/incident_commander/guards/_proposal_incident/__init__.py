@@ -35,17 +35,22 @@ _TOP_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLL
 async def choose_incident(cluster: Cluster, proposal: FixProposal, now: datetime) -> Incident:
     """Return the named Incident, else an ongoing one that the steps affect, else a new one without a UID.
 
-    A fix for the named Incident's root runs there, so that two Incidents do not act on one workload.
+    A fix for the named Incident's root runs there, so that two Incidents do not act on one workload. So does a fix
+    for a workload that the named Incident's Job has broken, because that Job stays failed.
     Raises ``Refusal`` if that Incident cannot take a proposed fix, and ``ClusterError``.
     """
     namespace = proposal.metadata.namespace
     targets = [step.target for step in proposal.spec.steps]
     incident = await _read_named(cluster, namespace, proposal.spec.incident) if proposal.spec.incident else None
-    if incident is None or incident.status.cascade or incident.status.root_uid:
+    named = incident.spec.target_ref if incident else None
+    job = named.short_ref if named and named.kind == kinds.JOB.kind else None
+    if incident is None or job or incident.status.cascade or incident.status.root_uid:
         workloads = [obj for target in targets for obj in await _read_workloads(cluster, namespace, target)]
         affected = [f"{t.kind}/{t.name}" for t in targets] + [f"{obj['kind']}/{fields.name(obj)}" for obj in workloads]
         ongoing = await _find_ongoing(cluster, namespace, affected)
-        if incident is None or (ongoing is not None and _is_root_of(ongoing, incident)):
+        if incident is None or (
+            ongoing is not None and (_is_root_of(ongoing, incident) or (job and job not in affected))
+        ):
             incident = ongoing or _build_incident(proposal, workloads, now)
     require_available(incident)
     await _require_acting_policy(cluster, incident)
