@@ -44,7 +44,7 @@ def describe_disruption(radius: BlastRadius, namespace: str | None) -> str:
             parts.append(f"{label} {_list_names(names if namespace else [], len(names), noun)}")
     local = [str(dependant) for dependant in dependants if dependant.namespace == namespace]
     total = len(dependants) + (radius.omitted_dependants or 0)
-    parts.append(f"affects {_list_names(local, total, 'workload')}" if total else "no dependants found")
+    parts.append(f"affects {_list_names(local, total, 'workload')}" if total else "callers are unknown")
     return "; ".join(parts)
 
 
