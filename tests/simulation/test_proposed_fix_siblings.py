@@ -209,3 +209,18 @@ def test_a_refiring_alert_does_not_move_the_onset(fired_at, onset):
     spec = SimpleNamespace(alerts=[SimpleNamespace(starts_at=later(fired_at))])
     incident = SimpleNamespace(metadata=SimpleNamespace(creation_timestamp=later(0)), spec=spec)
     assert _get_onset(incident, later(1000)) == later(onset)
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "fired_at", "is_ignored"),
+    [
+        ("Job", "KubeJobFailed", -60, True),
+        ("Job", "KubeJobFailed", 60, False),
+        ("Job", "KubeJobNotCompleted", -60, False),
+        ("CronJob", "KubeJobFailed", -60, False),
+    ],
+)
+def test_only_a_job_that_had_already_failed_is_ignored(kind, name, fired_at, is_ignored):
+    alert = SimpleNamespace(name=name, starts_at=later(fired_at))
+    incident = SimpleNamespace(spec=SimpleNamespace(target_ref=SimpleNamespace(kind=kind), alerts=[alert]))
+    assert siblings._is_earlier_job_failure(incident, later(0)) is is_ignored

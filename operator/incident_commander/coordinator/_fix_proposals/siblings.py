@@ -47,6 +47,8 @@ async def confirm_served(
     if metrics and (message := await _find_unreported_failure(metrics, incident, others, now)):
         served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
     for other in (other for other in siblings if other.key != incident.key and is_ongoing(other)):
+        if _is_earlier_job_failure(other, attempt.started_at):
+            continue
         gap = abs(_get_onset(other, now) - onset)
         spec = incident.spec.model_copy(update={"alerts": other.spec.alerts, "target_ref": other.spec.target_ref})
         symptom, _ = await observe_symptoms(
@@ -62,6 +64,13 @@ async def confirm_served(
             return build_served_check(CheckResult.FAIL, ServedReason.NOT_SERVED, f"{message}; {symptom.check.message}")
         served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
     return served
+
+
+def _is_earlier_job_failure(incident: Incident, written_at: datetime) -> bool:
+    """Return True if the Incident only reports a Job that failed before the write, which no fix can resolve."""
+    target, alerts = incident.spec.target_ref, incident.spec.alerts
+    is_job = target is not None and target.kind == kinds.JOB.kind
+    return is_job and all(alert.name == "KubeJobFailed" and alert.starts_at < written_at for alert in alerts)
 
 
 async def _read_incidents(cluster: Cluster, namespace: str | None) -> list[Incident]:
