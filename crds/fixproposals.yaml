@@ -268,6 +268,10 @@ spec:
                                 Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
                               type: string
                               maxLength: 256
+                            secondsUntilCrash:
+                              description: >-
+                                How long a pod of the newest revision ran before a recent crash, if between one and ten minutes.
+                              type: integer
                         requests:
                           description: Its requests, for each source that has data.
                           type: array
@@ -371,6 +375,11 @@ spec:
                                   Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
                                 type: string
                                 maxLength: 256
+                              secondsUntilCrash:
+                                description: >-
+                                  How long a pod of the newest revision ran before a recent crash, if between one and ten
+                                  minutes.
+                                type: integer
                           requests:
                             description: Its requests, for each source that has data.
                             type: array
@@ -474,6 +483,10 @@ spec:
                                 Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
                               type: string
                               maxLength: 256
+                            secondsUntilCrash:
+                              description: >-
+                                How long a pod of the newest revision ran before a recent crash, if between one and ten minutes.
+                              type: integer
                         requests:
                           description: Its requests, for each source that has data.
                           type: array
@@ -577,6 +590,11 @@ spec:
                                   Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
                                 type: string
                                 maxLength: 256
+                              secondsUntilCrash:
+                                description: >-
+                                  How long a pod of the newest revision ran before a recent crash, if between one and ten
+                                  minutes.
+                                type: integer
                           requests:
                             description: Its requests, for each source that has data.
                             type: array

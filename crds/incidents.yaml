@@ -3877,6 +3877,11 @@ spec:
                                   Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
                                 type: string
                                 maxLength: 256
+                              secondsUntilCrash:
+                                description: >-
+                                  How long a pod of the newest revision ran before a recent crash, if between one and ten
+                                  minutes.
+                                type: integer
                           fixProposal:
                             description: The FixProposal that the plan came from.
                             type: object
@@ -4292,6 +4297,11 @@ spec:
                                     Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
                                   type: string
                                   maxLength: 256
+                                secondsUntilCrash:
+                                  description: >-
+                                    How long a pod of the newest revision ran before a recent crash, if between one and ten
+                                    minutes.
+                                  type: integer
                             requests:
                               description: Its requests, for each source that has data.
                               type: array
@@ -4395,6 +4405,11 @@ spec:
                                       Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
                                     type: string
                                     maxLength: 256
+                                  secondsUntilCrash:
+                                    description: >-
+                                      How long a pod of the newest revision ran before a recent crash, if between one and
+                                      ten minutes.
+                                    type: integer
                               requests:
                                 description: Its requests, for each source that has data.
                                 type: array
@@ -4500,6 +4515,11 @@ spec:
                                     Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
                                   type: string
                                   maxLength: 256
+                                secondsUntilCrash:
+                                  description: >-
+                                    How long a pod of the newest revision ran before a recent crash, if between one and ten
+                                    minutes.
+                                  type: integer
                             requests:
                               description: Its requests, for each source that has data.
                               type: array
@@ -4603,6 +4623,11 @@ spec:
                                       Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not.
                                     type: string
                                     maxLength: 256
+                                  secondsUntilCrash:
+                                    description: >-
+                                      How long a pod of the newest revision ran before a recent crash, if between one and
+                                      ten minutes.
+                                    type: integer
                               requests:
                                 description: Its requests, for each source that has data.
                                 type: array

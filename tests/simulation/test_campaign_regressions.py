@@ -286,3 +286,8 @@ def test_a_proposed_scale_up_needs_approval_to_load_a_pending_edit():
 def test_a_template_job_is_no_drift_for_a_workload_in_git():
     trial = compose_trial(1, Inputs(), [FAMILIES["long-custom-job"]], SITUATIONS["pull-request-merge"])
     assert "the operator changed Job" in run_without_violations(trial)
+
+
+def test_a_pause_in_a_flapping_fault_does_not_verify_a_proposed_scale_up():
+    trace = run_without_violations(generate_trial(8100450, Inputs(proposers=True)))
+    assert "scale-up-1: Finished: Unverified" in trace, trace

@@ -22,6 +22,7 @@ MODES = {
     "errors": Behaviour(error_ratio=1.0),
     "flaky": Behaviour(error_ratio=0.3),
     "crash": Behaviour(exit_after=1.0),
+    "late crash": Behaviour(exit_after=380.0),
     "unready": Behaviour(answer_status=503, error_ratio=1.0),
     "misprobed": Behaviour(answer_status=404),
 }
@@ -88,6 +89,8 @@ CASES = {
     "right ConfigMap": ("errors", "Remediated", patch("ConfigMap", data={"MODE": "ok"}), RESTART),
     "wrong probe removed": ("misprobed", "Remediated", NO_PROBE),
     "useless for crashing pods": ("crash", "Undone", USELESS),
+    "useless for late crashes": ("late crash", "Undone", USELESS),
+    "right for late crashes": ("late crash", "Remediated", set_variable("ok")),
     "useless replicas": ("errors", "Undone", patch("Deployment", spec={"replicas": 3})),
     "stuck rollout": ("errors", "Undone", set_variable("unready")),
     "right probe removed": ("unready", "Undone", NO_PROBE),

@@ -35,6 +35,8 @@ class WorkloadState(Model):
     """Number of pods that are ready only between crashes."""
     failure: ShortText = ""
     """Why pods of the newest revision fail, such as CrashLoopBackOff. Empty if they do not."""
+    seconds_until_crash: int | None = None
+    """How long a pod of the newest revision ran before a recent crash, if between one and ten minutes."""
 
     @property
     def is_healthy(self) -> bool:

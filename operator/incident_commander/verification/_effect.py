@@ -39,6 +39,9 @@ def assess_effect(attempt: Attempt, after: WorkloadState | None, checks: Sequenc
         has_grown = course == Course.WORSE and was_serving and not has_other_cause
         if pods is Trend.WORSE or has_grown or (_is_resize(attempt) and _has_lost_pods(before, after)):
             return FixEffect.WORSE
+        still_crashes = before.seconds_until_crash and after.seconds_until_crash
+        if attempt.fix_proposal and still_crashes and service != ServiceReason.BETTER:
+            return FixEffect.UNCHANGED  # The number of ready pods only shows where they are in the cycle.
     is_improving = pods is Trend.BETTER or any(check.reason == Course.BETTER for check in checks)
     return FixEffect.BETTER if is_improving else FixEffect.UNCHANGED
 

@@ -58,7 +58,7 @@ def cause_check(plan: Plan, seen: Diagnosis | None, min_confidence: int) -> Chec
         if hypothesis.cause is Cause.UNKNOWN and (brief := hypothesis.brief):
             message = f"a failure is still measured: {brief.symptom or brief.cause or hypothesis.summary}"
         return Check(name=CAUSE_GONE, result=CheckResult.FAIL, message=message[:1024])
-    problem = "a configuration error" if plan.is_symptom_only else plan.cause
+    problem = "a configuration error" if plan.is_symptom_only or plan.is_proposed_fix else plan.cause
     return Check(name=CAUSE_GONE, result=CheckResult.PASS, message=f"no sign of {problem} since the change")
 
 

@@ -64,13 +64,18 @@ def verify(view: View) -> Transition:
     observation = view.observation or Observation(())
     if observation.changed_since:
         return _handle_external_change(view, draft, verification, plan, observation)
-    verification = _track_healthy_since(verification, observation, view.now)
+    min_healthy = _MIN_HEALTHY_TIME + _get_crash_period(view.incident)
+    verification = _track_healthy_since(verification, observation, view.now, min_healthy)
     before = verification.before or observation.service_before
     # The attempt has the pods, so only a proposer needs a measure without requests.
     if before is not None and (plan.fix_proposal or any(workload.requests for workload in before.workloads)):
         verification = verification.model_copy(update={"before": before})
-    helped = verification.well_since is not None and view.now - verification.well_since >= _MIN_HEALTHY_TIME
+    helped = verification.well_since is not None and view.now - verification.well_since >= min_healthy
     verdict = decide_verdict(plan.verification, observation, started_at=started, now=view.now, helped=helped)
+    if verdict.result is CheckResult.PASS and verification.well_since and (soak := _get_soak_time(view.incident, plan)):
+        remaining = verification.well_since + soak - view.now
+        if remaining > timedelta():
+            verdict = Verdict(None, "the pods may fail again", plan.verification.poll_seconds, remaining)
     if verdict.result is None:
         if view.overdue and not is_cause_check_requested(verification):
             draft.set(deadline=view.now + verdict.remaining)
@@ -87,11 +92,29 @@ def verify(view: View) -> Transition:
     return _conclude(view, verification, plan, verdict, helped)
 
 
+def _get_crash_period(incident: Incident) -> timedelta:
+    """Return how long pods ran between crashes before a FixProposal. Any rollout makes them look healthy that long."""
+    before = next((attempt.before for attempt in incident.status.execution.attempts[-1:] if attempt.fix_proposal), None)
+    return timedelta(seconds=(before.seconds_until_crash or 0) if before else 0)
+
+
+def _get_soak_time(incident: Incident, plan: Plan) -> timedelta:
+    """Return how long pods must stay healthy after a FixProposal, so that a pause in their failure does not pass."""
+    if period := _get_crash_period(incident):
+        return period + _MIN_HEALTHY_TIME
+    were_failing = any(
+        a.fix_proposal and a.before and a.before.failure for a in incident.status.execution.attempts[-1:]
+    )
+    keeps_pods = not any(step.changes_pod_template or step.target.kind in ("Pod", "ConfigMap") for step in plan.steps)
+    return timedelta(seconds=plan.verification.window_seconds if were_failing and keeps_pods else 0)
+
+
 def _track_recovery(draft: Draft, plan: Plan, verification: Verification, observation: Observation) -> None:
     """Set or withdraw the condition Recovered. After a relapse, only the verdict sets it again."""
     status = draft.incident.status
     before = next((attempt.before for attempt in status.execution.attempts[-1:]), None)
-    report = report_recovery(observation, before, draft.now - (verification.well_since or draft.now))
+    healthy_for = draft.now - (verification.well_since or draft.now) - _get_crash_period(draft.incident)
+    report = report_recovery(observation, before, healthy_for)
     if report is None or not _can_recover(draft.incident, plan) or report.is_recovered == bool(status.recovery):
         return
     started_at = verification.started_at or draft.now
@@ -211,12 +234,14 @@ def _close_idle(draft: Draft) -> Transition:
     return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, reason, message, resolved=False).build()
 
 
-def _track_healthy_since(verification: Verification, observation: Observation, now: datetime) -> Verification:
+def _track_healthy_since(
+    verification: Verification, observation: Observation, now: datetime, min_healthy: timedelta
+) -> Verification:
     """Record when the workload became healthy, and clear that time if it fails again soon afterwards."""
     health, since = observation.result(WORKLOAD_HEALTHY), verification.well_since
     if since is None and health is CheckResult.PASS and not observation.scaled_to_zero:
         since = now
-    elif since is not None and health is CheckResult.FAIL and now - since < _MIN_HEALTHY_TIME:
+    elif since is not None and health is CheckResult.FAIL and now - since < min_healthy:
         since = None
     return verification.model_copy(update={"well_since": since})
 

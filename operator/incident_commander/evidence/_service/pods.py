@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta
 
 from incident_commander.api._effect import WorkloadState
@@ -50,4 +51,14 @@ def measure_state(workload: Object, objects: Objects, now: datetime, since: date
         updated_serving=len(serving.intersection(updated)),
         flapping=sum(is_flapping(pod, now) for pod in live),
         failure=next(iter(reasons), "")[:64],
+        seconds_until_crash=max(_iter_crashed_runs(updated.values(), since or now - _CRASH_LOOKBACK), default=None),
     )
+
+
+def _iter_crashed_runs(members: Iterable[Object], since: datetime) -> Iterator[int]:
+    """Yield the seconds for which each container in a slow crash loop last ran."""
+    for container in (c for pod in members for c in pods.containers(pod) if c.restarts and not c.init):
+        _, last = container.termination() or ("", {})
+        start, end = fields.moment(last, "startedAt"), fields.moment(last, "finishedAt")
+        if start and end and end >= since and _SETTLE_TIME <= end - start <= _CRASH_LOOKBACK:
+            yield int((end - start).total_seconds())
