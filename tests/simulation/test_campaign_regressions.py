@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from incident_commander.api import kinds
+from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api.policy import Mode
 from incident_rehearsal.campaign._proposers.generate import add_proposer
 from incident_rehearsal.campaign.families import FAMILIES
@@ -291,3 +292,28 @@ def test_a_template_job_is_no_drift_for_a_workload_in_git():
 def test_a_pause_in_a_flapping_fault_does_not_verify_a_proposed_scale_up():
     trace = run_without_violations(generate_trial(8100450, Inputs(proposers=True)))
     assert "scale-up-1: Finished: Unverified" in trace, trace
+
+
+@pytest.mark.parametrize(
+    ("seed", "expected"),
+    [
+        pytest.param(8100637, "Refused: HidesSymptom", id="probe-of-a-stalled-release"),
+        pytest.param(8100664, "not undone because it would stop more serving pods", id="probe-of-the-only-pod"),
+    ],
+)
+def test_a_proposed_fix_stops_no_serving_pods_needlessly(seed, expected):
+    trial = generate_trial(seed, Inputs(proposers=True))
+    trace = run_without_violations(replace(trial, proposed_fixes=trial.proposed_fixes[:1]))
+    assert expected in trace, trace
+
+
+async def test_a_fix_that_is_deleted_during_an_executor_restart_is_not_written():
+    trial = generate_trial(8100653, Inputs(proposers=True))
+    fix = replace(trial.proposed_fixes[0], kind="useless-variable", retracted_in="")
+    simulation = Simulation(replace(trial, proposed_fixes=(fix,)), Inputs())
+    site = simulation.site
+    site.gitops.on_request.append(lambda _: site.world.api.delete(FIX_PROPOSAL, "billing", "useless-variable-1"))
+    await simulation.system.engine.run(seconds=720)
+    trace = "\n".join(simulation.judge(trace=True).trace)
+    assert "pull request 1 is closed" in trace, trace
+    assert "the operator changed" not in trace

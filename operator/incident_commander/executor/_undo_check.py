@@ -74,7 +74,11 @@ async def explain_unsafe_undo(
         migration=migration,
         missing_data=describe_missing_data(checks),
     )
-    if plan.is_proposed_fix and verification is not None and checks:
+    # Restoring the probe of a workload that never failed is not worth stopping its pods.
+    is_healthy = not incident.spec.alerts and all(pods and pods.is_healthy for pods in (attempt.before, state))
+    only_probes = all("/readinessProbe" in op.path for step in plan.steps for op in step.operations)
+    is_needless_outage = is_healthy and only_probes and change.disruption
+    if plan.is_proposed_fix and verification is not None and checks and not is_needless_outage:
         approval = incident.spec.approval
         # The undo of a completed rollout costs the same pods as the rollout, which the approver accepted.
         is_accepted = bool(approval and approval.plan_digest == attempt.plan_digest and state and state.is_healthy)

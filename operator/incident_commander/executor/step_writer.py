@@ -14,6 +14,7 @@ from incident_commander.executor.check import Cleared, Denied, GuardDeferred, re
 from incident_commander.executor.clearance import Clearance
 from incident_commander.executor.write import already_written, write
 from incident_commander.guards.claim import require_unclaimed
+from incident_commander.guards.gather import read_fix_proposal
 from incident_commander.ports import Clock, Cluster, Object, Telemetry
 
 _log = structlog.get_logger(__name__)
@@ -115,6 +116,8 @@ class StepWriter:
                     await require_previous_restart_serving(self._cluster, plan, index, self._clock.now())
                     cleared = await self._clearance.clear_step(incident, plan, step)
                     require_unclaimed((await self.require_active_attempt(incident)).spec.claim)
+                    if index == 0 and not attempt.is_in_git:
+                        await self._require_not_withdrawn(incident, plan)
                 if step.sets_field and (done := await self._announce_patch(incident, attempt, index, cleared)):
                     return done
                 result = await write(
@@ -142,6 +145,15 @@ class StepWriter:
             }
         message = f"could not update {step.target} after {WRITE_TRIES} write conflicts"
         return {"outcome": StepOutcome.REFUSED, "reason": "TargetBusy", "message": message}
+
+    async def _require_not_withdrawn(self, incident: Incident, plan: Plan) -> None:
+        """Raise ``Refusal`` if the author retracted the fix while a restart or a GitOps pause delayed its write."""
+        try:
+            if plan.fix_proposal:
+                await read_fix_proposal(self._cluster, incident, plan.fix_proposal, self._clock.now())
+        except Refusal as refusal:
+            if refusal.reason == "Withdrawn":  # The running attempt itself counts as AlreadyHandled.
+                raise
 
     async def _announce_patch(
         self, incident: Incident, attempt: Attempt, index: int, cleared: Cleared

@@ -10,10 +10,10 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Attempt, StepOutcome
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
-from incident_commander.coordinator._served import weakens_probes
 from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.planning._verifiable import weakens_probes
 from incident_commander.verification._new_outage import is_page_due
 from incident_commander.verification._service.backends import Backend, check_backends
 from incident_commander.verification._service.baseline import UndonePeriods

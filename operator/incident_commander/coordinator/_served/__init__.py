@@ -24,6 +24,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import list_revisions
 from incident_commander.evidence.scraping import find_vanished_input, is_scraping, may_await_increment
 from incident_commander.evidence.situation import read_situation
+from incident_commander.planning._verifiable import weakens_probes
 from incident_commander.planning.replacement._references import predict_workload
 from incident_commander.ports import Cluster, Metrics, Object
 from incident_commander.verification._service.baseline import UndonePeriods
@@ -40,9 +41,6 @@ _MAY_STOP_WORK = {name for name, traits in ACTION_TRAITS.items() if traits.may_s
 _MAX_ALERTS = 4
 _MAX_LOSS_DELAY = timedelta(minutes=2)
 """How long after a rollout the series of its old pods may last."""
-_PROBE_STRENGTHS = {"tcpSocket": 1, "exec": 2, "httpGet": 3, "grpc": 3}
-_PROBE_TOLERANCES = {"failureThreshold": 3, "periodSeconds": 10, "timeoutSeconds": 1}
-"""The fields that make a probe more lenient when raised, with their defaults."""
 _WEAKER_PROBE = "the fix replaces, removes or weakens a readiness probe"
 
 
@@ -179,27 +177,6 @@ async def _find_readiness_doubt(
                 return _WEAKER_PROBE
         return f"the fix changes the probe or the process that makes the pods of {name} Ready"
     return ""
-
-
-def weakens_probes(before: Object, after: Object, *, may_be_wrong: bool) -> bool:
-    """Return True if a workload's readiness probe got a weaker type, another endpoint or more tolerance.
-
-    If the old probe ``may_be_wrong``, the last two can be a correction, whose undo would bring the outage back.
-    """
-    probes = _map_probes(after)
-    for name, old in _map_probes(before).items():
-        new = probes.get(name, {})
-        old_strength, strength = (sum(_PROBE_STRENGTHS.get(key, 0) for key in probe) for probe in (old, new))
-        is_redirected = any(old.get(key) != new.get(key) for key in _PROBE_STRENGTHS)
-        is_lenient = any(new.get(key, usual) > old.get(key, usual) for key, usual in _PROBE_TOLERANCES.items())
-        if strength < old_strength or (strength == old_strength and not may_be_wrong and (is_redirected or is_lenient)):
-            return True
-    return False
-
-
-def _map_probes(workload: Object) -> dict[str, Object]:
-    containers = fields.items(workload, "spec", "template", "spec", "containers")
-    return {fields.text(container, "name"): fields.mapping(container, "readinessProbe") for container in containers}
 
 
 def _list_readiness_inputs(template: Object) -> list[object]:

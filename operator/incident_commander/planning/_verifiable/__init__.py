@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from datetime import datetime
 
 from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.actions.action import Situation
 from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.errors import Refusal
-from incident_commander.evidence.kube import fields
+from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
+from incident_commander.evidence.kube import fields, pods
 from incident_commander.planning.replacement._references import predict_workload
+from incident_commander.planning.replacement.order import list_active_pods
 from incident_commander.ports import Object
 
 _IDLE_COMMAND = re.compile(r"(?:\S*sh -c )?(?:exec )?(?:\S*/)?(?:sleep \w+|tail -f /dev/null|pause|true)")
@@ -18,6 +21,9 @@ _MONITORING_IMAGE = re.compile(
     r"(?:^|/)(?:prometheus|alertmanager|vmagent|vmalert|kube-state-metrics|[\w.-]+[-_]exporter)(?:[:@][^/]*)?$"
 )
 _MONITORING_CONFIG = re.compile(r"^[ -]*(?:prober|scrape_configs|expr):", re.MULTILINE)
+_PROBE_STRENGTHS = {"tcpSocket": 1, "exec": 2, "httpGet": 3, "grpc": 3}
+_PROBE_TOLERANCES = {"failureThreshold": 3, "periodSeconds": 10, "timeoutSeconds": 1}
+"""The fields that make a probe more lenient when raised, with their defaults."""
 
 
 def require_verifiable(plan: Plan, situations: Mapping[str, Situation]) -> None:
@@ -29,6 +35,44 @@ def require_verifiable(plan: Plan, situations: Mapping[str, Situation]) -> None:
                 f"the change to {step.target.short_ref} {effect}, so no measurement could show that it works. "
                 "If it is intended, make it with kubectl",
             )
+        if step.is_patch and _unblocks_failing_rollout(step, situations[str(step.target)], plan.issued_at):
+            raise Refusal(
+                "HidesSymptom",
+                f"the change weakens a readiness probe of {step.target.short_ref}, so its failing revision would "
+                "replace the pods that still serve, and no undo brings those back. Fix or roll back the release",
+            )
+
+
+def _unblocks_failing_rollout(step: Step, situation: Situation, now: datetime) -> bool:
+    """Return True if the step gives a stalled rollout a weaker probe than both it and the serving pods have."""
+    target = situation.target
+    after = predict_workload([step], target)
+    if step.target.kind not in MEASURED_KINDS or not weakens_probes(target, after, may_be_wrong=True):
+        return False
+    state, ready = measure_state(target, situation.related, now), filter(pods.is_ready, list_active_pods(situation))
+    is_stalled = bool(state.failure) and state.serving > state.updated_serving
+    return is_stalled and all(weakens_probes({"spec": {"template": pod}}, after, may_be_wrong=True) for pod in ready)
+
+
+def weakens_probes(before: Object, after: Object, *, may_be_wrong: bool) -> bool:
+    """Return True if a workload's readiness probe got a weaker type, another endpoint or more tolerance.
+
+    If the old probe ``may_be_wrong``, the last two can be a correction, whose undo would bring the outage back.
+    """
+    probes = _map_probes(after)
+    for name, old in _map_probes(before).items():
+        new = probes.get(name, {})
+        old_strength, strength = (sum(_PROBE_STRENGTHS.get(key, 0) for key in probe) for probe in (old, new))
+        is_redirected = any(old.get(key) != new.get(key) for key in _PROBE_STRENGTHS)
+        is_lenient = any(new.get(key, usual) > old.get(key, usual) for key, usual in _PROBE_TOLERANCES.items())
+        if strength < old_strength or (strength == old_strength and not may_be_wrong and (is_redirected or is_lenient)):
+            return True
+    return False
+
+
+def _map_probes(workload: Object) -> dict[str, Object]:
+    containers = fields.items(workload, "spec", "template", "spec", "containers")
+    return {fields.text(container, "name"): fields.mapping(container, "readinessProbe") for container in containers}
 
 
 def _describe_hiding(step: Step, target: Object) -> str:
