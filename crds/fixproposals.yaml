@@ -111,9 +111,11 @@ spec:
                         minLength: 1
                         maxLength: 32768
                       patchType:
-                        description: 'The format of a patch: one of kubectl''s three, or the whole changed manifest.'
+                        description: >-
+                          The format of a patch: one of kubectl's three, a changed manifest, or lines to replace in a ConfigMap
+                          entry.
                         type: string
-                        enum: [strategic, merge, json, manifest]
+                        enum: [strategic, merge, json, manifest, text]
                         default: strategic
                       revert:
                         description: ID of a recorded change to revert, from kubectl incident changes.

@@ -241,8 +241,8 @@ spec:
                             maxLength: 256
                       patch:
                         description: >-
-                          The literal YAML or JSON patch of a PatchObject step. The parameter type is strategic, merge or
-                          json.
+                          The literal YAML or JSON patch of a PatchObject step. The parameter type is strategic, merge, json
+                          or text.
                         type: string
                         maxLength: 32768
                 verification:

@@ -36,13 +36,29 @@ limits proposers, but not a compromised executor, whose rollbacks may restore an
 | `manifest`, from a repository | As with `kubectl apply`. It is refused if it would revert an edit made since the \
 last client-side apply. An outdated checkout cannot be detected, so read the diff. Without the last-applied \
 annotation, no edit is detected and no field is removed. |
+| `text` | Replaces consecutive lines of one ConfigMap entry. |
+
+## Editing a file in a ConfigMap
+
+This patch changes one line of `config.yml`:
+
+```json
+{{"key": "config.yml", "old": "addr: cache:6379", "new": "addr: redis:6379"}}
+```
+
+`old` is one or more whole lines, and must occur exactly once. If you omit the first line's indentation, it is retained.
+An empty `new` deletes the lines. A fix can make one such edit in each ConfigMap. Only a FixProposal manifest or a
+Runbook needs to state the type.
+
+A line with a recognisable credential never matches, and an edit is refused if it would change how such a line is
+redacted. The plan stores the edited lines, and salted digests in place of the lines around them.
 
 ## Limits
 
 - A patch has at most {MAX_PATCH_LENGTH:,} characters, {MAX_DEPTH} levels and {MAX_JSON_OPERATIONS} JSON operations,
   and no YAML aliases or tags.
   It changes at most {MAX_CHANGED_FIELDS} fields; each named list item that it edits counts as one more.
-- It may not contain, test, copy, change or remove a credential. That includes a ConfigMap file with a password in it.
+- It may not contain, test, copy, change or remove a credential. Use `text` for a file with a password in it.
 - Replicas, CPU and memory stay within the policy's `spec.limits`, so a CPU or memory limit cannot be removed.
 - One patch cannot both lower `replicas` and change the pod template.
 - A patch is refused if a mutating webhook alters its result.

@@ -62,6 +62,30 @@ async def test_a_preview_predicts_the_plan_and_the_results_are_credited_to_the_a
     assert attempts[-1]["fixProposal"]["author"] == "bot"
 
 
+async def test_a_file_with_a_credential_is_edited_and_restored_without_exposing_it():
+    shop, original = Shop(), "redis:\n  addr: cache:6379 \r\nhttp:\n  secret: reference-only\n\n"
+    shop.world.set_config("shop", "settings", {"config.yml": original})
+    await shop.wait(600)
+
+    def read_file():
+        return shop.world.api.get(kinds.CONFIG_MAP, "shop", "settings")["data"]["config.yml"]
+
+    edit = json.dumps({"key": "config.yml", "old": "addr: cache:6379", "new": "addr: cache:6380"})
+    steps = (
+        {"target": {"kind": "ConfigMap", "name": "settings"}, "patch": edit, "patchType": "text"},
+        set_mode("broken"),
+    )
+    shown = await preview(shop, *steps)
+    assert shown.refusals == []
+    assert "cache:6380" in shown.steps[0].diff
+    await shop.propose(*steps)
+    shop.decide("Approve")
+    await shop.until(lambda: read_file() == original.replace("6379", "6380"))
+    status = await shop.finish()
+    assert (status.verdict, read_file()) == (FixVerdict.UNDONE, original)
+    assert "reference-only" not in str((shown, status, shop.incident, list(shop.world.api.store.scan(kinds.EVENT))))
+
+
 async def test_a_preview_is_redacted_leaves_nothing_behind_and_refuses_as_the_submission_does():
     shop = Shop()
     shop.world.set_config("shop", "settings", {"COLOUR": "red", "DB": "postgres://app:Zq8wT4kLm2@db/shop"})

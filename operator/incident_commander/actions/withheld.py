@@ -44,10 +44,32 @@ def build_digest_reference(text: str, salt: str) -> Reference:
 def refer_to_shared_lines(text: str, other: str, salt: str) -> Reference | str:
     """Return the text with references for the lines that ``other`` also has."""
     lines = text.split("\n")
+    parts = _list_parts(lines, other.split("\n"), salt)
+    return text if parts == lines else {KEY: parts}
+
+
+def _list_parts(lines: list[str], others: list[str], salt: str) -> list[Any]:
     parts: list[Any] = []
-    for change, start, end, _, _ in SequenceMatcher(None, lines, other.split("\n"), autojunk=False).get_opcodes():
+    for change, start, end, _, _ in SequenceMatcher(None, lines, others, autojunk=False).get_opcodes():
         run = lines[start:end]
         parts += [_digest_lines(run, salt)] if change == "equal" and any(run) else run
+    return parts
+
+
+def count_shared_ends(text: str, other: str) -> tuple[int, int]:
+    """Return how many leading lines two texts share, and how many trailing lines after those."""
+    left, right = text.split("\n"), other.split("\n")
+    size = min(len(left), len(right))
+    head = next((n for n in range(size) if left[n] != right[n]), size)
+    return head, next((n for n in range(size - head) if left[-1 - n] != right[-1 - n]), size - head)
+
+
+def refer_around_edit(text: str, other: str, salt: str) -> Reference | str:
+    """Like ``refer_to_shared_lines``, but repeated lines cannot make the lines before or after the edit literal."""
+    lines, others, (head, tail) = text.split("\n"), other.split("\n"), count_shared_ends(text, other)
+    first, last = lines[:head], lines[len(lines) - tail :]
+    edited = _list_parts(lines[head : len(lines) - tail], others[head : len(others) - tail], salt)
+    parts = _list_parts(first, first, salt) + edited + _list_parts(last, last, salt)
     return text if parts == lines else {KEY: parts}
 
 

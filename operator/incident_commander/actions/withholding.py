@@ -82,7 +82,8 @@ def _withhold(step: Step, field: _Field, opposite: dict[str, object]) -> _Field:
             return text
         if has_source or text in withheld.iter_strings(other):
             return withheld.build_digest_reference(text, salt)
-        return withheld.refer_to_shared_lines(text, other, salt) if isinstance(other, str) else text
+        refer_to_lines = withheld.refer_around_edit if step.is_patch else withheld.refer_to_shared_lines
+        return refer_to_lines(text, other, salt) if isinstance(other, str) else text
 
     value = decode(field.value)
     masked = mask_field(_name_path(step, field.path), value, refer)

@@ -95,7 +95,7 @@ class RunbookStep(Model):
     """
     resource: StepResource | None = None
     patch: Annotated[str, Field(max_length=MAX_PATCH_LENGTH)] | None = None
-    """The literal YAML or JSON patch of a PatchObject step. The parameter type is strategic, merge or json."""
+    """The literal YAML or JSON patch of a PatchObject step. The parameter type is strategic, merge, json or text."""
 
     def add_patch(self, parameters: dict[str, str]) -> dict[str, str]:
         """Return the action's parameters with the patch, which is never expanded."""

@@ -31,8 +31,11 @@ def wrong_parameters(runbook: Runbook) -> list[str]:
 def _iter_parameter_errors(step: RunbookStep) -> Iterator[str]:
     """Yield an error for each unknown or missing parameter of a Runbook step."""
     if ActionName.PATCH_OBJECT in (step.action, step.parameters.get("action")):
-        if not step.patch or step.parameters not in ({}, {"type": "strategic"}, {"type": "merge"}, {"type": "json"}):
-            yield "PatchObject needs the field patch, and takes only the parameter type: strategic, merge or json"
+        if not step.patch or step.parameters not in (
+            {},
+            *({"type": t} for t in ("strategic", "merge", "json", "text")),
+        ):
+            yield "PatchObject needs the field patch, and takes only the parameter type: strategic, merge, json or text"
         return
     accepted = _get_accepted_parameters(step)
     if accepted is None:

@@ -21,6 +21,7 @@ from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.actions._patch.merge import refuse_patch
 from incident_commander.actions._patch.result import require_allowed
 from incident_commander.actions._patch.table import PATCHABLE_KINDS
+from incident_commander.actions._patch.text import omit_safe_edits, require_redacted_lines
 from incident_commander.actions._restore.diff import MAX_CHANGED_FIELDS, diff_fields
 from incident_commander.actions._restore.table import SYSTEM_NAMESPACES
 from incident_commander.actions.action import Action, Parameters, StepRequest
@@ -47,7 +48,7 @@ class _PlannedResult(str):
 
 
 class PatchObject(Action):
-    """Parameters ``patch`` and ``type`` (strategic, merge, json or manifest).
+    """Parameters ``patch`` and ``type`` (strategic, merge, json, text or manifest).
 
     Only a FixProposal or a standing Runbook can use it. Both have ``patch`` as a field of the step.
     The planned step holds the resulting operations instead of the parameters.
@@ -101,7 +102,8 @@ def _compute_result(request: StepRequest) -> tuple[Object, str]:
 def _build_step(request: StepRequest, result: Object, caution: str) -> Step:
     target = request.situation.target
     require_allowed(target, result)
-    require_same_credentials(target, result)
+    require_same_credentials(target, omit_safe_edits(target, result))
+    require_redacted_lines(target, result)
     before, after = normalize(target), normalize(result)
     require_bounds(request, before, after)
     # The annotations that normalize() hides must survive, so the map is never written whole.

@@ -14,6 +14,7 @@ from incident_commander.actions._patch.defaults import apply_defaults
 from incident_commander.actions._patch.document import refuse_credential
 from incident_commander.actions._patch.merge import iter_leaves, merge, merge_strategically, prune, refuse_patch
 from incident_commander.actions._patch.table import PATCHABLE_KINDS
+from incident_commander.actions._patch.text import apply_edit
 from incident_commander.actions._restore.diff import is_within
 from incident_commander.actions.fields import pointer, read, same
 from incident_commander.api._fix_proposal import MAX_PATCH_LENGTH, PatchType
@@ -32,6 +33,8 @@ _IDENTITY = ("/apiVersion", "/kind", "/metadata/name", "/metadata/namespace", "/
 
 def apply_patch(live: Object, patch: Any, patch_type: PatchType) -> Object:
     """Return the patched object, before defaulting. Raises ``Refusal``."""
+    if patch_type is PatchType.TEXT:
+        return apply_edit(live, patch)
     expected: Any = list if patch_type is PatchType.JSON else dict
     if not isinstance(patch, expected):
         raise refuse_patch("type json takes a list of operations, and the other types take an object")

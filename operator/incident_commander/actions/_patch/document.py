@@ -56,7 +56,7 @@ def refuse_credential(path: str) -> Refusal:
     return Refusal(
         "LooksLikeSecret",
         f"{path or 'the object'} holds what looks like a credential, which a patch may not contain, read or change;"
-        " patch only the other fields, or make this change with kubectl",
+        " patch only the other fields, replace other lines of a file with type text (key, old, new), or use kubectl",
     )
 
 
@@ -86,7 +86,7 @@ def _require_plain(value: Any, depth: int) -> None:
         if "[REDACTED" in value or withheld.KEY in value:
             raise refuse_patch(
                 "it contains a redaction marker, which would replace the real value; omit that field. If it is a file,"
-                " do not drop the redacted lines: override the setting with a variable or an argument, or use kubectl"
+                " do not drop the redacted lines: replace only other lines, with a patch of type text (key, old, new)"
             )
         if any("\ud800" <= character <= "\udfff" for character in value):
             raise refuse_patch("it contains an unpaired Unicode surrogate")

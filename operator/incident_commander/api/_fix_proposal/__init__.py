@@ -28,12 +28,13 @@ MAX_PATCH_LENGTH = 32 * 1024
 
 
 class PatchType(enum.StrEnum):
-    """The format of a patch: one of kubectl's three, or the whole changed manifest."""
+    """The format of a patch: one of kubectl's three, a changed manifest, or lines to replace in a ConfigMap entry."""
 
     STRATEGIC = "strategic"
     MERGE = "merge"
     JSON = "json"
     MANIFEST = "manifest"
+    TEXT = "text"
 
 
 class StepTarget(Model):

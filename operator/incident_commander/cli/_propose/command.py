@@ -37,7 +37,7 @@ def propose(
     patch: Annotated[str | None, typer.Option("--patch", "-p", help="A patch, as JSON or YAML.")] = None,
     patch_file: Annotated[Path | None, typer.Option(metavar="FILE", help="A file with the patch.")] = None,
     patch_type: Annotated[
-        str | None, typer.Option("--type", help="strategic, merge or json; default: strategic, or json for a list.")
+        str | None, typer.Option("--type", help="strategic (default), merge, json (default for a list) or text.")
     ] = None,
     files: Annotated[
         list[Path] | None,

@@ -7,6 +7,7 @@ from typing import Annotated, Any, Self
 
 from pydantic import ConfigDict, Field, WithJsonSchema, model_validator
 
+from incident_commander.actions._patch.document import parse_patch
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import (
     MAX_PATCH_LENGTH,
@@ -18,6 +19,8 @@ from incident_commander.api._fix_proposal import (
 )
 from incident_commander.api.meta import Model, ShortText
 from incident_commander.api.plan import ACTION_TRAITS, ActionName, PromQLCheck
+from incident_commander.errors import Refusal
+from incident_commander.evidence.kube import fields
 
 _ACTIONS = [name.value for name, traits in ACTION_TRAITS.items() if traits.is_proposable]
 _SHORT_NAMES = {
@@ -53,7 +56,7 @@ class FixStep(_Input):
     patch: dict[str, Any] | list[dict[str, Any]] | str | None = None
     """As for kubectl patch: an object with only the fields to change, or a list of JSON Patch operations."""
     patch_type: PatchType | None = None
-    """Default: json for a list, otherwise strategic, which merges containers and variables by name."""
+    """Default: json for a list, text for {key, old, new}, otherwise strategic, which merges lists by name."""
     revert: ShortText | None = None
     """The 12-digit hexadecimal ID of a recorded change to the target."""
     action: Annotated[ActionName, WithJsonSchema({"type": "string", "enum": [*_ACTIONS]})] | None = None
@@ -77,10 +80,11 @@ class FixStep(_Input):
         if len(text) > MAX_PATCH_LENGTH:
             raise ValueError(f"the patch exceeds {MAX_PATCH_LENGTH} characters; send only the fields that change")
         is_list = text.lstrip().startswith(("[", "- "))
+        inferred = PatchType.JSON if is_list else PatchType.TEXT if _is_text_patch(text) else PatchType.STRATEGIC
         return ProposedStep(
             target=_parse_target(self.target),
             patch=text or None,
-            patch_type=self.patch_type or (PatchType.JSON if is_list else PatchType.STRATEGIC),
+            patch_type=self.patch_type or inferred,
             revert=self.revert or None,
             action=self.action,
             parameters=self.parameters,
@@ -117,6 +121,13 @@ class FixRequest(_Input):
         return FixProposalSpec(
             author=author, reason=self.reason, incident=self.incident or None, steps=steps, checks=list(self.checks)
         )
+
+
+def _is_text_patch(text: str) -> bool:
+    try:
+        return "old" in fields.mapping(parse_patch(text))
+    except Refusal:
+        return False  # Screening reports the error.
 
 
 def _parse_target(target: str) -> StepTarget:

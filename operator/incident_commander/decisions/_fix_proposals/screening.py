@@ -6,8 +6,9 @@ import json
 from typing import Any
 
 from incident_commander.actions._patch.document import parse_patch
+from incident_commander.actions._patch.text import parse_edit
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixProposalSpec, ProposedStep
+from incident_commander.api._fix_proposal import FixProposalSpec, PatchType, ProposedStep
 from incident_commander.decisions.errors import InvalidRequest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
@@ -22,7 +23,7 @@ async def screen_fix(cluster: Cluster, namespace: str, spec: FixProposalSpec) ->
         where, text = f"step {number} ({step.target.kind}/{step.target.name})", step.patch or "{}"
         if step.target.kind == kinds.SECRET.kind:
             raise InvalidRequest(f"{where} changes a Secret", "change Secrets with your own tools", "")
-        patch = _parse(where, text)
+        patch = _parse(where, text, is_edit=step.patch_type is PatchType.TEXT)
         if not isinstance(patch, dict | list):
             raise InvalidRequest(f"{where}: the patch is not an object or a list", "check its quoting", "")
         _parse(where, fields.text(patch, "metadata", "annotations", LAST_APPLIED))
@@ -44,11 +45,14 @@ def _list_comments(text: str) -> list[str]:
     return []
 
 
-def _parse(where: str, text: str) -> Any:
+def _parse(where: str, text: str, *, is_edit: bool = False) -> Any:
     try:
-        return parse_patch(text)
+        document = parse_patch(text)
+        if is_edit:
+            parse_edit(document)
     except Refusal as refusal:
         raise InvalidRequest(redact(f"{where}: {refusal}"), "nothing was stored; correct it and retry", "") from None
+    return document
 
 
 async def _expand_operations(

@@ -65,6 +65,8 @@ class FixTools:
         {"target": "deployment/web", "action": "RestartRollout"}]. Pods need that restart to read a changed ConfigMap.
         A patch to a pod template needs none: [{"target": "deployment/web", "patch":
         {"spec": {"template": {"spec": {"containers": [{"name": "web", "image": "web:2"}]}}}}}].
+        To edit a ConfigMap file, patch {"key": "app.yml", "old": "port: 80", "new": "port: 81"}; old is whole
+        unredacted lines that occur once.
         Never send a credential or a REDACTED marker. Scaling to zero or weakening a probe is not a fix.
         """
         spec = FixRequest(steps=steps, reason="Preview", incident=incident, checks=checks).to_spec(self.author)
