@@ -53,7 +53,7 @@ def list_scale_up_differences(plan: Plan, step: Step, situation: Situation, writ
         int(op.value)
         for op in step.operations
         if op.path in ("/spec/replicas", "/spec/minReplicas", "/spec/maxReplicas") and op.value and op.value.isdigit()
-        if int(op.value) > fields.integer(situation.target, "spec", op.path.removeprefix("/spec/"))
+        if int(op.value) > (fields.integer(situation.target, "spec", op.path.removeprefix("/spec/")) or 0)
     ]
     situation = situation.scale_target or situation
     if not raised or max(raised) <= desired_pods(situation.target):
