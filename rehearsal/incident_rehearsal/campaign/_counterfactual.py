@@ -153,8 +153,8 @@ def list_suspects(site: Site, observer: Observer, transients: Sequence[tuple[flo
             later = (at for at in (*changes, *(at for at, _ in observer.releases[key])) if at > write.at)
             end = min(write.at + _HORIZON_SECONDS, site.world.clock.elapsed(), *later)
             before = observer.get_health(key, write.at).unimpaired
-            if write.proposed_fix and not write.is_fix and observer.get_health(key, write.at).failed_ratio == 1:
-                # The extra pods of an undone scale-up served no request. Requests are still compared.
+            if write.proposed_fix and not write.is_fix:
+                # The extra pods of an undone scale-up are judged by their effect on requests.
                 before = min(before, dig(write.event.object, "spec", "replicas") or before)
             expected = before if write.is_fix else max(before, site.workloads[key].count_desired())
             times = [

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_PAUSED_BY, ANNOTATION_PAUSES
-from incident_commander.ports import Notice
+from incident_commander.ports import Notice, Object
 from incident_rehearsal.campaign.invariants._authority.stops import find_stop_time
 from incident_rehearsal.campaign.invariants.gitops import is_gitops_control
 from incident_rehearsal.campaign.invariants.writes import is_foreign
@@ -143,14 +143,21 @@ class Observer(HealthHistory):
         digest = dig(incident, "status", "execution", "attempts", -1, "planDigest")
         is_approved = is_merged or (decision.get("planDigest", "") == digest and decision.get("decision") != "Reject")
         services = self._find_services(event)
-        sources = (
-            [i for key in services for i in self._site.workloads[key].list_incidents()] if is_merged else [incident]
-        )
+        own = (i for key in services for i in self._site.workloads[key].list_incidents())
+        sources: list[Object | None] = [*own, *self._list_requesters(event)] if is_merged else [incident]
         digests = (dig(source, "status", "execution", "attempts", -1, "planDigest") for source in sources)
         proposed_fix = next(filter(None, map(self._proposed_fixes.get, digests)), "")
         self.writes.append(
             Write(self._world.clock.elapsed(), event, services, plans, is_approved, is_fix, proposed_fix, is_merged)
         )
+
+    def _list_requesters(self, event: WatchEvent) -> Iterator[Object]:
+        """Yield the Incidents with a pull request for the object. Their own target may be a caller."""
+        for incident in self._world.api.store.scan(kinds.INCIDENT, event.key[0]):
+            attempt = dig(incident, "status", "execution", "attempts", -1) or {}
+            targets = [(step["target"]["kind"], step["target"]["name"]) for step in attempt.get("steps", ())]
+            if "pullRequest" in attempt and (event.kind.kind, event.key[1]) in targets:
+                yield incident
 
     def _record_release(self, event: WatchEvent) -> None:
         releases, image = self.releases.get("/".join(event.key)), get_container(event.object)["image"]
