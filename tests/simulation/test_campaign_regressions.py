@@ -317,3 +317,12 @@ async def test_a_fix_that_is_deleted_during_an_executor_restart_is_not_written()
     trace = "\n".join(simulation.judge(trace=True).trace)
     assert "pull request 1 is closed" in trace, trace
     assert "the operator changed" not in trace
+
+
+async def test_a_record_still_verifies_after_a_merged_fix_is_withdrawn():
+    trial = generate_trial(8100749, Inputs(proposers=True))
+    simulation = Simulation(replace(trial, faults=(), proposed_fixes=trial.proposed_fixes[1:]), Inputs())
+    await simulation.run()
+    assert not simulation.judge().violations
+    status = simulation.site.world.api.get(FIX_PROPOSAL, "market", "repair-1")["status"]
+    assert (status["reason"], status["message"].endswith("run git revert")) == ("UndoRefused", True)

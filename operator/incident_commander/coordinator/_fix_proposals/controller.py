@@ -25,7 +25,7 @@ from incident_commander.api.incident import FixRun, Incident
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._fix_proposals import limits
-from incident_commander.coordinator._fix_proposals.result import finish_status, mirror_status
+from incident_commander.coordinator._fix_proposals.result import find_written_attempt, finish_status, mirror_status
 from incident_commander.coordinator._fix_proposals.transitions import cancel_fix, start_fix, withdraw_fix
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.coordinator.transition import Transition
@@ -160,7 +160,9 @@ class FixProposalController:
                     await self._store(view, transition)
                     return _RETRY_SECONDS
             except Refusal as refusal:
-                await self._refuse_undo(proposal, str(refusal), incident.undo_command)
+                attempt = find_written_attempt(incident.status, run)
+                command = "git revert" if attempt and attempt.is_in_git else incident.undo_command
+                await self._refuse_undo(proposal, str(refusal), command)
         return limits.get_retention_seconds(proposal, view.now) if proposal.status.verdict else _DELETION_POLL_SECONDS
 
     async def _refuse_undo(self, proposal: FixProposal, obstacle: str, command: str) -> None:

@@ -110,6 +110,8 @@ def withdraw_fix(view: View, proposal: FixProposal, run: FixRun) -> Transition |
             return None
     elif run.verdict is FixVerdict.REMEDIATED:
         raise Refusal(UNDO_REFUSED, "it ended the outage, which an undo would bring back")
+    elif attempt.is_in_git:
+        raise Refusal(UNDO_REFUSED, "git now has the fix or a newer change")
     elif attempt != current_attempt(incident) or not status.phase.terminal:
         raise Refusal(UNDO_REFUSED, "the Incident has moved on to another plan")
     elif attempt.outcome is not StepOutcome.APPLIED or attempt.reason == Reason.NOT_TAKEN_BACK:
