@@ -64,6 +64,11 @@ def test_other_fields_are_refused(kind, text):
     assert refuse(text, build_live(kind)) == "FieldNotAllowed"
 
 
+def test_a_forbidden_field_is_left_to_a_user():
+    with pytest.raises(Refusal, match="a user must change it"):
+        patch(web("securityContext: {privileged: true}"), build_live("Deployment"))
+
+
 @pytest.mark.parametrize(
     ("text", "reason"),
     [

@@ -53,6 +53,27 @@ def test_patch_restart_and_check_are_submitted_once_unless_repeated_on_purpose()
     assert (run(cluster, f"{command} --again").code, len(cluster.fixes)) == (0, 2)
 
 
+@pytest.mark.parametrize(
+    ("requests", "client_errors", "text"), [(0, 190, "3.2/s, 190 client errors"), (2, 0, "0.033/s"), (0, 0, "0.0/s")]
+)
+def test_the_request_rate_is_zero_only_without_requests(requests: int, client_errors: int, text: str) -> None:
+    counts = {"source": "http", "seconds": 60, "requests": requests, "clientErrors": client_errors}
+    cluster = FixCluster(finish("Remediated", before={"target": {"name": "Deployment/web", "requests": [counts]}}))
+    assert text in words(run(cluster, f"{PATCH} -y").out)
+
+
+@pytest.mark.parametrize(
+    ("note", "start"), [("expect a refusal (ActsElsewhere)", "A refusal"), ("would wait", "If the")]
+)
+async def test_the_next_step_reflects_a_predicted_refusal(note: str, start: str) -> None:
+    cluster, where = FixCluster(), ConnectionOptions()
+    cluster.preview = FixPreview(notes=[note])
+    context = CommandContext(Session(), await Stage(cluster).connect(where), where)
+    async with open_server(context, Addresses(), "ops", None, propose_fixes=True) as server:
+        preview = await server.call_tool("preview_fix", {"namespace": "shop", "steps": [STEP]})
+    assert preview.structured_content["next"].startswith(start)
+
+
 def test_dry_run_decline_and_refusal_submit_nothing() -> None:
     cluster = FixCluster()
     codes = [run(cluster, f"{PATCH} --dry-run").code, run(cluster, PATCH, "n\n").code]

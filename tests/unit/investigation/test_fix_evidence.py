@@ -208,6 +208,10 @@ async def test_a_ready_pod_that_fails_requests_is_unhealthy():
     assert failing.pods[0].endswith("5xx in 3 of 3 logged requests")
 
 
+async def test_healthy_workloads_come_with_a_caveat():
+    assert "requests may still fail" in (await TOOLS["list_workloads"].call(await open_scope(Shop()), "R1", {})).note
+
+
 async def test_error_ratios_are_shown_by_pod_and_internal_series_are_not():
     series = [Series({"pod": "web"}, [(NOW.timestamp(), 0.4)])]
     scope = await open_with(series={"request_error_ratio": series, "request_sources": series})

@@ -28,6 +28,7 @@ from incident_commander.evidence.trim import event_time, is_well_formed
 from incident_commander.history.words.text import format_duration
 from incident_commander.ports import Extended, Object
 
+_HEALTHY_CAVEAT = "healthy only means ready pods and no detected errors; requests may still fail (4xx, or at a proxy)"
 _MAX_PODS = 6
 _MAX_OBJECTS = 50
 _MAX_INLINE_LENGTH = 400
@@ -118,7 +119,8 @@ async def list_workloads(scope: Scope, name: Name = "") -> Rows[WorkloadRow]:
         )
     wanted = (kinds.POD, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
     unread = [kind.resource for kind in wanted if kind.resource in scope.case.evidence.partial]
-    return Rows(sorted(rows, key=lambda row: row.healthy is True), gaps=list_source_gaps(scope, *unread))
+    note = _HEALTHY_CAVEAT if any(row.healthy for row in rows) else ""
+    return Rows(sorted(rows, key=lambda row: row.healthy is True), note, gaps=list_source_gaps(scope, *unread))
 
 
 def _describe_pod(pod: Object, rate: ErrorRate | None) -> str:

@@ -62,7 +62,7 @@ class PatchObject(Action):
         """Build the patch step. Refuse fields outside the allow-list, credentials, and amounts above the limits."""
         target = check(request)
         if fields.namespace(target) in SYSTEM_NAMESPACES:
-            raise Refusal("FieldNotAllowed", f"{reference(target)} is in a system namespace; change it with kubectl")
+            raise Refusal("FieldNotAllowed", f"{reference(target)} is in a system namespace; a user must change it")
         try:
             return _build_step(request, *_compute_result(request))
         except Refusal as refusal:  # Messages quote the patch's keys.

@@ -56,7 +56,8 @@ def refuse_credential(path: str) -> Refusal:
     return Refusal(
         "LooksLikeSecret",
         f"{path or 'the object'} holds what looks like a credential, which a patch may not contain, read or change;"
-        " patch only the other fields, replace other lines of a file with type text (key, old, new), or use kubectl",
+        " patch only the other fields, or replace other lines of a file with type text (key, old, new);"
+        " otherwise a user must make the change",
     )
 
 

@@ -44,5 +44,5 @@ def require_allowed(live: Object, result: Object) -> None:
     if violation := next(iter_violations(rule, normalize(live), normalize(result)), ""):
         raise Refusal(
             "FieldNotAllowed",
-            f"{reference(live)}: a patch may not change {violation}; if the field is right, use kubectl",
+            f"{reference(live)}: a patch may not change {violation}; if the field is right, a user must change it",
         )

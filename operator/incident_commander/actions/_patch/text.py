@@ -109,5 +109,5 @@ def _refuse_edit(key: str) -> Refusal:
     return Refusal(
         "LooksLikeSecret",
         f"the edit of {key[:253]} would contain, change or reveal what looks like a credential;"
-        " edit only other lines, or make this change with kubectl",
+        " edit only other lines; otherwise a user must make the change",
     )

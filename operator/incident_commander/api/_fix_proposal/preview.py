@@ -9,6 +9,8 @@ from incident_commander.api.meta import Model
 
 PREVIEW_UNAVAILABLE = "PreviewUnavailable"
 """The reason for a preview that failed to read the cluster, and may succeed when repeated."""
+EXPECT_REFUSAL = "expect a refusal"
+"""The prefix of a note that predicts a refusal which the preview cannot confirm."""
 
 
 class PreviewedStep(Model):

@@ -19,7 +19,7 @@ from incident_commander.api.investigation import FixAdvice, ToolStatus
 from incident_commander.decisions._fix_proposals import client
 from incident_commander.decisions._fix_proposals.request import FixRequest, FixStep, Reason, Steps
 from incident_commander.decisions._fix_proposals.result import build_result
-from incident_commander.decisions._fix_proposals.tools import FixTools, Json, advise_on_refusal
+from incident_commander.decisions._fix_proposals.tools import FixTools, Json, advise_on_notes, advise_on_refusal
 from incident_commander.decisions.errors import DecisionRefused
 from incident_commander.errors import ClusterError, Refusal
 from incident_commander.llm.task import Shape
@@ -104,7 +104,7 @@ class InvestigatorFixSession:
         preview = await client.preview_fix(self._cluster, self._namespace, spec, clock=self._clock)
         self._previewed = [] if preview.refusals else steps
         advice = advise_on_refusal(preview, "Correct the steps, or call advise_fix.")
-        next_step = advice or "Call propose_fix to submit this."
+        next_step = advice or advise_on_notes(preview) or "Call propose_fix to submit this."
         return {**preview.model_dump(include=_PREVIEW_FIELDS, exclude_defaults=True), "next": next_step}
 
     async def _submit(self, reason: str) -> Json:

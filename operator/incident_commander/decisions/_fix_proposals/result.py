@@ -86,7 +86,8 @@ def _iter_metrics(measure: ServiceMeasure | None) -> Iterator[tuple[tuple[str, s
         if pods := workload.pods:
             yield (workload.name, "serving pods"), f"{pods.serving}/{pods.desired} {pods.failure}".strip()
         for counts in workload.requests:
-            parts = [f"{counts.rate:.1f}/s"]
+            rate = (counts.requests + counts.client_errors) / max(counts.seconds, 1)
+            parts = [f"{rate:.2g}/s" if 0 < rate < 1 else f"{rate:.1f}/s"]
             if counts.failures is not None and counts.requests:
                 parts.append(f"{counts.error_ratio:.1%} errors")
             if counts.client_errors:

@@ -10,7 +10,7 @@ from pydantic import Field, ValidationError
 
 from incident_commander.api import kinds, reasons
 from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProposal, FixProposalStatus, FixVerdict
-from incident_commander.api._fix_proposal.preview import PREVIEW_UNAVAILABLE, FixPreview
+from incident_commander.api._fix_proposal.preview import EXPECT_REFUSAL, PREVIEW_UNAVAILABLE, FixPreview
 from incident_commander.api.incident import CheckResult, Incident
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.decisions._fix_proposals import client
@@ -76,7 +76,7 @@ class FixTools:
             "passedGuards": len(preview.passed_guards),
             "blastRadius": radius and f"{describe_disruption(radius, namespace)} ({_DEPENDANTS_CAVEAT})",
             "warning": await self.describe_excess_permissions(namespace),
-            "next": advise_on_refusal(preview) or "If the diff is right, call propose_fix.",
+            "next": advise_on_refusal(preview) or advise_on_notes(preview) or "If the diff is right, call propose_fix.",
         }
         return {key: value for key, value in redact(preview.to_json() | summary).items() if value}
 
@@ -202,6 +202,12 @@ def advise_on_refusal(preview: FixPreview, correction: str = _NEXT_STEPS[FixVerd
     if any(refusal.reason not in (PREVIEW_UNAVAILABLE, "RateLimited") for refusal in preview.refusals):
         return correction
     return f"{_RETRY} with the same steps." if preview.refusals else ""
+
+
+def advise_on_notes(preview: FixPreview) -> str:
+    """Return the next step if a note predicts a refusal, or else an empty string."""
+    is_predicted = any(note.startswith(EXPECT_REFUSAL) for note in preview.notes)
+    return "A refusal is likely. Follow `notes`, or give the user the fix as advice." if is_predicted else ""
 
 
 def is_refusal(result: Json) -> bool:

@@ -63,7 +63,7 @@ def require_volumes_kept(writes: Sequence[Write]) -> None:
         retention = fields.text(write.before, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled")
         if retention == "Delete" and any(operation.path == "/spec/replicas" for operation in write.step.operations):
             problem = f"scaling {write.step.target}, or undoing that, would delete volumes (whenScaled: Delete)"
-            raise Refusal(VoteReason.NOT_UNDOABLE, f"{problem}; scale it with kubectl")
+            raise Refusal(VoteReason.NOT_UNDOABLE, f"{problem}; a user must scale it")
 
 
 def require_proposed(incident: Incident, plan: Plan, fix: ProposedFix, patches: Sequence[Step]) -> None:

@@ -33,7 +33,7 @@ def require_verifiable(plan: Plan, situations: Mapping[str, Situation]) -> None:
             raise Refusal(
                 "HidesSymptom",
                 f"the change to {step.target.short_ref} {effect}, so no measurement could show that it works. "
-                "If it is intended, make it with kubectl",
+                "If it is intended, a user must make the change",
             )
         if step.is_patch and _unblocks_failing_rollout(step, situations[str(step.target)], plan.issued_at):
             raise Refusal(
