@@ -17,7 +17,7 @@ from incident_commander.actions.fields import decode, encode, pointer
 from incident_commander.api.plan import ActionName, FieldValue, Operation, Step, Undo
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.redaction.settings import find_opaque_tokens, mask_field
+from incident_commander.evidence.redaction.settings import find_opaque_tokens, has_secret_setting, mask_field
 from incident_commander.ports import Object
 
 _Field = TypeVar("_Field", FieldValue, Operation)
@@ -102,7 +102,7 @@ def _refuse_opaque_literals(step: Step) -> None:
     """Raise ``Refusal`` (``LooksLikeSecret``) if the step would store a token that looks like a credential."""
 
     def check(text: str, _: str) -> None:
-        if find_opaque_tokens(text):
+        if find_opaque_tokens(text) or has_secret_setting(text):
             raise Refusal(
                 "LooksLikeSecret",
                 f"a changed value of {step.target} looks like a credential and cannot be stored in a plan;"

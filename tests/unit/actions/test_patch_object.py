@@ -78,6 +78,7 @@ def test_a_forbidden_field_is_left_to_a_user():
         (web("resources: null"), "AboveBound"),
         (web("resources: {limits: {memory: 131072Ki}}"), "NothingToChange"),
         (web("env: [{name: API_TOKEN, value: abcdef12}]"), "LooksLikeSecret"),
+        ('data: {app.yml: "http:\\n  secret: plain-words\\n"}', "LooksLikeSecret"),
         (web("env: [{name: DB_PASSWORD, $patch: delete}]"), "LooksLikeSecret"),
         (web("env: [{name: A, value: '[REDACTED:value]'}]"), "InvalidPatch"),
         (web("env: [{name: A, value: {$withheld: []}}]"), "InvalidPatch"),

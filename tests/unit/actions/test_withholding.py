@@ -54,10 +54,17 @@ async def test_a_config_revert_stores_only_the_changed_lines(world: World) -> No
     assert (await restore_step(world.cluster("ann"), step)).operations == literal.operations
 
 
-def test_a_changed_line_with_a_generated_token_is_refused(world: World) -> None:
+@pytest.mark.parametrize("line", ["proxy_pass http://web;", "token: ${TOKEN}", "secretName: web-tls", "secret:"])
+def test_a_changed_line_that_only_resembles_a_credential_is_stored(world: World, line: str) -> None:
+    config = world.api.get(kinds.CONFIG_MAP, "shop", "app")
+    assert line in protect_step(build_step(config, {"/data/app.conf": FILE.format(4) + line}), config).model_dump_json()
+
+
+@pytest.mark.parametrize("edit", ["Zq81hunter2", "4\n  secret: plain-words", '4\nsecret = "plain-words"\r'])
+def test_a_changed_line_with_a_credential_is_refused(world: World, edit: str) -> None:
     config = world.api.get(kinds.CONFIG_MAP, "shop", "app")
     with pytest.raises(Refusal) as refusal:
-        protect_step(build_step(config, {"/data/app.conf": FILE.format("Zq81hunter2")}), config)
+        protect_step(build_step(config, {"/data/app.conf": FILE.format(edit)}), config)
     assert refusal.value.reason == "LooksLikeSecret"
 
 

@@ -16,6 +16,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.redaction.markers import list_redacted_fields
 from incident_commander.evidence.redaction.objects import redact_object, redact_value
 from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.evidence.redaction.settings import has_secret_setting
 
 MAX_DEPTH = 32
 _TOO_DEEP = f"it is nested more than {MAX_DEPTH} levels deep"
@@ -48,6 +49,8 @@ def parse_patch(text: str) -> Any:
     redacted = redact_object(CONFIG_MAP, document, Redactor()) if isinstance(document, dict) else document
     if secrets := list_redacted_fields(redacted) or list_redacted_fields(redact_value(document, Redactor())):
         raise refuse_credential(secrets[0])
+    if any(map(has_secret_setting, withheld.iter_strings(document))):
+        raise refuse_credential("a line of text")
     return document
 
 

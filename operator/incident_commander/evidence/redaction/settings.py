@@ -120,6 +120,15 @@ def mask_credentials(name: str, text: str) -> str:
     return _TOKEN.sub(lambda m: m[0] if _WORD.fullmatch(m[0]) or _CAMEL_CASE.fullmatch(m[0]) else HIDDEN_VALUE, text)
 
 
+def has_secret_setting(text: str) -> bool:
+    """Return True if a line assigns a literal to a credential's name, even one that consists of ordinary words."""
+    for match in filter(None, map(_ASSIGNMENT.fullmatch, text.split("\n"))):
+        value = match["value"].strip("\"',; \r")
+        if match["head"].rstrip()[-1] in ":=" and _IDENTIFIER.fullmatch(value) and holds_secret(match["key"], value):
+            return True
+    return False
+
+
 def _is_sensitive(name: str, value: str) -> bool:
     is_suspect = _SENSITIVE_NAME.search(name) and not _DESCRIPTIVE_NAME.search(name) and not is_harmless(name, value)
     return bool(is_suspect) or holds_secret(name, value)
