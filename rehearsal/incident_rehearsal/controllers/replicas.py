@@ -179,13 +179,18 @@ def _with_metadata(meta: dict[str, Any], old: Object) -> Object:
     return {**old, "metadata": meta}
 
 
-def _rank_for_deletion(pod: Object) -> tuple[bool, bool, bool, int, str]:
-    """Return the sort key for scale-down: unscheduled, Pending, not ready, then newest (``controller.ActivePods``)."""
+def _rank_for_deletion(pod: Object) -> tuple[bool, bool, bool, int, int, str]:
+    """Return the sort key for scale-down: unscheduled, Pending, not ready, then newest (``controller.ActivePods``).
+
+    Of the pods that are not ready, those with the most restarts go first.
+    """
+    restarts = max((status["restartCount"] for status in dig(pod, "status", "containerStatuses") or ()), default=0)
     created = -int(parse_kube_time(pod["metadata"]["creationTimestamp"]).timestamp())
     return (
         bool(dig(pod, "spec", "nodeName")),
         dig(pod, "status", "phase") == "Running",
         is_ready(pod),
+        0 if is_ready(pod) else -restarts,
         created,
         name_of(pod),
     )

@@ -126,6 +126,24 @@ class TestStatefulSets:
         assert [name_of(pod) for pod in pods(world)] == ["web-0"]
 
 
+def test_a_deployment_first_removes_the_unready_pod_with_the_most_restarts(world: World) -> None:
+    names = []
+    for replicas, seconds in ((1, 400), (2, 60), (1, 40)):
+        if names:
+            world.edit(
+                DEPLOYMENT,
+                "shop",
+                "web",
+                spec=world.api.get(DEPLOYMENT, "shop", "web")["spec"] | {"replicas": replicas},
+            )
+        else:
+            world.apply(DEPLOYMENT, "shop", workload("crash", replicas))
+        world.clock.advance(seconds)
+        names.append({name_of(pod) for pod in pods(world)})
+
+    assert names[2] == names[1] - names[0] != set()
+
+
 class TestDaemonSets:
     def test_every_node_gets_one_and_a_new_node_too(self, world: World) -> None:
         world.apply(DAEMON_SET, "shop", workload("good", None))
