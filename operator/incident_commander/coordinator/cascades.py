@@ -21,6 +21,7 @@ from incident_commander.coordinator.roots import (
     MAX_ROOT_WAIT,
     NamespaceTopology,
     build_member,
+    drop_outdated_roots,
     is_workload_ref,
     select_root,
 )
@@ -97,12 +98,13 @@ async def read_effect(
     if build_member(incident) is None:
         return None
     try:
-        others = [
+        listed = [
             other
             for scope in dict.fromkeys((namespace, operator_namespace))
-            for other in await read_unresolved(cluster, scope)
+            for other in await _read_incidents(cluster, scope)
             if other.key != incident.key
         ]
+        others = list(filter(is_ongoing, drop_outdated_roots(incident, listed)))
         if not others:
             return None
         return select_root(incident, others, await topologies.get(namespace), audience, topologies.now(), fix)
@@ -112,8 +114,12 @@ async def read_effect(
 
 async def read_unresolved(cluster: Cluster, namespace: str) -> list[Incident]:
     """List the namespace's Incidents whose failure is ongoing or under verification. Raises ``ClusterError``."""
+    return list(filter(is_ongoing, await _read_incidents(cluster, namespace)))
+
+
+async def _read_incidents(cluster: Cluster, namespace: str) -> list[Incident]:
     pages = iter_prefiltered_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace, fields=_UNRESOLVED)
-    return [incident async for page in pages for incident in map(_parse_ongoing, page) if incident is not None]
+    return [incident async for page in pages for incident in map(_parse_relevant, page) if incident is not None]
 
 
 def find_automatic_fix(view: View) -> Plan | None:
@@ -181,13 +187,13 @@ def stop_waiting(view: View, draft: Draft) -> None:
         draft.record(Reason.EFFECT, f"no longer waiting for Incident {waiting.incident}: {reason}", event=False)
 
 
-def _parse_ongoing(obj: Object) -> Incident | None:
-    """Parse an Incident as a possible root. Return None if its failure has ended or is only predicted."""
+def _parse_relevant(obj: Object) -> Incident | None:
+    """Parse an Incident. Return None unless it is a possible root or has had a proposed fix."""
     try:
         incident = Incident.model_validate(obj)
     except ValidationError:
         return None
-    return incident if is_ongoing(incident) else None
+    return incident if is_ongoing(incident) or incident.status.fix_run else None
 
 
 def is_ongoing(incident: Incident) -> bool:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import AlertStatus, Incident, Phase
+from incident_commander.api.incident import AlertStatus, Incident, Phase, StepOutcome
 from incident_commander.api.onset import SHAREABLE_CAUSES
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import MIN_CONFIDENCE
@@ -57,6 +57,23 @@ def select_root(
         if can_wait_for(summarise_failure(root, audience), failure, now):
             return Effect(effect.member, build_member(root) or effect.root, effect.chain)
     return next(_match_urgent_callers(incident, others, topology), None)
+
+
+def drop_outdated_roots(incident: Incident, others: Sequence[Incident]) -> list[Incident]:
+    """Drop the Incidents that ended before a proposed fix of this target was undone and its alerts began.
+
+    Their pages cannot report a failure that the undo brought back.
+    """
+    member = build_member(incident)
+    undo_times = [
+        attempt.finished_at
+        for other in others
+        for attempt in other.status.execution.attempts
+        if attempt.fix_proposal and attempt.outcome is StepOutcome.UNDONE
+        if member and attempt.finished_at and attempt.finished_at <= member.started_at
+        if any(str(step.target) == member.target for step in attempt.steps)
+    ]
+    return [other for other in others if all((other.status.finished_at or at) >= at for at in undo_times)]
 
 
 def build_member(incident: Incident) -> Member | None:
