@@ -244,8 +244,8 @@ class RulebookReader:
             fix = await self.translate_fix(incident, proposal)
             reverted = [ref for ref, step in zip(fix.targets, proposal.spec.steps, strict=True) if step.revert]
             derived, rulebook = await self._derive(incident, [fix], [fix.runbook], (), now, issued_at, reverted)
-            if self._metrics and any(step.changes_pod_template for plan in derived.plans for step in plan.steps):
-                await require_warmed_up(self._metrics, incident, now)
+            if self._metrics and derived.plans:
+                await require_warmed_up(self._cluster, self._metrics, incident, derived.plans[0], now)
             return replace(derived, plans=tuple(map(rulebook.apply_step_policies, derived.plans))), rulebook
         except Refusal as refusal:
             return Candidates((), (Declined(RUNBOOK_NAME, refusal.reason, str(refusal)),)), Rulebook(now, incident, {})

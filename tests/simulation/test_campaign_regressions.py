@@ -267,6 +267,8 @@ def test_a_proposed_fix_can_arrive_while_another_awaits_its_merge():
     [
         pytest.param(8100116, "Undone", id="errors-with-more-ready-pods"),
         pytest.param(8100017, "Refused: WarmingUp", id="early-in-a-warm-up"),
+        pytest.param(8100853, "Refused: WarmingUp", id="scale-up-in-a-callers-warm-up"),
+        pytest.param(8100417, "Undone", id="errors-return-after-the-callers-page"),
         pytest.param(8100086, "Refused: FailureChanged", id="alert-before-the-merge"),
         pytest.param(8100213, "Undone: VerificationFailed: another client reverted", id="reverted-by-a-user"),
         pytest.param(8100246, "Rejected: ApprovalExpired", id="never-merged"),

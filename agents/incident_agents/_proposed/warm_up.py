@@ -1,4 +1,4 @@
-"""Refuse to replace pods while the service warms up. No undo repairs that harm, because it replaces them again."""
+"""Refuse to start pods while the service warms up, because their cold caches would prolong the slowness."""
 
 from __future__ import annotations
 
@@ -6,25 +6,35 @@ from contextlib import suppress
 from datetime import datetime
 from itertools import pairwise
 
+from pydantic import ValidationError
+
 from incident_agents.diagnosis._attribution.caveats import is_recovering
+from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.incident import AlertStatus, Incident
+from incident_commander.api.kinds import INCIDENT
+from incident_commander.api.names import NOT_ARCHIVED
+from incident_commander.api.plan import Plan, Step
 from incident_commander.errors import MetricsUnavailable, Refusal
 from incident_commander.evidence._symptoms.gather import measure_symptoms
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence._symptoms.tenancy import Tenant
-from incident_commander.ports import Metrics
+from incident_commander.ports import Cluster, Metrics
+from incident_commander.ports.cluster import iter_pages
 
 _SLOWNESS = (Quantity.LATENCY, Quantity.SLOW_RATIO, Quantity.PER_REQUEST)
 _MIN_FALLING_MINUTES, _MIN_FALL_PER_MINUTE = 3, 0.05
 
 
-async def require_warmed_up(metrics: Metrics, incident: Incident, now: datetime) -> None:
-    """Raise ``Refusal`` if every firing alert is about slowness that is fading without a fix."""
-    alerts = [alert for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING]
+async def require_warmed_up(cluster: Cluster, metrics: Metrics, incident: Incident, plan: Plan, now: datetime) -> None:
+    """Raise ``Refusal`` if the plan starts pods and every firing alert is about slowness that fades without a fix."""
+    if not any(map(_starts_pods, plan.steps)):
+        return
+    incidents = [incident] if incident.spec.alerts else await _read_affected_incidents(cluster, incident, plan)
+    alerts = [alert for affected in incidents for alert in affected.spec.alerts if alert.status is AlertStatus.FIRING]
     with suppress(MetricsUnavailable):
         tenant = Tenant.of(incident.metadata.namespace or "", [], [])
         symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
-        is_untouched = not incident.status.execution.attempts
+        is_untouched = not any(affected.status.execution.attempts for affected in incidents)
         fading = {symptom.fingerprint for symptom in symptoms if is_warming_up(symptom, now, is_untouched=is_untouched)}
         if alerts and all(alert.fingerprint in fading for alert in alerts):
             raise Refusal(
@@ -32,6 +42,27 @@ async def require_warmed_up(metrics: Metrics, incident: Incident, now: datetime)
                 f"the latency behind {alerts[0].name} is already falling, as after a cold start, and new pods could "
                 "start cold again. Propose the fix again if it stops falling",
             )
+
+
+def _starts_pods(step: Step) -> bool:
+    before = next((field.value for field in step.pre_image if field.path == "/spec/replicas"), None) or ""
+    after = next((op.value for op in step.operations if op.path == "/spec/replicas"), None) or ""
+    return step.changes_pod_template or (before.isdigit() and after.isdigit() and 0 < int(before) < int(after))
+
+
+async def _read_affected_incidents(cluster: Cluster, incident: Incident, plan: Plan) -> list[Incident]:
+    """List the namespace's Incidents about the target and its callers. A target without callers needs no read."""
+    dependants = (plan.blast_radius.dependants if plan.blast_radius else None) or ()
+    callers = {f"{d.kind}/{d.namespace}/{d.name}" for d in dependants if d.dependency is Dependency.CALLER}
+    affected = []
+    if callers:
+        async for page in iter_pages(cluster, INCIDENT, NOT_ARCHIVED, incident.metadata.namespace):
+            for obj in page:
+                with suppress(ValidationError):
+                    other = Incident.model_validate(obj)
+                    if str(other.spec.target_ref) in (*callers, str(incident.spec.target_ref)):
+                        affected.append(other)
+    return affected
 
 
 def is_warming_up(symptom: Symptom, now: datetime, *, is_untouched: bool = False) -> bool:
