@@ -215,7 +215,9 @@ def test_a_proposed_fix_stays_only_if_it_reached_the_migration(path, target, rea
 
 @pytest.mark.parametrize("action", ["PatchObject", "ScaleWorkload"])
 def test_a_proposed_fix_cannot_scale_to_zero(action):
-    zero, one = (Plan.model_construct(steps=[build_step(action, "/spec/replicas", count)]) for count in "01")
+    zero, one = (
+        Plan.model_construct(steps=[build_step(action, "/spec/replicas", count)], issued_at=NOW) for count in "01"
+    )
     require_verifiable(one, {str(WEB): build_situation()})
     with pytest.raises(Refusal, match="scales it to zero"):
         require_verifiable(zero, {str(WEB): build_situation()})
