@@ -188,6 +188,22 @@ async def test_a_harmless_change_opens_an_incident_and_can_be_withdrawn():
     assert "Escalated" not in shop.pager.events
 
 
+@pytest.mark.parametrize("phase", [FixPhase.VERIFYING, FixPhase.FINISHED])
+async def test_an_author_cannot_restore_a_release_that_an_approver_rolled_back(phase):
+    shop = await Shop().wait(300)
+    spec = shop.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"]
+    spec["template"]["spec"]["containers"][0]["env"][0]["value"] = "new"
+    shop.world.edit(kinds.DEPLOYMENT, "shop", "web", spec=spec)
+    await shop.wait(120)
+    await shop.propose(set_mode("fast"))
+    shop.decide("Approve")
+    await shop.until(lambda: shop.status().phase is phase)
+    shop.withdraw()
+    status = await shop.finish()
+    assert (status.verdict, status.reason, shop.mode) == (FixVerdict.NO_HARM, "UndoRefused", "fast"), status.message
+    assert shop.incident.undo_command in status.message
+
+
 async def test_a_withdrawal_that_the_executor_refuses_keeps_the_verdict():
     shop = await Shop().wait(300)
     await shop.apply(set_mode("slow"))

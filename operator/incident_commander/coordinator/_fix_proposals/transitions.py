@@ -95,8 +95,11 @@ def hide_own_symptoms(view: View) -> View:
     return replace(view, symptoms=None) if is_own else view
 
 
-def withdraw_fix(view: View, proposal: FixProposal, run: FixRun) -> Transition | None:
-    """Cancel the fix or request its undo. Return None to wait, and raise ``Refusal`` if it has to stay applied."""
+def withdraw_fix(view: View, proposal: FixProposal, run: FixRun, *, is_revert: bool) -> Transition | None:
+    """Cancel the fix or request its undo. Return None to wait, and raise ``Refusal`` if it has to stay applied.
+
+    ``is_revert`` means that the fix removed an earlier change, whose harm may not have shown yet.
+    """
     incident, status = view.incident, view.incident.status
     message, attempt = f"{proposal.spec.author} withdrew the fix", find_written_attempt(status, run)
     if attempt is None:
@@ -105,8 +108,8 @@ def withdraw_fix(view: View, proposal: FixProposal, run: FixRun) -> Transition |
         return None
     if status.fix_proposal is not None:
         # Only the verdict shows whether undoing the fix of an outage would bring the outage back.
-        was_failing = run.interrupted or (attempt.before and attempt.before.failure)
-        if status.phase is not Phase.VERIFYING or was_failing or attempt.is_in_git or not is_reversible(incident):
+        may_help = is_revert or run.interrupted or (attempt.before and attempt.before.failure)
+        if status.phase is not Phase.VERIFYING or may_help or attempt.is_in_git or not is_reversible(incident):
             return None
     elif run.verdict is FixVerdict.REMEDIATED:
         raise Refusal(UNDO_REFUSED, "it ended the outage, which an undo would bring back")
@@ -114,6 +117,8 @@ def withdraw_fix(view: View, proposal: FixProposal, run: FixRun) -> Transition |
         raise Refusal(UNDO_REFUSED, "git now has the fix or a newer change")
     elif attempt != current_attempt(incident) or not status.phase.terminal:
         raise Refusal(UNDO_REFUSED, "the Incident has moved on to another plan")
+    elif is_revert:
+        raise Refusal(UNDO_REFUSED, "it reverted a release or an edit, which only an approver may bring back")
     elif attempt.outcome is not StepOutcome.APPLIED or attempt.reason == Reason.NOT_TAKEN_BACK:
         raise Refusal(UNDO_REFUSED, f"an undo was already tried ({attempt.message})")
     run = run.model_copy(update={"is_withdrawn": True})

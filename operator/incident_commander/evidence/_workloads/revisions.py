@@ -173,6 +173,11 @@ class RevisionHistory:
             if later.number > latest.number
         )
 
+    def is_rollback_from(self, template: Object) -> bool:
+        """Return True if the workload's template is older than this one, even before its controller has reacted."""
+        old, new = map(identify_template, (template, fields.mapping(self.workload, "spec", "template")))
+        return old in self._introduced and is_rollback(old, new, [*self._introduced, new])
+
     def was_withdrawn(self, template: Object) -> bool:
         """Return True if the template was rolled back by a user or a deployment tool, not by the operator."""
         if not self.was_rolled_back(template):

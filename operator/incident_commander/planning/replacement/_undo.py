@@ -90,11 +90,7 @@ def predict_undo(
     plan: Plan, situation: Situation, state: WorkloadState, policy: RemediationPolicy | None, now: datetime
 ) -> StateChange:
     """Predict what undoing the plan's steps does to the serving pods of the workload in ``situation``."""
-    # Nothing is assumed about the pods that an undo retains, so every rollout is predicted as a restart.
-    steps = [
-        step.model_copy(update={"operations": step.undo.operations, "action": ActionName.RESTART_ROLLOUT})
-        for step in reversed(plan.steps)
-    ]
+    steps = _invert_steps(plan)
     if (removed := _count_removed_replicas(steps, state)) > 0:
         return StateChange(disruption=f"it would remove {removed} of {state.serving} serving pods")
     rollout = next((s for s in steps if s.changes_pod_template and str(s.target) == str(state.workload)), None)
@@ -118,6 +114,20 @@ def predict_undo(
     # Pods that serve with the fix suggest another reason for the failing ones, which would also hit replacements.
     risks_outage = bool(is_short and state.failure) and 2 * state.updated_serving >= state.desired
     return StateChange(list_missing_references(steps, situation, serving), failed, cost, risks_outage=risks_outage)
+
+
+def has_rolled_back(plan: Plan, situation: Situation) -> bool:
+    """Return True if the applied plan returned the workload to an earlier release, with whichever action."""
+    undone = predict_workload(_invert_steps(plan), situation.target)
+    return situation.revision_history.is_rollback_from(fields.mapping(undone, "spec", "template"))
+
+
+def _invert_steps(plan: Plan) -> list[Step]:
+    """Return the undo's steps. Nothing is assumed about the pods that it retains, so every rollout is a restart."""
+    return [
+        step.model_copy(update={"operations": step.undo.operations, "action": ActionName.RESTART_ROLLOUT})
+        for step in reversed(plan.steps)
+    ]
 
 
 def _changes_revision(plan: Plan) -> bool:
