@@ -219,6 +219,7 @@ async def test_a_dependency_that_is_only_named_can_be_fixed_with_approval(shop, 
     await shop.expect_accepted(plan)
     preview = await shop.preview()
     assert (preview.refusals, "ActsElsewhere" in str(preview.notes)) == ([], source == "log")
+    assert preview.is_refusal_likely == (source == "log")
     assert "not data" in preview.steps[0].undo
 
 

@@ -62,12 +62,10 @@ def test_the_request_rate_is_zero_only_without_requests(requests: int, client_er
     assert text in words(run(cluster, f"{PATCH} -y").out)
 
 
-@pytest.mark.parametrize(
-    ("note", "start"), [("expect a refusal (ActsElsewhere)", "A refusal"), ("would wait", "If the")]
-)
-async def test_the_next_step_reflects_a_predicted_refusal(note: str, start: str) -> None:
+@pytest.mark.parametrize(("is_likely", "start"), [(True, "A refusal"), (False, "If the")])
+async def test_the_next_step_reflects_a_predicted_refusal(is_likely: bool, start: str) -> None:
     cluster, where = FixCluster(), ConnectionOptions()
-    cluster.preview = FixPreview(notes=[note])
+    cluster.preview = FixPreview(notes=["a note"], is_refusal_likely=is_likely)
     context = CommandContext(Session(), await Stage(cluster).connect(where), where)
     async with open_server(context, Addresses(), "ops", None, propose_fixes=True) as server:
         preview = await server.call_tool("preview_fix", {"namespace": "shop", "steps": [STEP]})

@@ -9,8 +9,6 @@ from incident_commander.api.meta import Model
 
 PREVIEW_UNAVAILABLE = "PreviewUnavailable"
 """The reason for a preview that failed to read the cluster, and may succeed when repeated."""
-EXPECT_REFUSAL = "expect a refusal"
-"""The prefix of a note that predicts a refusal which the preview cannot confirm."""
 
 
 class PreviewedStep(Model):
@@ -47,3 +45,5 @@ class FixPreview(Model):
     """Why a user must approve, and with which permissions. None if the fix would run without approval."""
     notes: list[str] = Field(default_factory=list)
     """Further consequences, such as a guard's delay or delivery through Git."""
+    is_refusal_likely: bool = False
+    """Whether a note predicts a refusal that only the vote can confirm."""

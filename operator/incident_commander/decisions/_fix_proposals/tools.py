@@ -10,7 +10,7 @@ from pydantic import Field, ValidationError
 
 from incident_commander.api import kinds, reasons
 from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProposal, FixProposalStatus, FixVerdict
-from incident_commander.api._fix_proposal.preview import EXPECT_REFUSAL, PREVIEW_UNAVAILABLE, FixPreview
+from incident_commander.api._fix_proposal.preview import PREVIEW_UNAVAILABLE, FixPreview
 from incident_commander.api.incident import CheckResult, Incident
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.decisions._fix_proposals import client
@@ -206,8 +206,8 @@ def advise_on_refusal(preview: FixPreview, correction: str = _NEXT_STEPS[FixVerd
 
 def advise_on_notes(preview: FixPreview) -> str:
     """Return the next step if a note predicts a refusal, or else an empty string."""
-    is_predicted = any(note.startswith(EXPECT_REFUSAL) for note in preview.notes)
-    return "A refusal is likely. Follow `notes`, or give the user the fix as advice." if is_predicted else ""
+    advice = "A refusal is likely. Follow `notes`, or give the user the fix as advice."
+    return advice if preview.is_refusal_likely else ""
 
 
 def is_refusal(result: Json) -> bool:

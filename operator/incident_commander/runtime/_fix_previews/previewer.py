@@ -12,7 +12,7 @@ from incident_agents.history import SerialHistory
 from incident_agents.preflight import RulebookReader
 from incident_agents.verification.agent import VerificationAgent
 from incident_commander.api._fix_proposal import FixProposal
-from incident_commander.api._fix_proposal.preview import EXPECT_REFUSAL, FixPreview, PreviewedStep, PreviewRefusal
+from incident_commander.api._fix_proposal.preview import FixPreview, PreviewedStep, PreviewRefusal
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan, Step
@@ -83,7 +83,7 @@ def _build_preview(
     denials, is_refused = rulebook.objections(plan), ballot.decision is not Decision.APPROVE
     notes = [f"the fix would wait: {reason}" for reason in (wait, *(denial.message for denial in denials)) if reason]
     notes += [
-        f"{EXPECT_REFUSAL} (ActsElsewhere): nothing links {ref} to {plan.object}, unless a log on the failing path "
+        f"expect a refusal (ActsElsewhere): nothing links {ref} to {plan.object}, unless a log on the failing path "
         "names it, which a preview cannot read; otherwise propose it without this Incident"
         for ref, link in links.items()
         if link is None
@@ -108,6 +108,7 @@ def _build_preview(
         ],
         approval=_describe_approval(add_approval_reasons(plan, links), rulebook.mode),
         notes=[] if is_refused else notes,
+        is_refusal_likely=not is_refused and None in links.values(),
     )
 
 
