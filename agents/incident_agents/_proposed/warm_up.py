@@ -6,20 +6,16 @@ from contextlib import suppress
 from datetime import datetime
 from itertools import pairwise
 
-from pydantic import ValidationError
-
 from incident_agents.diagnosis._attribution.caveats import is_recovering
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.incident import AlertStatus, Incident
-from incident_commander.api.kinds import INCIDENT
-from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.plan import Plan, Step
 from incident_commander.errors import MetricsUnavailable, Refusal
+from incident_commander.evidence._incidents import iter_incidents
 from incident_commander.evidence._symptoms.gather import measure_symptoms
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence._symptoms.tenancy import Tenant
 from incident_commander.ports import Cluster, Metrics
-from incident_commander.ports.cluster import iter_pages
 
 _SLOWNESS = (Quantity.LATENCY, Quantity.SLOW_RATIO, Quantity.PER_REQUEST)
 _MIN_FALLING_MINUTES, _MIN_FALL_PER_MINUTE = 3, 0.05
@@ -54,15 +50,10 @@ async def _read_affected_incidents(cluster: Cluster, incident: Incident, plan: P
     """List the namespace's Incidents about the target and its callers. A target without callers needs no read."""
     dependants = (plan.blast_radius.dependants if plan.blast_radius else None) or ()
     callers = {f"{d.kind}/{d.namespace}/{d.name}" for d in dependants if d.dependency is Dependency.CALLER}
-    affected = []
-    if callers:
-        async for page in iter_pages(cluster, INCIDENT, NOT_ARCHIVED, incident.metadata.namespace):
-            for obj in page:
-                with suppress(ValidationError):
-                    other = Incident.model_validate(obj)
-                    if str(other.spec.target_ref) in (*callers, str(incident.spec.target_ref)):
-                        affected.append(other)
-    return affected
+    if not callers:
+        return []
+    others = iter_incidents(cluster, incident.metadata.namespace)
+    return [other async for other in others if str(other.spec.target_ref) in (*callers, str(incident.spec.target_ref))]
 
 
 def is_warming_up(symptom: Symptom, now: datetime, *, is_untouched: bool = False) -> bool:

@@ -2,14 +2,9 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
-
-from pydantic import ValidationError
-
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus, Outcome
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator.gather import CoordinatorContext, recheck_health
@@ -22,11 +17,11 @@ from incident_commander.coordinator.phases.shared_fix import (
 from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import ClusterError
+from incident_commander.evidence._incidents import iter_incidents
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import read_by
 from incident_commander.planning._change_steps import find_offer, list_restored_targets
 from incident_commander.ports import Cluster
-from incident_commander.ports.cluster import iter_pages
 
 
 async def apply_shared_fix(context: CoordinatorContext, view: View, transition: Transition) -> Transition:
@@ -73,10 +68,5 @@ async def _read_dependencies(cluster: Cluster, target: TargetRef, status: Incide
 
 async def _read_acting_incidents(cluster: Cluster, namespace: str) -> list[Incident]:
     """List the namespace's unarchived Incidents that have an execution attempt."""
-    incidents = []
-    async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
-        for obj in page:
-            if fields.items(obj, "status", "execution", "attempts"):
-                with suppress(ValidationError):
-                    incidents.append(Incident.model_validate(obj))
-    return incidents
+    acting = iter_incidents(cluster, namespace, where=lambda obj: fields.items(obj, "status", "execution", "attempts"))
+    return [incident async for incident in acting]

@@ -4,24 +4,20 @@ from __future__ import annotations
 
 import heapq
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from datetime import datetime
 from types import MappingProxyType
 
-from pydantic import ValidationError
-
-from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
-from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import Forbidden, StoreError
+from incident_commander.evidence._incidents import iter_incidents
+from incident_commander.evidence.kube import fields
 from incident_commander.history.audience import may_recall
 from incident_commander.history.imported import Imported
 from incident_commander.history.meaning import rerank_by_embedding
 from incident_commander.history.memory import build_pattern, build_search_pattern, rank_visible_incidents
 from incident_commander.history.records import format_month, months_until, read_records
 from incident_commander.ports import Cluster, PatternStore, Recalled, Similar
-from incident_commander.ports.cluster import iter_pages
 from incident_commander.search.texts import find_similar_texts
 
 _MAX_STORE_RESULTS = 10
@@ -115,11 +111,5 @@ async def search_similar_incidents(
 
 async def _list_recent_patterns(cluster: Cluster, namespace: str | None) -> list[Pattern]:
     """Return searchable summaries of the namespace's finished Incidents that are not yet archived."""
-    patterns = []
-    async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
-        for stored in page:
-            with suppress(ValidationError):
-                incident = Incident.model_validate(stored)
-                if incident.status.outcome is not None and (pattern := build_pattern(incident)) is not None:
-                    patterns.append(pattern)
-    return patterns
+    finished = iter_incidents(cluster, namespace, where=lambda obj: fields.text(obj, "status", "outcome"))
+    return [pattern async for incident in finished if (pattern := build_pattern(incident)) is not None]

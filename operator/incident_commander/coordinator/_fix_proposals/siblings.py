@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from datetime import datetime, timedelta
-
-from pydantic import ValidationError
 
 from incident_commander.api import kinds
 from incident_commander.api._failure import OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, Check, CheckResult, Incident
-from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.coordinator._fix_proposals.backends import observe_backends
 from incident_commander.coordinator._symptom_check import observe_symptoms
@@ -19,8 +15,8 @@ from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.coordinator.cascades import is_ongoing
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence import queries
+from incident_commander.evidence._incidents import iter_incidents
 from incident_commander.ports import Cluster, Metrics
-from incident_commander.ports.cluster import iter_pages
 from incident_commander.verification._service.served import ServedReason, build_served_check
 
 _MAX_ONSET_GAP, _MAX_UNDO_ONSET_GAP = timedelta(minutes=15), timedelta(minutes=2)
@@ -34,7 +30,9 @@ async def confirm_served(
     """Return the UsersServed check, revised for failing siblings and idle backends. Raises ``ClusterError``."""
     if served.result is not CheckResult.PASS or served.reason == ServedReason.NOTHING_FAILED:
         return served
-    incidents, onset = await _read_incidents(cluster, incident.metadata.namespace), _get_onset(incident, now)
+    # Resolved Incidents are included, because an alert also resolves when requests stop.
+    incidents = [other async for other in iter_incidents(cluster, incident.metadata.namespace)]
+    onset = _get_onset(incident, now)
     siblings = [other for other in incidents if _may_share_outage(incident, other, abs(_get_onset(other, now) - onset))]
     if metrics:
         targets = {str(other.spec.target_ref) for other in siblings}
@@ -71,16 +69,6 @@ def _is_earlier_job_failure(incident: Incident, written_at: datetime) -> bool:
     target, alerts = incident.spec.target_ref, incident.spec.alerts
     is_job = target is not None and target.kind == kinds.JOB.kind
     return is_job and all(alert.name == "KubeJobFailed" and alert.starts_at < written_at for alert in alerts)
-
-
-async def _read_incidents(cluster: Cluster, namespace: str | None) -> list[Incident]:
-    """List the namespace's Incidents, including resolved ones: an alert also resolves when requests stop."""
-    incidents = []
-    async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
-        for obj in page:
-            with suppress(ValidationError):
-                incidents.append(Incident.model_validate(obj))
-    return incidents
 
 
 async def _find_unreported_failure(metrics: Metrics, incident: Incident, others: list[Incident], now: datetime) -> str:

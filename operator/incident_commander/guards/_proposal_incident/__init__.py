@@ -11,11 +11,12 @@ from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL, FixProposal, StepTarget
 from incident_commander.api.incident import MAX_ROUNDS, Incident, IncidentSpec, Outcome, Phase
 from incident_commander.api.meta import ObjectMeta, TargetRef
-from incident_commander.api.names import LABEL_RESTORED, LABEL_TARGET_HASH, NOT_ARCHIVED
+from incident_commander.api.names import LABEL_RESTORED, LABEL_TARGET_HASH
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Severity
 from incident_commander.errors import Forbidden, NotFound, Refusal
+from incident_commander.evidence._incidents import iter_incidents
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, find_dependants
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.selectors import matches_selector
@@ -24,7 +25,6 @@ from incident_commander.intake.known import summarise_incident
 from incident_commander.intake.naming import incident_names, target_hash
 from incident_commander.planning.policy import get_mode
 from incident_commander.ports import Cluster, Object
-from incident_commander.ports.cluster import iter_pages
 
 MAX_PROPOSAL_ROUND = MAX_ROUNDS - 3
 """The remaining rounds are reserved for the Runbooks' plans."""
@@ -137,16 +137,15 @@ async def _read_workloads(cluster: Cluster, namespace: str | None, target: StepT
 async def _find_ongoing(cluster: Cluster, namespace: str | None, affected: list[str]) -> Incident | None:
     """Return the ongoing Incident whose target or diagnosed object is affected, preferring a root to its effects."""
     ranked: dict[tuple[bool, int, str], Incident] = {}
-    async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
-        for obj in page:
-            known = summarise_incident(obj)
-            if not (known.open or known.escalated or (known.phase == Phase.ESCALATED and not known.alerts)):
-                continue
-            with suppress(ValidationError):
-                incident = Incident.model_validate(obj)
-                if (rank := await _rank_incident(cluster, incident, affected)) is not None:
-                    ranked[incident.status.cascade is not None, rank, known.name] = incident
+    async for incident in iter_incidents(cluster, namespace, where=_may_be_ongoing):
+        if (rank := await _rank_incident(cluster, incident, affected)) is not None:
+            ranked[incident.status.cascade is not None, rank, incident.metadata.name] = incident
     return ranked[min(ranked)] if ranked else None
+
+
+def _may_be_ongoing(obj: Object) -> bool:
+    known = summarise_incident(obj)
+    return known.open or known.escalated or (known.phase == Phase.ESCALATED and not known.alerts)
 
 
 async def _rank_incident(cluster: Cluster, incident: Incident, affected: list[str]) -> int | None:
