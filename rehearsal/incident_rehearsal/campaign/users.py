@@ -92,8 +92,10 @@ def decide(site: Site, workload: Workload, decision: str, seen: Object, approver
         )
         if permissions := [step["undoPermission"] for step in steps if "undoPermission" in step]:
             change["undo"]["permissions"] = permissions
-    elif dig(incident, "spec", "approval", "planDigest") == digest:
+    elif (decided := dig(incident, "spec", "approval", "planDigest")) == digest:
         return  # Every client refuses a second decision on a plan.
+    elif decided and decided == dig(incident, "status", "consensus", "planDigest"):
+        return  # The admission policy decisions-of-people protects the decision on the current plan.
     else:
         change = {"approval": {"planDigest": digest, "decision": decision.title(), "approver": approver}}
         if decision == "approve" and (permissions := dig(seen, "status", "approval", "permissions")):

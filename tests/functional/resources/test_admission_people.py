@@ -66,6 +66,14 @@ class TestApproving:
         assert "spec.approval.approver must be bob@example.com" in message
         scene.patch(bob, {"spec": approval("bob@example.com", OTHER_DIGEST)})
 
+    def test_a_late_decision_cannot_replace_that_on_the_current_plan(self, scene, alice, bob):
+        scene.tell(scene.ours("coordinator"), consensus={"planDigest": DIGEST})
+        scene.patch(alice, {"spec": approval("alice@example.com")})
+        message = refusal(scene.patch, bob, {"spec": approval("bob@example.com", OTHER_DIGEST)})
+        assert "cannot be replaced by one on another plan" in message
+        scene.tell(scene.ours("coordinator"), consensus={"planDigest": OTHER_DIGEST})
+        scene.patch(bob, {"spec": approval("bob@example.com", OTHER_DIGEST)})
+
     def test_binds_the_administrator_too(self, scene: Scene) -> None:
         message = refusal(scene.patch, scene.installed.administrator(), {"spec": approval("alice@example.com")})
         assert "spec.approval.approver must be " in message

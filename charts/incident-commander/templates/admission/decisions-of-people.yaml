@@ -64,6 +64,15 @@ spec:
       message: spec.approval.approver must be the requesting user
       messageExpression: >-
         'spec.approval.approver must be ' + request.userInfo.username + ', the requesting user: you cannot approve for another user'
+    # spec.approval holds one decision, which is also the record that the current plan was approved.
+    - expression: >-
+        !variables.approval.hasValue() || !variables.approvalBefore.hasValue() ||
+        variables.approval.value().planDigest == variables.approvalBefore.value().planDigest ||
+        variables.approvalBefore.value().planDigest != dyn(oldObject).?status.?consensus.?planDigest.orValue('')
+      reason: Forbidden
+      message: >-
+        the decision on the current plan cannot be replaced by one on another plan;
+        read the Incident again, or run kubectl incident undo
     - expression: >-
         variables.undo == variables.undoBefore || !variables.undo.hasValue() ||
         variables.undo.value().requester == request.userInfo.username
