@@ -155,6 +155,14 @@ async def test_a_harmful_a_useless_and_a_right_fix_in_succession():
         assert (status.verdict, store.seconds < 400) == (verdict, True), status.message
 
 
+async def test_an_expired_approval_does_not_cover_the_outage_of_an_undo():
+    store = Store("flaky", replicas=1, strategy="Recreate")
+    policy = build_policy(Mode.APPROVE, approval={"expiresAfterSeconds": 60})
+    store.world.edit(kinds.REMEDIATION_POLICY, None, "rehearsal", spec=policy.spec.to_json())
+    status = await store.propose(USELESS)
+    assert (status.verdict, "minHealthyPercent" in status.message) == ("Unverified", True), status.message
+
+
 async def test_a_probe_is_restored_if_no_requests_are_counted():
     status = await Store("unready", monitoring=RequestMonitoring(), port=None).propose(NO_PROBE)
     assert status.verdict == "Undone", status.message

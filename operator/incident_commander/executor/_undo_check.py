@@ -79,11 +79,18 @@ async def explain_unsafe_undo(
     only_probes = all("/readinessProbe" in op.path for step in plan.steps for op in step.operations)
     is_needless_outage = is_healthy and only_probes and change.disruption
     if plan.is_proposed_fix and verification is not None and checks and not is_needless_outage:
-        approval = incident.spec.approval
         # The undo of a completed rollout costs the same pods as the rollout, which the approver accepted.
-        is_accepted = bool(approval and approval.plan_digest == attempt.plan_digest and state and state.is_healthy)
+        is_accepted = bool(state and state.is_healthy) and _has_valid_approval(incident, attempt, now)
         change = _adapt_to_proposed_fix(change, plan, verification, is_accepted)
     return explain_unsafe_change(change)
+
+
+def _has_valid_approval(incident: Incident, attempt: Attempt, now: datetime) -> bool:
+    """Return True if a user approved the attempt's plan, and that approval has not expired."""
+    approval, request = incident.spec.approval, incident.status.approval
+    if approval is None or request is None or request.expires_at is None:
+        return False
+    return (approval.decision, approval.plan_digest) == ("Approve", attempt.plan_digest) and now <= request.expires_at
 
 
 def _adapt_to_proposed_fix(
