@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta
 
@@ -27,7 +28,7 @@ from incident_commander.evidence.situation import read_situation
 from incident_commander.planning._verifiable import weakens_probes
 from incident_commander.planning.replacement._references import predict_workload
 from incident_commander.ports import Cluster, Metrics, Object
-from incident_commander.verification._service.baseline import UndonePeriods
+from incident_commander.verification._service.baseline import UndonePeriods, is_left_by_undone_fix
 from incident_commander.verification._service.harm import Change
 from incident_commander.verification._service.served import (
     ServedReason,
@@ -46,14 +47,24 @@ _WEAKER_PROBE = "the fix replaces, removes or weakens a readiness probe"
 
 async def read_undone_periods(cluster: Cluster, incident: Incident, attempt: Attempt) -> UndonePeriods:
     """Find the fixes that were undone before a proposed one, also on other Incidents. Raises ``ClusterError``."""
+    return _find_undone_periods(incident, attempt, await _read_proposed_attempts(cluster, incident, attempt))
+
+
+async def _read_proposed_attempts(cluster: Cluster, incident: Incident, attempt: Attempt) -> list[Attempt]:
+    """List the attempts of the namespace's FixProposals, if this attempt is one of them."""
     if attempt.fix_proposal is None:
-        return UndonePeriods()
-    others = (
+        return []
+    return [
         Attempt.model_validate(entry)
         for obj in await cluster.list(kinds.INCIDENT, incident.metadata.namespace)
         for entry in fields.items(obj, "status", "execution", "attempts")
         if entry.get("fixProposal")
-    )
+    ]
+
+
+def _find_undone_periods(incident: Incident, attempt: Attempt, others: Sequence[Attempt]) -> UndonePeriods:
+    if attempt.fix_proposal is None:
+        return UndonePeriods()
     alerts = _list_firing_alerts(incident, attempt)
     written = {str(step.target) for step in attempt.steps}
     if onset := min((alert.starts_at for alert in alerts), default=None):  # The onset must stay in the history.
@@ -77,7 +88,8 @@ async def read_signals(
     alerts, at = _list_firing_alerts(incident, attempt)[:_MAX_ALERTS], attempt.started_at
     symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
     lost = [await find_vanished_input(metrics, alert, incident.spec.target_ref, at, now) for alert in alerts]
-    undone = await read_undone_periods(cluster, incident, attempt)
+    others = await _read_proposed_attempts(cluster, incident, attempt)
+    undone = _find_undone_periods(incident, attempt, others)
     caused = [
         await _is_lost_with_write(metrics, incident, alert, change, now)
         for alert, name in zip(alerts, lost, strict=True)
@@ -87,7 +99,9 @@ async def read_signals(
     unmeasured = "" if alerts else await _find_unmeasured_alert(metrics, tenant, history, now)
     return Signals(
         subjects={plan.object.short_ref},
-        was_alerting=bool(alerts),
+        was_alerting=any(
+            not is_left_by_undone_fix(alert, attempt, others) for alert in _list_firing_alerts(incident, attempt)
+        ),
         is_alert_improving=any(_is_draining(undone.cut_symptom(symptom), at) for symptom in symptoms),
         lost_series=next(filter(None, lost), ""),
         readiness_doubt=next(filter(None, doubts), ""),

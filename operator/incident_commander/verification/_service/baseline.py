@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import TypeVar
 
 from incident_commander.api._effect import WorkloadState
-from incident_commander.api.incident import Attempt, StepOutcome
+from incident_commander.api.incident import Alert, Attempt, StepOutcome
 from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
 from incident_commander.evidence._service.pods import NOT_STARTED
 from incident_commander.evidence._symptoms.symptom import Symptom
@@ -73,3 +73,17 @@ class UndonePeriods:
         for at, sample in samples:
             if not any(start < at <= end for start, end in self.periods):
                 yield at + sum(end - start for start, end in self.periods if at <= start), sample
+
+
+def is_left_by_undone_fix(alert: Alert, attempt: Attempt, others: Iterable[Attempt]) -> bool:
+    """Return True if the alert began while the attempt's healthy workload had another fix, which was then undone.
+
+    Such an alert resolves by itself, so it does not show a failure that the attempt could end.
+    """
+    return any(
+        other.started_at < alert.starts_at <= other.finished_at + _UNDO_SETTLE_TIME
+        for other in others
+        if other.outcome is StepOutcome.UNDONE and other.finished_at and not other.fingerprints
+        if other.before and other.before.is_healthy
+        if attempt.before and str(attempt.before.workload) == str(other.before.workload)
+    )
