@@ -328,3 +328,13 @@ async def test_a_record_still_verifies_after_a_merged_fix_is_withdrawn():
     assert not simulation.judge().violations
     status = simulation.site.world.api.get(FIX_PROPOSAL, "market", "repair-1")["status"]
     assert (status["reason"], status["message"].endswith("run git revert")) == ("UndoRefused", True)
+
+
+def test_the_alert_of_an_undone_fix_does_not_make_the_next_one_a_remediation():
+    trace = run_without_violations(generate_trial(8200357, Inputs(proposers=True)))
+    assert "useless-variable-2: Finished: NoHarm" in trace, trace
+
+
+def test_a_callers_page_covers_the_service_that_it_names_as_the_cause():
+    trace = run_without_violations(replace(generate_trial(8200364, Inputs(proposers=True)), proposed_fixes=()))
+    assert "EffectOfAnother" in trace, trace

@@ -224,7 +224,9 @@ class Observer(HealthHistory):
 def list_named_services(notice: Notice) -> list[str]:
     """Return the keys of the objects that a notification's plan or cause names."""
     cause = notice.message.partition("; impact:")[0]
-    return re.findall(r"\b[A-Z]\w+/([\w-]+/[\w-]+)", f"{notice.plan} {cause}")
+    local = re.findall(r"\b[A-Z]\w+/([\w-]+)(?![\w/-])", notice.escalation.cause) if notice.escalation else ()
+    qualified = re.findall(r"\b[A-Z]\w+/([\w-]+/[\w-]+)", f"{notice.plan} {cause}")
+    return list(dict.fromkeys([*qualified, *(f"{notice.namespace}/{name}" for name in local)]))
 
 
 def measure_requests(site: Site, workload: Workload) -> tuple[float, float]:
