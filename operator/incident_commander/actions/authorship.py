@@ -63,6 +63,11 @@ class Authorship:
     unmanaged: bool
     at: datetime | None = None
 
+    @property
+    def only_removes(self) -> bool:
+        """Whether the step left no field whose manager could show who applied it."""
+        return not (self.by_executor or self.others or self.unmanaged)
+
 
 _ManagerTrees = Sequence[tuple[FieldManager, Mapping[str, Any]]]
 """The managers at one path, each with its ``fieldsV1`` subtree."""

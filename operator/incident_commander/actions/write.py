@@ -176,7 +176,7 @@ def build_undo_request(record: StepRecord, live: Object | None) -> Write:
     if record.reason == Reason.FOUND_DONE:
         raise Refusal(
             "AuthorUnknown",
-            f"{at}: the change may have been made externally, so it is not reverted; revert it manually if needed",
+            f"{at}: the change may have been made externally, so it is not reverted",
         )
     if record.verb is Verb.DELETE:
         return Write(Verb.CREATE, at, _decode_created_object(record.undo_operations))

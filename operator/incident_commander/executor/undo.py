@@ -259,7 +259,7 @@ def _finish_undo(incident: Incident, attempt: Attempt, now: datetime) -> Attempt
     """Return the attempt as UndoFailed if any step's undo failed, otherwise as Undone."""
     failed = [s for s in attempt.steps if s.outcome is StepOutcome.UNDO_FAILED]
     if failed:
-        message = "; ".join(f"{s.target}: {s.message}" for s in failed)
+        message = "; ".join(f"{s.target}: {s.message.removeprefix(f'{s.target}: ')}" for s in failed)
         return record.finish(attempt, StepOutcome.UNDO_FAILED, failed[0].reason, message, now)
     undone = [s for s in attempt.steps if s.outcome is StepOutcome.UNDONE]
     message = "; ".join(f"{s.target}: {s.message}" for s in undone) or "there was nothing to undo"

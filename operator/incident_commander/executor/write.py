@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
+from incident_commander.actions.authorship import get_authorship
 from incident_commander.actions.send import fetch_object, send
 from incident_commander.actions.write import build_apply_request, is_done, is_ours, written_address
 from incident_commander.api._custom_fields import PATCH_RESULT_UNKNOWN
@@ -56,8 +57,9 @@ async def already_written(
 ) -> dict[str, object] | None:
     """Return the record fields for a step that was already executed, or None if there is no evidence of that.
 
-    A write must be attributable to the executor, since another client may have made the same change. A deletion cannot
-    be attributed, so it is assumed to be the executor's only after a restart (``resumed``).
+    A write must be attributable to the executor, since another client may have made the same change. A deletion, or a
+    patch that only removes fields, cannot be attributed. It is assumed to be the executor's only after a restart
+    (``resumed``).
     """
     current = await fetch_object(cluster, written_address(step))
     if is_ours(step, current):
@@ -76,8 +78,13 @@ async def already_written(
             "change; it is not repeated. Check the resource's status and Events"
         )
         return {"outcome": StepOutcome.FAILED, "reason": PATCH_RESULT_UNKNOWN, "message": message}
-    if step.verb in (Verb.PATCH, Verb.CREATE) or not is_done(step, current):
+    if step.verb is Verb.CREATE or not is_done(step, current):
         return None
+    if step.verb is Verb.PATCH:
+        if not (resumed and current and get_authorship(step, current).only_removes):
+            return None
+        message = f"the fields of {step.target} were removed, either by this attempt or by another client"
+        return {"outcome": StepOutcome.APPLIED, "reason": Reason.FOUND_DONE, "message": message}
     if resumed:
         message = f"{step.target} was deleted, either by this attempt or by another client"
         return {"outcome": StepOutcome.APPLIED, "reason": Reason.FOUND_DONE, "message": message}
