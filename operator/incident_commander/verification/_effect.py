@@ -24,7 +24,8 @@ def assess_effect(attempt: Attempt, after: WorkloadState | None, checks: Sequenc
     served = observation.reason(USERS_SERVED)
     if observation.failing & {SERVICE_NOT_WORSE, BYSTANDERS_HEALTHY} or served == ServedReason.NO_LONGER_SERVED:
         return FixEffect.WORSE
-    if served == ServedReason.NOT_SERVED:  # Better pods or series only mean that the symptom is hidden.
+    # Better pods or series then only mean that the symptom is hidden, or that the old pods have recovered.
+    if served == ServedReason.NOT_SERVED or _has_never_served(attempt, after):
         is_worse = before is not None and after is not None and compare_pods(before, after) is Trend.WORSE
         return FixEffect.WORSE if is_worse else FixEffect.UNCHANGED
     if course in (Course.RECOVERED, Course.BETTER):
@@ -55,6 +56,16 @@ def describe_missing_data(checks: Sequence[Check]) -> str:
 def adds_capacity(attempt: Attempt, after: WorkloadState) -> bool:
     """Return True if the workload has more or larger pods since the fix."""
     return _is_resize(attempt) or (attempt.before is not None and after.desired > attempt.before.desired)
+
+
+def _has_never_served(attempt: Attempt, after: WorkloadState | None) -> bool:
+    """Return True if a FixProposal only changed the pod template, and the pods that serve all have an older one."""
+    if attempt.fix_proposal is None or after is None or not after.failure or not after.serving:
+        return False
+    return not after.updated_serving and all(
+        str(step.target) == str(after.workload) and all(op.path.startswith("/spec/template") for op in step.operations)
+        for step in attempt.steps
+    )
 
 
 def _has_lost_pods(before: WorkloadState, after: WorkloadState) -> bool:
