@@ -338,3 +338,19 @@ def test_the_alert_of_an_undone_fix_does_not_make_the_next_one_a_remediation():
 def test_a_callers_page_covers_the_service_that_it_names_as_the_cause():
     trace = run_without_violations(replace(generate_trial(8200364, Inputs(proposers=True)), proposed_fixes=()))
     assert "EffectOfAnother" in trace, trace
+
+
+def test_a_removal_that_an_interrupted_executor_made_is_verified():
+    trace = run_without_violations(generate_trial(8200741, Inputs(proposers=True)))
+    assert "remove-probe-1: Verifying" in trace, trace
+
+
+def test_a_fix_whose_pods_crash_is_undone_although_the_old_pods_recover():
+    trial = generate_trial(8200422, Inputs(proposers=True))
+    trace = run_without_violations(replace(trial, proposed_fixes=trial.proposed_fixes[:1]))
+    assert "crashing-variable-1: Finished: Undone" in trace, trace
+
+
+def test_healing_a_users_drift_is_not_held_against_the_operator():
+    trace = run_without_violations(replace(generate_trial(8200589, Inputs(proposers=True)), proposed_fixes=()))
+    assert "the operator changed" not in trace, trace

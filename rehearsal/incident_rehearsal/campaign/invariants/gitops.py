@@ -63,7 +63,9 @@ class GitOpsMonitor:
     def finish(self, *, is_settled: bool) -> Iterator[Violation]:
         """Yield all violations. ``is_settled`` means that the operator has had time to recover from disruptions."""
         yield from self._violations
-        for path in self._gitops.reverted:
+        # The controller also reverts the drift that users cause.
+        has_acted = any(incident.status.execution.attempts for incident in self._system.incidents())
+        for path in self._gitops.reverted if has_acted else ():
             yield Violation("fault-redeployed", f"the GitOps controller reverted the operator's change to {path}")
         for reconciler in (*self._store.scan(self._gitops.kind), *self._store.scan(HELM_RELEASE)) if is_settled else ():
             namespace = reconciler["metadata"]["namespace" if reconciler["kind"] == HELM_RELEASE.kind else "name"]
