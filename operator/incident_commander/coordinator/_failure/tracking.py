@@ -154,6 +154,10 @@ async def _update_baseline(cluster: Cluster, view: View, transition: Transition)
         return await _expire_outage(cluster, view, failure, target)
     if has_deferred_failure(incident) and any(attempt.job for attempt in incident.status.current_attempts[-1:]):
         return failure  # The revision is a user's, and has yet to be diagnosed.
+    is_rejected = transition.status.outcome is Outcome.REJECTED and _is_planned_for(incident, target)
+    if is_rejected and (revision := revision_digest(target)) not in (failure.identity.revision, failure.fix_revision):
+        identity = failure.identity.model_copy(update={"revision": revision})
+        return failure.model_copy(update={"identity": identity, "fix_revision": None})
     is_merged = (before, after) == (Phase.ESCALATED, Phase.VERIFYING)
     if is_merged or (before in _WRITING_PHASES and await _may_be_own_revision(cluster, view, target)):
         failure = failure.model_copy(update={"fix_revision": revision_digest(target)})
@@ -171,6 +175,13 @@ async def _update_baseline(cluster: Cluster, view: View, transition: Transition)
             return failure  # No diagnosis has seen it, and no undo has ended it.
         failure = failure.model_copy(update={"identity": merge_identities(failure.identity, identity)})
     return failure
+
+
+def _is_planned_for(incident: Incident, target: Object) -> bool:
+    """Return True if the plan awaiting approval was made for this spec, which may be newer than the diagnosis."""
+    status, generation = incident.status, fields.integer(target, "metadata", "generation")
+    steps = status.plan.steps if status.plan and status.phase is Phase.AWAITING_APPROVAL else ()
+    return any(str(s.target) == str(incident.spec.target_ref) and s.target.generation == generation for s in steps)
 
 
 async def _may_be_own_revision(cluster: Cluster, view: View, target: Object) -> bool:
