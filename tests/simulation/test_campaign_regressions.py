@@ -354,3 +354,13 @@ def test_a_fix_whose_pods_crash_is_undone_although_the_old_pods_recover():
 def test_healing_a_users_drift_is_not_held_against_the_operator():
     trace = run_without_violations(replace(generate_trial(8200589, Inputs(proposers=True)), proposed_fixes=()))
     assert "the operator changed" not in trace, trace
+
+
+def test_a_rejection_covers_the_revision_that_another_incidents_undo_restored():
+    trace = run_without_violations(generate_trial(8200971, Inputs(proposers=True)))
+    assert trace.count("RejectedByPerson") == 1, trace
+
+
+def test_a_recreated_deployment_survives_a_collision_with_its_predecessors_replica_set():
+    trace = run_without_violations(replace(generate_trial(8200969, Inputs(proposers=True)), proposed_fixes=()))
+    assert trace.endswith("healthy, 2 serving"), trace

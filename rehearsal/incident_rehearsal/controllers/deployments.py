@@ -107,6 +107,9 @@ class DeploymentController:
         spec, namespace = deployment["spec"], deployment["metadata"]["namespace"]
         template = copy_json(spec["template"])
         hashed = template_hash(template)
+        # Like status.collisionCount, this avoids a deleted Deployment's ReplicaSet that has not been collected yet.
+        while self._api.store.get(REPLICA_SET, namespace, f"{name_of(deployment)}-{hashed}"):
+            hashed = template_hash([template, hashed])
         template["metadata"]["labels"] = {**(template["metadata"].get("labels") or {}), _HASH_LABEL: hashed}
         selector = copy_json(spec["selector"])
         selector["matchLabels"] = {**(selector.get("matchLabels") or {}), _HASH_LABEL: hashed}
