@@ -205,9 +205,8 @@ async def test_the_oracle_detects_an_ignored_outage_and_a_repeated_page():
     }
     target = simulation.system.incidents()[0].spec.target_ref
     for is_repeated in (False, True):
-        pager.on_open(
-            SimpleNamespace(namespace=target.namespace, target=f"Deployment/{target.name}", plan="", message="")
-        )
+        name = f"Deployment/{target.name}"
+        pager.on_open(SimpleNamespace(namespace=target.namespace, target=name, plan="", message="", escalation=None))
         assert any(v.invariant == "repeated-page" for v in simulation.judge().violations) == is_repeated
 
 
