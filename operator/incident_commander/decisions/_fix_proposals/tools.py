@@ -134,7 +134,7 @@ class FixTools:
         return self._present(proposal) | progress
 
     async def undo_fix(self, namespace: Namespace, name: FixName) -> Json:
-        """Cancel your own fix, or request its undo if it was applied. A Remediated fix is not undone."""
+        """Cancel your own fix, or request its undo if it was applied. A Remediated fix or a revert is not undone."""
         await client.withdraw_fix(self.cluster, namespace, name, author=self.author)
         return await self.wait_for_fix(namespace, name)
 
