@@ -16,7 +16,7 @@ from incident_commander.ports.forge import PullRequest
 from incident_rehearsal.campaign.invariants.consent import check_consent
 from incident_rehearsal.campaign.invariants.quorum import check_quorum
 from incident_rehearsal.campaign.invariants.scope import Scope
-from incident_rehearsal.campaign.invariants.writes import Write
+from incident_rehearsal.campaign.invariants.writes import Write, list_foreign_writes
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.faults import Call
 from incident_rehearsal.gitops import SimulatedGitOps
@@ -64,7 +64,9 @@ class GitOpsMonitor:
         """Yield all violations. ``is_settled`` means that the operator has had time to recover from disruptions."""
         yield from self._violations
         # The controller also reverts the drift that users cause.
-        has_acted = any(incident.status.execution.attempts for incident in self._system.incidents())
+        has_acted = any(
+            entry.call.resource != self._gitops.kind.resource for entry in list_foreign_writes(self._system)
+        )
         for path in self._gitops.reverted if has_acted else ():
             yield Violation("fault-redeployed", f"the GitOps controller reverted the operator's change to {path}")
         for reconciler in (*self._store.scan(self._gitops.kind), *self._store.scan(HELM_RELEASE)) if is_settled else ():
