@@ -17,8 +17,8 @@ MONITORING = Path(__file__).resolve().parents[1] / "monitoring"
 OUTAGE_IMAGE = "docker.io/local/outage:1"
 WORKLOAD_IMAGE = "docker.io/library/busybox:1.37"
 _COMMANDS = layout.HERE
-BASE_ADDONS = ("prometheus", "alertmanager", "kube-state-metrics", "fake-nodes")
-_ADDONS = (*BASE_ADDONS, "metrics-server")
+BASE_ADDONS = ("prometheus", "alertmanager", "kube-state-metrics")
+_ADDONS = (*BASE_ADDONS, "fake-nodes", "metrics-server")
 _UP_SECONDS = 45 * 60
 """With a cold cache Kubernetes is built first."""
 _DOWN_SECONDS = 180

@@ -17,7 +17,7 @@ FOLDER = ROOT / "e2e" / "scenarios"
 class Scenario:
     """A directory in ``scenarios`` with ``scenario.py`` and an optional ``policy.yaml``.
 
-    ``letter`` labels it in reports. ``core`` scenarios run in CI. ``alone`` scenarios disturb others and run last.
+    ``letter`` labels it in reports. ``core`` ones run before a release. ``alone`` ones disturb others and run last.
     ``messages`` enables notifications. ``outage_image`` requires the image with PostgreSQL and Python. ``local``
     requires the local cluster's fake nodes, loop devices or node processes. ``about_nodes`` Incidents target fake nodes
     and are therefore in the operator's namespace. ``addons`` are extra add-ons for the local cluster.
@@ -63,5 +63,5 @@ def _load(name: str, folder: Path) -> Scenario:
     outage, messages = getattr(module, "OUTAGE_IMAGE", False), getattr(module, "MESSAGES", False)
     about_nodes = getattr(module, "ABOUT_NODES", False)
     local = about_nodes or getattr(module, "LOCAL", False)
-    addons = getattr(module, "ADDONS", ())
+    addons = getattr(module, "ADDONS", ()) + (("fake-nodes",) if about_nodes else ())
     return Scenario(name, module.LETTER, title, alone, core, local, about_nodes, outage, messages, folder, addons)
