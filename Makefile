@@ -78,14 +78,24 @@ test-rest: ## run only the tests that `make test` omits
 test-rest: SUITE = --suite=rest
 test-integration: ## run the functional, chart and rule tests, and the slow unit tests
 test-integration: SUITE = --suite=integration
-test-all test-rest test-integration: $(STAMP)
-	@installer=$$($(BIN)/python -m tests.programs); trap 'kill -- -$$installer 2> /dev/null || true' EXIT; \
+test-smoke: ## run the part of test-rest that every submission must pass (see tests/suites.toml)
+test-smoke: SUITE = --suite=smoke
+test-smoke: INSTALL = --without-models
+test-all test-rest test-integration test-smoke: $(STAMP)
+	@installer=$$($(BIN)/python -m tests.programs $(INSTALL)); trap 'kill -- -$$installer 2> /dev/null || true' EXIT; \
 	$(PYTEST) $(SUITE) --numprocesses=$(EXTERNAL_WORKERS) $(ARGS)
+
+test-release: ## run the release suite in stages (STAGE=NAME runs one; RESUME=1 skips those that passed)
+	@.ci/release $(if $(filter-out 0,$(RESUME)),--resume) $(STAGE)
 
 test-campaign: $(STAMP) ## run `incident-commander rehearse` on a fixed set of seeds (report: out/campaign)
 	@$(BIN)/incident-commander rehearse --seeds 0..59 --jobs $(TEST_WORKERS) --no-shrink --report out/campaign $(ARGS)
 	@$(BIN)/incident-commander rehearse --seeds 2200..2207 --jobs $(TEST_WORKERS) --no-shrink
 	@$(BIN)/incident-commander rehearse --proposers --seeds 6037..6040 --jobs $(TEST_WORKERS) --no-shrink
+
+test-campaign-smoke: $(STAMP) ## run a few of those seeds
+	@$(BIN)/incident-commander rehearse --seeds 0..5 --jobs $(TEST_WORKERS) --no-shrink --report out/campaign
+	@$(BIN)/incident-commander rehearse --proposers --seeds 6037..6038 --jobs $(TEST_WORKERS) --no-shrink
 
 test-families: $(STAMP) ## check that a simulated fault gets each acting Runbook executed
 	@ALL_FAMILIES=1 $(PYTEST) tests/simulation/test_fault_families.py $(ARGS)
@@ -110,9 +120,9 @@ lint: $(STAMP) ## run ruff, mypy --strict, the import contracts and the docs bui
 	@echo "==> import contracts" && $(BIN)/lint-imports
 	@echo "==> docs" && $(BIN)/mkdocs build
 
-lint-workflows: $(STAMP) ## run actionlint and ShellCheck on the workflows (needs micromamba or conda)
+lint-workflows: $(STAMP) ## run actionlint and ShellCheck on the workflows and CI scripts (needs micromamba or conda)
 	@tools=$$($(BIN)/python -m tests.conda actionlint==1.7.12 shellcheck==0.11.0); export PATH="$$tools:$$PATH"; \
-	actionlint && shellcheck release/publish
+	actionlint && shellcheck --external-sources release/publish .ci/run .ci/release
 
 format: $(STAMP) ## run ruff --fix and ruff format
 	@$(BIN)/ruff check --fix . && $(BIN)/ruff format .
@@ -174,8 +184,11 @@ console-pages: node ## build the console's pages if their sources changed
 console-lint: $(NPM_STAMP) ## run tsc, ESLint and Prettier on console/
 	@$(NPM) run typecheck && $(NPM) run lint
 
-test-browser: console-pages browser ## test the console's demo in Chromium (CHROMIUM=PATH; ARGS goes to Playwright)
-	@$(NPM) run test:browser -- $(ARGS)
+test-browser: ## test the console's demo in Chromium (CHROMIUM=PATH; ARGS goes to Playwright)
+test-browser-smoke: ## run only the console's decisions, from an Incident to its undo, and its emergency stop
+test-browser-smoke: SPECS = decisions.spec.ts stop.spec.ts
+test-browser test-browser-smoke: console-pages browser
+	@$(NPM) run test:browser -- $(SPECS) $(ARGS)
 
 test-login: console-pages browser ## test the console's OIDC login with Chromium, a real provider and a real API server
 	@$(WITH_NODE) npm --prefix tests/functional/console/oidc ci --ignore-scripts
@@ -286,6 +299,9 @@ bench-reliability: $(STAMP) ## report accuracy by confidence (PREDICTIONS=FILE f
 bench-mutation: $(STAMP) ## disable each safety mechanism and check that rehearse notices (ARGS="--seeds 0..199")
 	@$(BIN)/python -m bench.mutation $(ARGS)
 
+bench-mutation-tests: $(STAMP) ## name the fastest test that notices each disabled safety mechanism (ARGS="--suite rest")
+	@$(BIN)/python -m bench.mutation_tests $(ARGS)
+
 bench-cases: $(STAMP) ## score the diagnosis on the reference recordings, or the cases in DIR (ARGS="-o json")
 	@$(BIN)/python -m bench.cases $(or $(DIR),bench/data/reference-stack.tar.xz) $(ARGS)
 
@@ -332,10 +348,10 @@ release-notes: $(STAMP) ## write release notes from the commits since the last t
 
 .PHONY: help help-all venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
 .PHONY: test-request-metrics try try-open try-down e2e-kind
-.PHONY: test-simulation test-integration e2e-failed bench-reliability
+.PHONY: test-release test-smoke test-campaign-smoke test-browser-smoke test-simulation test-integration e2e-failed bench-reliability
 .PHONY: console console-packages console-pages console-lint test-browser test-login node browser
 .PHONY: bench-releases bench-recovery e2e-churn e2e-custom-fixes test-jaeger bench-investigation test-log-store test-opensearch test-victoriametrics
-.PHONY: test-properties bench-scale bench-mutation docs test-api generate dashboards picture
+.PHONY: test-properties bench-scale bench-mutation bench-mutation-tests docs test-api generate dashboards picture
 .PHONY: image manifests e2e-proposals e2e-reverts e2e-reference e2e-reference-fast e2e-chart e2e-console e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
 .PHONY: e2e-gitops test-argocd test-gitops-rendering test-tracing test-terraform test-minimum test-families test-campaign test-controllers

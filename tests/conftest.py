@@ -8,6 +8,7 @@ import yaml
 from hypothesis import settings
 
 pytest_plugins = [
+    "tests.suites",
     "tests.python_only",
     "tests.units",
     "tests.diagnostics",

@@ -1,6 +1,7 @@
 """Installs external test dependencies in the background while other tests run.
 
 `python -m tests.programs` starts the installer and prints its process group. It logs to `out/programs.log`.
+With `--without-models`, it omits llama.cpp and its 1.2 GB of models.
 """
 
 from __future__ import annotations
@@ -9,6 +10,8 @@ import fcntl
 import os
 import subprocess
 import sys
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from tests.controlplane import Assets, find, find_or_build
@@ -20,7 +23,7 @@ _LOG = ROOT / "out" / "programs.log"
 _LOCK = ROOT / "out" / "programs.lock"
 
 
-def begin() -> int:
+def begin(install: Callable[[], object]) -> int:
     """Fork the installer and return its process group. The lock is held when this returns."""
     _LOCK.parent.mkdir(exist_ok=True)
     lock = os.open(_LOCK, os.O_WRONLY | os.O_CREAT)
@@ -31,7 +34,7 @@ def begin() -> int:
     log = os.open(_LOG, os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
     for number in (1, 2):
         os.dup2(log, number)
-    _get()
+    install()
     os._exit(0)  # releases the lock
 
 
@@ -61,14 +64,15 @@ def _lock(how: int) -> bool:
     return True
 
 
-def _get() -> None:
+def _install(*, with_models: bool) -> None:
     from tests import postgresql, realmodel  # these modules import this one
     from tests.rules import promtool
 
     def say(line: str) -> None:
         print(line, flush=True)
 
-    realmodel.get(say)
+    if with_models:
+        realmodel.get(say)
     assets = find_or_build(say)
     say(str(assets) if isinstance(assets, Assets) else f"no control plane: {assets}")
     promtool.get(say)
@@ -78,4 +82,4 @@ def _get() -> None:
 
 
 if __name__ == "__main__":
-    print(begin(), flush=True)
+    print(begin(partial(_install, with_models="--without-models" not in sys.argv)), flush=True)

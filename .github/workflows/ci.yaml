@@ -1,4 +1,5 @@
-# Runs lint and tests on every Python version that the locked dependencies support, the browser tests, and the scenarios on kind.
+# Runs lint, the quick tests and the smoke tests on every Python version that the locked dependencies support, and the
+# scenarios on kind. nightly.yaml runs the other tests.
 # Actions are pinned by commit, so moving a tag cannot change what runs.
 name: ci
 on:
@@ -34,8 +35,7 @@ jobs:
           sudo apt-get install --yes --no-install-recommends pgbouncer postgresql prometheus prometheus-alertmanager
           sudo systemctl disable --now pgbouncer postgresql prometheus prometheus-alertmanager
       - run: echo "$CONDA/condabin" >> "$GITHUB_PATH"
-      - run: make test-all
-      - run: make test-campaign
+      - run: make test test-smoke test-campaign-smoke
   console:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -44,7 +44,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
         with: {python-version: "3.11"}
-      - run: make console-lint test-browser
+      - run: make console-lint test-browser-smoke
   integrations:
     strategy:
       fail-fast: false

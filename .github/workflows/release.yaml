@@ -5,6 +5,8 @@ on:
   push: {tags: ["v*"]}
 permissions: {contents: read}
 jobs:
+  test:
+    uses: ./.github/workflows/nightly.yaml
   build:
     strategy:
       matrix:
@@ -27,7 +29,7 @@ jobs:
       - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         with: {name: "${{ matrix.arch }}", path: dist, if-no-files-found: error}
   publish:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions: {contents: write, packages: write, id-token: write, attestations: write}
@@ -35,7 +37,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
-        with: {path: dist, merge-multiple: true}
+        with: {path: dist, pattern: "{amd64,arm64}", merge-multiple: true}
       - uses: sigstore/cosign-installer@faadad0cce49287aee09b3a48701e75088a2c6ad # v4.0.0
       - name: Complete the checksums
         working-directory: dist

@@ -97,8 +97,7 @@ from pathlib import Path
 from tests import programs
 folder = Path({str(tmp_path)!r})
 programs._LOCK, programs._LOG = folder / "lock", folder / "log"
-programs._get = (folder / "until").read_text
-print(programs.begin())
+print(programs.begin((folder / "until").read_text))
 """
     subprocess.run([sys.executable, "-c", begins], cwd=ROOT, check=True, stdout=subprocess.PIPE)
     assert programs.being_got()

@@ -13,6 +13,7 @@ ROOT = Path(__file__).resolve().parents[3]
 WORKFLOWS = sorted((ROOT / ".github" / "workflows").iterdir())
 FORMS = sorted((ROOT / ".github" / "ISSUE_TEMPLATE").glob("[!c]*.yml"))
 USES = [line.strip() for file in WORKFLOWS for line in file.read_text().splitlines() if "uses:" in line]
+USES = [line for line in USES if "uses: ./" not in line]  # a workflow of this repository runs at the same commit
 _PINNED = re.compile(r"(?:- )?uses: (?P<action>[\w/-]+)@(?P<digest>[0-9a-f]{40}) # v\d+\.\d+\.\d+")
 
 
