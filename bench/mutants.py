@@ -111,6 +111,21 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
 
 def run_baseline(trial: Trial) -> TrialResult:
     """Run the unmodified operator. The result's ``trace`` lists the mutants that would have behaved differently."""
+    with observe_mechanisms() as intervened:
+        result = run_trial(trial, Inputs())
+    return replace(result, trace=tuple(intervened))
+
+
+def run_mutant(name: str, trial: Trial) -> TrialResult:
+    """Run a trial with one mechanism disabled. The product's caches may keep results from the mutant."""
+    with disable_mechanism(name):
+        return run_trial(trial, Inputs())
+
+
+@contextmanager
+def observe_mechanisms() -> Iterator[list[str]]:
+    """Yield a list that, on exit, names the mutants that would have behaved differently inside the block."""
+    names: list[str] = []
     intervened: set[Mutation] = set()
 
     def observe(mutation: Mutation, original: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
@@ -126,12 +141,13 @@ def run_baseline(trial: Trial) -> TrialResult:
     with ExitStack() as stack:
         for mutation in {mutation for mutations in MUTANTS.values() for mutation in mutations}:
             stack.enter_context(_intercept(mutation.function, partial(observe, mutation)))
-        result = run_trial(trial, Inputs())
-    return replace(result, trace=tuple(name for name, mutations in MUTANTS.items() if intervened & set(mutations)))
+        yield names
+    names += [name for name, mutations in MUTANTS.items() if intervened & set(mutations)]
 
 
-def run_mutant(name: str, trial: Trial) -> TrialResult:
-    """Run a trial with one mechanism disabled. The product's caches may keep results from the mutant."""
+@contextmanager
+def disable_mechanism(name: str) -> Iterator[None]:
+    """Apply a mutant inside the block."""
 
     def disable(mutation: Mutation, original: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
         try:
@@ -143,7 +159,7 @@ def run_mutant(name: str, trial: Trial) -> TrialResult:
     with ExitStack() as stack:
         for mutation in MUTANTS[name]:
             stack.enter_context(_intercept(mutation.function, partial(disable, mutation)))
-        return run_trial(trial, Inputs())
+        yield
 
 
 def _forward_call(*args: Any, _handler: Callable[..., Any], **kwargs: Any) -> Any:
