@@ -24,7 +24,7 @@ import pytest
 from bench.mutants import MUTANTS, disable_mechanism, observe_mechanisms
 from tests.programs import DIRECTORIES, ROOT
 
-_INTERVENED = pytest.StashKey[list[str]]()
+_INTERVENED = pytest.StashKey[Sequence[str]]()
 _MODULE = "bench.mutation_tests"
 
 
