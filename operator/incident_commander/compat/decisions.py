@@ -8,8 +8,7 @@ from datetime import datetime
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Model
-from incident_commander.cli.work.decide import FIELD_MANAGER
-from incident_commander.cli.work.session import CommandContext
+from incident_commander.cli.work.session import FIELD_MANAGER, CommandContext
 from incident_commander.decisions.errors import DecisionRefused
 from incident_commander.decisions.rules import evaluate_decision, require_digest
 from incident_commander.notifier.decisions.choice import build_request, describe_refusal

@@ -18,9 +18,15 @@ from incident_commander.decisions.errors import InvalidRequest, StaleRequest
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
-from incident_commander.guards._stops import LATER_STOPS, StopRecord, encode_stop, parse_stops, select_scope
-from incident_commander.guards.breaker import scope_key
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander.guards._stops import (
+    BREAKER_CONFIG_MAP,
+    LATER_STOPS,
+    StopRecord,
+    encode_stop,
+    parse_stops,
+    scope_key,
+    select_scope,
+)
 from incident_commander.ports import Cluster, Object, PatchType
 
 STOP_ROLE = "incident-commander-emergency-stop"

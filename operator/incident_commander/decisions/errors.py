@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
-from incident_commander.api.incident import Incident
+from typing import TYPE_CHECKING
+
 from incident_commander.errors import Refusal
+
+if TYPE_CHECKING:
+    from incident_commander.api.incident import Incident
 
 
 class DecisionRefused(Refusal):

@@ -14,8 +14,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import ATTEMPTS_FAILED
 from incident_commander.errors import AlreadyExists, Conflict, NotFound
 from incident_commander.evidence.kube import fields
-from incident_commander.guards._stops import StopRecord, encode_stop, parse_stops, select_scope
-from incident_commander.guards.breaker import scope_key
+from incident_commander.guards._stops import StopRecord, encode_stop, parse_stops, scope_key, select_scope
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.guards.guard import Breaker, PastAttempt
 from incident_commander.guards.past_attempts import FAILURE_OUTCOMES, has_failed

@@ -9,8 +9,13 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from incident_commander.api.meta import format_time
-from incident_commander.api.stored_text import strip_incident_names
 from incident_commander.evidence.kube import fields
+
+BREAKER_CONFIG_MAP = "incident-commander-circuit-breaker"
+"""The breaker's persistent state, in the operator's namespace.
+
+``state`` is ``Closed`` or ``Tripped``, and ``resetAt`` is the time of the last manual reset.
+"""
 
 LATER_STOPS = "laterStops"
 """The key of a JSON list of all stops but the first. A client that only resets ``state`` does not lift them."""
@@ -27,6 +32,8 @@ class StopRecord:
     @property
     def public_reason(self) -> str:
         """The reason without the names of failed Incidents, which may belong to other namespaces."""
+        from incident_commander.api.stored_text import strip_incident_names  # Loads the Incident models.
+
         return self.reason if self.by else strip_incident_names(self.reason)
 
     @property
@@ -50,6 +57,17 @@ def encode_stop(data: Mapping[str, str], stop: StopRecord) -> dict[str, str | No
         return {LATER_STOPS: _format_later_stops([*_parse_later_stops(data), stop])}
     at = format_time(stop.at) if stop.at else None
     return {"state": "Tripped", "reason": stop.reason, "trippedAt": at, "trippedBy": stop.by or None}
+
+
+def scope_key(key: str, scope: str | None) -> str:
+    """Return a key of the breaker ConfigMap for a namespace (``shop.state``) or, without one, for the cluster."""
+    return f"{scope}.{key}" if scope else key
+
+
+def list_namespaces(data: Mapping[str, str]) -> list[str]:
+    """Return the namespaces that have their own breaker in the ConfigMap's data."""
+    names = (key.rpartition(".")[0] for key in data if key.endswith((".state", f".{LATER_STOPS}")))
+    return list(dict.fromkeys(names))
 
 
 def select_scope(data: Mapping[str, str], scope: str | None) -> Mapping[str, str]:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Phase
 from incident_commander.evidence.kube import fields
-from incident_commander.guards._stops import LATER_STOPS, StopRecord, parse_stops, select_scope
+from incident_commander.guards._stops import StopRecord, list_namespaces, parse_stops, select_scope
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, allow, deny
 
 
@@ -64,11 +64,6 @@ def list_tripped_namespaces(breaker: Breaker) -> list[str]:
     return sorted(name for name, state in breaker.namespaces.items() if state.tripped)
 
 
-def scope_key(key: str, scope: str | None) -> str:
-    """Return a key of the breaker ConfigMap for a namespace (``shop.state``) or, without one, for the cluster."""
-    return f"{scope}.{key}" if scope else key
-
-
 def parse_breaker(data: Mapping[str, str]) -> Breaker:
     """Parse the data of the breaker ConfigMap."""
 
@@ -78,5 +73,4 @@ def parse_breaker(data: Mapping[str, str]) -> Breaker:
         reason = stops[0].reason if stops else scoped.get("reason", "")
         return Breaker(bool(stops), reason, fields.parse_moment(scoped.get("resetAt", "")), stops=stops)
 
-    namespaces = (key.rpartition(".")[0] for key in data if key.endswith((".state", f".{LATER_STOPS}")))
-    return replace(parse(None), namespaces={name: parse(name) for name in namespaces})
+    return replace(parse(None), namespaces={name: parse(name) for name in list_namespaces(data)})

@@ -26,6 +26,7 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.errors import Conflict, Forbidden, NotFound, Refusal, Unavailable
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.situation import read_situation
+from incident_commander.guards._stops import BREAKER_CONFIG_MAP as BREAKER_CONFIG_MAP
 from incident_commander.guards.attempt_record import from_text, past_attempts
 from incident_commander.guards.breaker import parse_breaker
 from incident_commander.guards.guard import Breaker, PastAttempt
@@ -35,12 +36,6 @@ from incident_commander.planning.policy import parse_stored_policy, select_polic
 from incident_commander.planning.runbooks import packaged_runbook, parse_runbooks
 from incident_commander.ports import ChangeHistory, Cluster, Object
 from incident_commander.ports.cluster import iter_pages
-
-BREAKER_CONFIG_MAP = "incident-commander-circuit-breaker"
-"""The breaker's persistent state, in the operator's namespace.
-
-``state`` is ``Closed`` or ``Tripped``, and ``resetAt`` is the time of the last manual reset.
-"""
 
 ATTEMPTS_CONFIG_MAP = "incident-commander-attempts"
 """The attempt history, including deleted Incidents, in the operator's namespace (``guards/attempt_record.py``)."""

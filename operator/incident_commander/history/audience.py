@@ -5,16 +5,18 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from datetime import timedelta
-from typing import TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import Pattern
-from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import iter_env_references, iter_volume_references
 from incident_commander.evidence.redaction.outbound import map_text, redact
 from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE, SHARED_NAMESPACES
+
+if TYPE_CHECKING:
+    from incident_commander.evidence.edited import ObjectChange
 
 T = TypeVar("T")
 

@@ -40,9 +40,9 @@ def list_(
     output: OutputOption = Output.TABLE,
 ) -> Work:
     """List Incidents, open ones first."""
-    from incident_commander.cli.work import show
+    from incident_commander.cli._list import work
 
-    return lambda desk: show.list_incidents(desk, output)
+    return lambda desk: work.list_incidents(desk, output)
 
 
 @command(

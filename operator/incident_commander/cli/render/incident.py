@@ -22,13 +22,13 @@ from incident_commander.api.incident import (
     Phase,
     StepOutcome,
 )
-from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import CitationKind, Hypothesis, Severity
+from incident_commander.api.statement import CitationKind, Hypothesis
 from incident_commander.api.stored_text import strip_check_names, strip_rejected_plans
 from incident_commander.cli.render.changes import summarize_edit
 from incident_commander.cli.render.details import iter_details
+from incident_commander.cli.render.listing import SEVERITY_STYLE, render_phase_text
 from incident_commander.cli.render.plan import render_plan_diff
 from incident_commander.cli.render.text import format_age, format_datetime, styled, to_printable, wrap_text
 from incident_commander.evidence.edited import ObjectChange
@@ -55,8 +55,6 @@ from incident_commander.views.blockers import list_rejected_plans
 from incident_commander.views.insights import iter_knowledge
 from incident_commander.views.votes import build_votes_view
 
-SEVERITY_STYLE = {Severity.CRITICAL: "bold red", Severity.WARNING: "yellow", Severity.INFO: "blue"}
-_TONE_STYLE = {Tone.GOOD: "bold green", Tone.PLAIN: "bold yellow", Tone.BAD: "bold red"}
 _MAX_CHANGES = 3
 _MAX_MESSAGE_LENGTH = 400
 """Limits a message in the summary view; ``-o wide`` shows more."""
@@ -78,17 +76,6 @@ class NextStep:
             if index == 0:
                 text.stylize("bold yellow", 0, len("Next:"))
             yield text
-
-
-def render_phase_text(incident: Incident) -> Text:
-    """Render the phase and, if set, the outcome."""
-    status = incident.status
-    if status.outcome is None:
-        return Text(status.phase.value, style="bold cyan")
-    tone = Tone.BAD if status.phase is Phase.ESCALATED else OUTCOMES[status.outcome].tone
-    same = status.outcome.value == status.phase.value
-    text = status.phase.value if same else f"{status.phase.value}, {status.outcome.value}"
-    return Text(text, style=_TONE_STYLE[tone])
 
 
 def _format_opened(incident: Incident, now: datetime) -> str:

@@ -10,11 +10,14 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
 from incident_commander.api.incident import Incident, Phase
-from incident_commander.cli.render.incident import SEVERITY_STYLE, render_phase_text
+from incident_commander.api.outcomes import OUTCOMES, Tone
+from incident_commander.api.statement import Severity
 from incident_commander.cli.render.text import format_age, styled, to_printable
 from incident_commander.history.words.story import opened_at
 from incident_commander.views.summary import IncidentSummary, build_summary
 
+SEVERITY_STYLE = {Severity.CRITICAL: "bold red", Severity.WARNING: "yellow", Severity.INFO: "blue"}
+_TONE_STYLE = {Tone.GOOD: "bold green", Tone.PLAIN: "bold yellow", Tone.BAD: "bold red"}
 _NAME_WIDTHS = range(16, 43)
 """The allowed widths of the name column."""
 _SEVERITY_WIDTH = 8
@@ -70,6 +73,17 @@ class IncidentTable:
     def _age(self, incident: Incident) -> str:
         opened = opened_at(incident)
         return format_age(self.now - opened) if opened is not None else "-"
+
+
+def render_phase_text(incident: Incident) -> Text:
+    """Render the phase and, if set, the outcome."""
+    status = incident.status
+    if status.outcome is None:
+        return Text(status.phase.value, style="bold cyan")
+    tone = Tone.BAD if status.phase is Phase.ESCALATED else OUTCOMES[status.outcome].tone
+    same = status.outcome.value == status.phase.value
+    text = status.phase.value if same else f"{status.phase.value}, {status.outcome.value}"
+    return Text(text, style=_TONE_STYLE[tone])
 
 
 def _get_pending_root(incident: Incident) -> str:

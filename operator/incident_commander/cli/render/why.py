@@ -14,7 +14,8 @@ from rich.text import Text
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.cli.render.incident import render_phase_text, without_repeats
+from incident_commander.cli.render.incident import without_repeats
+from incident_commander.cli.render.listing import render_phase_text
 from incident_commander.cli.render.text import styled
 from incident_commander.history.words.citations import describe_source
 from incident_commander.llm.models import Result

@@ -6,8 +6,7 @@ from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.decide import FIELD_MANAGER
-from incident_commander.cli.work.session import CommandContext
+from incident_commander.cli.work.session import FIELD_MANAGER, CommandContext
 from incident_commander.cli.work.targets import TARGETS, parse_target
 
 

@@ -10,9 +10,8 @@ from rich.text import Text
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, OPERATOR_NAMESPACE
 from incident_commander.cli.render.text import format_datetime, styled
-from incident_commander.cli.work.decide import FIELD_MANAGER
 from incident_commander.cli.work.failure import INSTALL, CommandError, ExitCode
-from incident_commander.cli.work.session import CommandContext, create_console
+from incident_commander.cli.work.session import FIELD_MANAGER, CommandContext, create_console
 from incident_commander.decisions._emergency_stop import (
     RESUME_EFFECTS,
     STOP_EFFECTS,
@@ -23,9 +22,14 @@ from incident_commander.decisions._emergency_stop import (
 from incident_commander.decisions.errors import DecisionRefused, InvalidRequest
 from incident_commander.errors import ClusterError, Forbidden, NotFound
 from incident_commander.evidence.kube import fields
-from incident_commander.guards._stops import StopRecord, parse_stops, select_scope
-from incident_commander.guards.breaker import list_tripped_namespaces, parse_breaker, scope_key
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander.guards._stops import (
+    BREAKER_CONFIG_MAP,
+    StopRecord,
+    list_namespaces,
+    parse_stops,
+    scope_key,
+    select_scope,
+)
 from incident_commander.ports import Object
 
 
@@ -33,11 +37,11 @@ async def print_status(ctx: CommandContext, operator_namespace: str) -> None:
     """Print which circuit breakers are tripped, since when and why."""
     stored = await _read_config_map(ctx, operator_namespace)
     data = fields.strings(stored, "data")
-    namespaces = list_tripped_namespaces(parse_breaker(data))
+    scopes = _list_stopped_scopes(stored)
     _print_stops(ctx, stored, operator_namespace)
-    if parse_breaker(data).tripped:
+    if None in scopes:
         return
-    elsewhere = " for all other namespaces" if namespaces else ""
+    elsewhere = " for all other namespaces" if scopes else ""
     ctx.out.print(Text.assemble(("closed", "bold green"), f"{elsewhere}; fixes are allowed"))
     if data.get("resetAt"):
         ctx.out.print(styled(f"Last reset at {data['resetAt']} by {data.get('resetBy', 'unknown')}."))
@@ -142,8 +146,8 @@ def _explain_errors(ctx: CommandContext, operation: str, operator_namespace: str
 
 
 def _list_stopped_scopes(stored: Object) -> list[str | None]:
-    breaker = parse_breaker(fields.strings(stored, "data"))
-    return [*([None] if breaker.tripped else []), *list_tripped_namespaces(breaker)]
+    namespaces = sorted(list_namespaces(fields.strings(stored, "data")))
+    return [scope for scope in (None, *namespaces) if _list_stops(stored, scope)]
 
 
 def _name_scope(scope: str | None) -> str:

@@ -17,7 +17,7 @@ from incident_commander.cli.render.incident import build_table, cause_rows
 from incident_commander.cli.render.plan import render_plan_diff
 from incident_commander.cli.render.text import format_time_of_day, styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
-from incident_commander.cli.work.session import TO_VERIFY, CommandContext
+from incident_commander.cli.work.session import FIELD_MANAGER, TO_VERIFY, CommandContext
 from incident_commander.decisions.effects import warn_about_rating
 from incident_commander.decisions.errors import DecisionRefused, InvalidRequest
 from incident_commander.decisions.preflight import check_certificate, check_guards, check_targets
@@ -31,8 +31,6 @@ from incident_commander.decisions.submit import submit_decision
 from incident_commander.errors import Forbidden
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes, plan_rows
-
-FIELD_MANAGER = "kubectl-incident"
 
 
 class Verdict(enum.StrEnum):

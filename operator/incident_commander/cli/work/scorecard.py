@@ -10,10 +10,10 @@ from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.cli.options import Output
 from incident_commander.cli.render.scorecard import print_manifest, print_scores
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.decide import FIELD_MANAGER, explain_refusals
+from incident_commander.cli.work.decide import explain_refusals
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import CommandContext
+from incident_commander.cli.work.session import FIELD_MANAGER, CommandContext
 from incident_commander.decisions.feedback import submit_feedback
 from incident_commander.errors import Forbidden
 from incident_commander.history.scorecard.gather import read_scorecard_data

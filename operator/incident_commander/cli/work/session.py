@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 import typer
 from pydantic import ValidationError
@@ -19,10 +19,7 @@ from rich.console import Console
 from incident_commander.adapters.kubernetes.identity import whoami
 from incident_commander.adapters.kubernetes.kubeconfig import Kubeconfig, find_kubeconfig
 from incident_commander.api import kinds
-from incident_commander.api.agent import Agent
-from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import Kind
-from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.render.text import styled, to_printable
 from incident_commander.cli.work.failure import CommandError, ExitCode, explain
@@ -30,8 +27,14 @@ from incident_commander.errors import ConfigurationError, Forbidden, IncidentCom
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Cluster, Object, PatchType
 
+if TYPE_CHECKING:
+    from incident_commander.api.agent import Agent
+    from incident_commander.api.incident import Incident
+    from incident_commander.api.notification_policy import NotificationPolicy
+
+FIELD_MANAGER = "kubectl-incident"
 _POD_NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
-_Resource = TypeVar("_Resource", Incident, Agent, NotificationPolicy)
+_Resource = TypeVar("_Resource", "Incident", "Agent", "NotificationPolicy")
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,6 +118,8 @@ class CommandContext:
 
     async def incident(self, name: str) -> tuple[Object, Incident]:
         """Fetch an Incident and return it both raw and parsed."""
+        from incident_commander.api.incident import Incident
+
         self.set_operation(f"read Incident {self.namespace}/{name}", self.namespace)
         stored = await self.cluster.get(kinds.INCIDENT, self.namespace, name)
         return stored, read_as(Incident, stored, self.operation)
@@ -141,6 +146,8 @@ class CommandContext:
 
     async def agents(self) -> list[Agent]:
         """Return all Agents. An invalid one is an error, because skipping it would change the quorum."""
+        from incident_commander.api.agent import Agent
+
         self.set_operation("list the Agents to read their public keys")
         return [read_as(Agent, item, self.operation) for item in await self.cluster.list(kinds.AGENT)]
 

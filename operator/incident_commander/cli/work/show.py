@@ -1,4 +1,4 @@
-"""The read-only commands ``list``, ``show``, ``proposal`` and ``timeline``."""
+"""The read-only commands ``show``, ``proposal`` and ``timeline``."""
 
 from __future__ import annotations
 
@@ -14,7 +14,6 @@ from incident_commander.api.names import LABEL_ARCHIVED, NOT_ARCHIVED, OPERATOR_
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.cli.options import Output, PageOutput
 from incident_commander.cli.render.incident import render_incident_page
-from incident_commander.cli.render.listing import IncidentTable
 from incident_commander.cli.render.proposal import describe_source_change, kustomize_patches
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.render.timeline import render_timeline_view
@@ -32,51 +31,8 @@ from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.changes._queries.client import read_timeline
 from incident_commander.history.reports.surroundings import get_change_scope, select_preceding_changes
 from incident_commander.history.words.story import build_readable_timeline, merge_timeline, opened_at
-from incident_commander.ports import Object, Recalled, Similar
+from incident_commander.ports import Recalled, Similar
 from incident_commander.ports.cluster import iter_pages
-from incident_commander.views.summary import build_summary
-
-_LIST_STATUS_FIELDS = frozenset({"phase", "outcome", "target", "cause", "action", "cascade"})
-
-
-async def list_incidents(ctx: CommandContext, output: Output) -> None:
-    """Print open Incidents, then finished ones, each newest first."""
-    from incident_commander.cli.work.breaker import warn_if_stopped
-
-    namespace = None if ctx.all_namespaces else ctx.namespace
-    ctx.set_operation("list the Incidents" + (f" of namespace {namespace}" if namespace else ""))
-    if output is not Output.TABLE:
-        stored = await ctx.cluster.list(kinds.INCIDENT, namespace)
-        print_data(ctx.out, {"apiVersion": "v1", "kind": "List", "items": stored}, output)
-        return
-    result_pages = iter_pages(ctx.cluster, kinds.INCIDENT, namespace=namespace)
-    incidents, summaries = [], {}
-    async for page in result_pages:
-        for item in page:
-            incidents.append(read_as(Incident, _trim_for_list(item), ctx.operation))
-            summaries[incidents[-1].key] = build_summary(read_as(Incident, item, ctx.operation))
-    incidents.sort(key=lambda i: opened_at(i) or ctx.now(), reverse=True)
-    incidents.sort(key=lambda i: not summaries[i.key].is_open)
-    if incidents:
-        ctx.out.print(IncidentTable(incidents, ctx.now(), ctx.all_namespaces, summaries))
-    else:
-        if namespace is not None:
-            hint = f"list all Incidents with `{ctx.program} list -A`, or namespaces with `kubectl get namespaces`"
-            await ctx.namespace_must_exist(namespace, hint)
-        scope = "in any namespace" if namespace is None else f"in namespace {namespace}; use -A for all namespaces"
-        ctx.out.print(styled(f"No Incidents {scope}."))
-    await warn_if_stopped(ctx)
-
-
-def _trim_for_list(stored: Object) -> Object:
-    """Keep only the fields that the list shows, to save memory with thousands of Incidents."""
-    status = {key: value for key, value in fields.mapping(stored, "status").items() if key in _LIST_STATUS_FIELDS}
-    status["timeline"] = fields.items(stored, "status", "timeline")[:1]
-    spec = {
-        key: value for key, value in fields.mapping(stored, "spec").items() if key in ("severity", "targetRef", "claim")
-    }
-    metadata = {key: value for key, value in fields.mapping(stored, "metadata").items() if key != "annotations"}
-    return {**stored, "metadata": metadata, "spec": spec, "status": status}
 
 
 async def show(ctx: CommandContext, name: str, output: PageOutput, store: Path | None = None) -> None:

@@ -7,8 +7,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Severity
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.decide import FIELD_MANAGER
-from incident_commander.cli.work.session import CommandContext, read_as
+from incident_commander.cli.work.session import FIELD_MANAGER, CommandContext, read_as
 from incident_commander.cli.work.targets import parse_target
 from incident_commander.decisions.trigger import build_manual_incident, list_target_incidents, read_target_ref
 

@@ -1,0 +1,1 @@
+"""``list``: print the Incidents of one namespace or of all."""
