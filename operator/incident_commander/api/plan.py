@@ -58,6 +58,9 @@ class ActionName(enum.StrEnum):
     ESCALATE = "Escalate"
 
 
+POD_REPLACEMENTS = frozenset({ActionName.RESTART_ROLLOUT, ActionName.DELETE_POD, ActionName.EVICT_POD})
+
+
 @dataclass(frozen=True, slots=True)
 class _ActionTraits:
     """The description of an action, which is not part of a signed plan. ``{}`` stands for an object's name."""

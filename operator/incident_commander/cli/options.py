@@ -67,6 +67,14 @@ class ConnectionOptions:
     connected: bool = True
 
 
+@dataclass(frozen=True, slots=True)
+class HistoryLocation:
+    """The location of the history: the operator's namespace, or an external store."""
+
+    operator_namespace: str
+    store: Path | None
+
+
 def set_signature(command: Callable[..., None], parameters: Iterable[inspect.Parameter]) -> Callable[..., None]:
     """Replace a command's signature, from which Typer derives its options."""
     command.__signature__ = inspect.Signature([*parameters])  # type: ignore[attr-defined]

@@ -6,15 +6,18 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import compress
+from typing import TYPE_CHECKING
 
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import NAMESPACE, Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
-from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence.kube._cache import cached_per_version
 from incident_commander.ports import Object, Query, Series, Span, Version
 from incident_commander.ports._revision_records import RevisionRecords
+
+if TYPE_CHECKING:
+    from incident_commander.evidence._symptoms.symptom import Symptom
 
 
 @dataclass(frozen=True, slots=True)

@@ -27,18 +27,19 @@ from incident_commander.errors import Conflict, Forbidden, NotFound, Refusal, Un
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards._stops import BREAKER_CONFIG_MAP as BREAKER_CONFIG_MAP
-from incident_commander.guards.attempt_record import from_text, past_attempts
+from incident_commander.guards._stored.attempts import ATTEMPTS_CONFIG_MAP as ATTEMPTS_CONFIG_MAP
+from incident_commander.guards._stored.attempts import read_stored_attempts as read_stored_attempts
+from incident_commander.guards._stored.policies import read_policies as read_policies
+from incident_commander.guards._stored.policies import read_policy as read_policy
+from incident_commander.guards.attempt_record import past_attempts
 from incident_commander.guards.breaker import parse_breaker
 from incident_commander.guards.guard import Breaker, PastAttempt
 from incident_commander.planning._fix_proposals.provenance import require_pending
 from incident_commander.planning._fix_proposals.steps import ProposedFix, resolve_target, translate
-from incident_commander.planning.policy import parse_stored_policy, select_policy
+from incident_commander.planning.policy import select_policy
 from incident_commander.planning.runbooks import packaged_runbook, parse_runbooks
 from incident_commander.ports import ChangeHistory, Cluster, Object
 from incident_commander.ports.cluster import iter_pages
-
-ATTEMPTS_CONFIG_MAP = "incident-commander-attempts"
-"""The attempt history, including deleted Incidents, in the operator's namespace (``guards/attempt_record.py``)."""
 
 _MAX_LIST_TRIES = 3
 
@@ -99,25 +100,6 @@ async def read_target_context(
 
 async def _read_namespace(cluster: Cluster, target: TargetRef) -> Object | None:
     return await cluster.get(kinds.NAMESPACE, None, target.namespace) if target.namespace is not None else None
-
-
-async def read_policies(cluster: Cluster) -> list[RemediationPolicy]:
-    """Read all policies. An invalid policy blocks remediation only for the objects that it might match."""
-    return [parse_stored_policy(stored) for stored in await cluster.list(kinds.REMEDIATION_POLICY)]
-
-
-async def read_policy(cluster: Cluster, incident: Incident, target: Object | None) -> RemediationPolicy | None:
-    """Read the effective policy of the Incident's target. An invalid policy is treated as Observe."""
-    policies, ref = await read_policies(cluster), incident.spec.target_ref
-    if ref is None:
-        return None
-    return select_policy(
-        policies,
-        namespace=ref.namespace or "",
-        labels=fields.strings(target or {}, "metadata", "labels"),
-        severity=incident.spec.severity,
-        target_kind=ref.kind,
-    )
 
 
 async def read_history(cluster: Cluster, operator_namespace: str = "") -> list[PastAttempt]:
@@ -183,15 +165,6 @@ async def list_attempts(cluster: Cluster, labels: str | None = None) -> list[Pas
             continue
         return history
     raise Unavailable("the Incidents changed faster than they could be listed", reason="Expired")
-
-
-async def read_stored_attempts(cluster: Cluster, namespace: str) -> list[PastAttempt] | None:
-    """Read the attempt history from ``ATTEMPTS_CONFIG_MAP``, or return None if it is unavailable."""
-    try:
-        data = (await cluster.get(kinds.CONFIG_MAP, namespace, ATTEMPTS_CONFIG_MAP)).get("data") or {}
-        return from_text(data["attempts"])
-    except (NotFound, Forbidden, ValueError, KeyError):
-        return None
 
 
 def list_recorded_attempts(incident: Incident) -> list[PastAttempt]:

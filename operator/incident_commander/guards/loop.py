@@ -6,7 +6,7 @@ from datetime import timedelta
 
 from incident_commander.api._jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.incident import StepOutcome
-from incident_commander.api.plan import Plan
+from incident_commander.api.plan import POD_REPLACEMENTS, Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus.canonical import compute_digest
 from incident_commander.evidence.kube import fields
@@ -26,7 +26,6 @@ from incident_commander.guards.permission import (
     is_allowed_again,
     same_object,
 )
-from incident_commander.planning._fix_proposals.steps import POD_REPLACEMENTS
 from incident_commander.planning.replacement.order import find_restored_revision
 
 _CLOCK_TOLERANCE = timedelta(seconds=5)

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.guards.gather import read_stored_attempts
+from incident_commander.guards._stored.attempts import read_stored_attempts
 from incident_commander.guards.guard import PastAttempt
 from incident_commander.history.changes.memory import Memory
 from incident_commander.ports import Version

@@ -11,6 +11,7 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import (
     AllNamespacesOption,
+    HistoryLocation,
     NameArgument,
     NamespaceOption,
     OperatorNamespaceOption,
@@ -108,9 +109,9 @@ def similar(
     Searches up to a year of records in this namespace, including deleted Incidents and those from `memory import`. The
     closest matches come first.
     """
-    from incident_commander.cli.work import memory, similar
+    from incident_commander.cli.work import similar
 
-    return lambda desk: similar.print_similar(desk, name, memory.HistoryLocation(operator_namespace, store), output)
+    return lambda desk: similar.print_similar(desk, name, HistoryLocation(operator_namespace, store), output)
 
 
 @command(

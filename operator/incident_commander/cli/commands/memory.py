@@ -10,6 +10,7 @@ import typer
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import (
+    HistoryLocation,
     OperatorNamespaceOption,
     Output,
     OutputOption,
@@ -49,7 +50,7 @@ def import_(
     """
     from incident_commander.cli.work import memory
 
-    return lambda desk: memory.import_history(desk, files, about, memory.HistoryLocation(operator_namespace, store))
+    return lambda desk: memory.import_history(desk, files, about, HistoryLocation(operator_namespace, store))
 
 
 @command(
@@ -66,7 +67,7 @@ def export(
     """Export the incident history as JSON Lines."""
     from incident_commander.cli.work import memory
 
-    return lambda desk: memory.export(desk, about, memory.HistoryLocation(operator_namespace, store))
+    return lambda desk: memory.export(desk, about, HistoryLocation(operator_namespace, store))
 
 
 @command(
@@ -101,7 +102,7 @@ def delete(
             "specify at least one of NAME, -n NAMESPACE and --older-than 180d", param_hint="--namespace"
         )
     return lambda desk: memory.delete(
-        desk, memory.HistoryFilter(about, older_than, name), yes, memory.HistoryLocation(operator_namespace, store)
+        desk, memory.HistoryFilter(about, older_than, name), yes, HistoryLocation(operator_namespace, store)
     )
 
 
@@ -118,4 +119,4 @@ def stats(
     """
     from incident_commander.cli.work import memory
 
-    return lambda desk: memory.print_stats(desk, memory.HistoryLocation(operator_namespace, store), output)
+    return lambda desk: memory.print_stats(desk, HistoryLocation(operator_namespace, store), output)

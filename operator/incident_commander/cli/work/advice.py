@@ -16,7 +16,7 @@ from incident_commander.cli.work.targets import TARGETS
 from incident_commander.consensus.certificate import explain_invalid_certificate
 from incident_commander.consensus.membership import MIN_MEMBERS, list_members
 from incident_commander.errors import ClusterError
-from incident_commander.guards.gather import read_policy
+from incident_commander.guards._stored.policies import read_policy
 from incident_commander.guards.permission import format_allow_command
 from incident_commander.history._attempts import has_undoable_change
 from incident_commander.history.attention import list_follow_ups

@@ -18,7 +18,7 @@ from incident_commander.adapters.memory import DRIVERS
 from incident_commander.adapters.memory.imports import MAX_IMPORT_BYTES, read
 from incident_commander.adapters.memory.imports.post_mortem import WRITTEN, WRITTEN_BEFORE
 from incident_commander.api.pattern import Pattern
-from incident_commander.cli.options import Output
+from incident_commander.cli.options import HistoryLocation, Output
 from incident_commander.cli.render.memory import MemoryView
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
@@ -41,14 +41,6 @@ STDIN = "-"
 _SUFFIXES = frozenset({".md", ".markdown", ".json", ".jsonl", ".ndjson"})
 _MAX_LISTED_ERRORS = 10
 """Skipped entries beyond this number are only counted."""
-
-
-@dataclass(frozen=True, slots=True)
-class HistoryLocation:
-    """The location of the history: the operator's namespace, or an external store."""
-
-    operator_namespace: str
-    store: Path | None
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,14 +12,13 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import LABEL_ARCHIVED, NOT_ARCHIVED, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName, Plan
-from incident_commander.cli.options import Output, PageOutput
+from incident_commander.cli.options import HistoryLocation, Output, PageOutput
 from incident_commander.cli.render.incident import render_incident_page
 from incident_commander.cli.render.proposal import describe_source_change, kustomize_patches
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.render.timeline import render_timeline_view
 from incident_commander.cli.work.advice import describe_policy_change, explain_approval_obstacle, get_advice
 from incident_commander.cli.work.failure import CommandError, ExitCode
-from incident_commander.cli.work.memory import HistoryLocation
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import CommandContext, Session, create_console, fail, read_as
 from incident_commander.cli.work.similar import search_history
@@ -29,7 +28,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.gitops.plans import convert_to_proposal
 from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.changes._queries.client import read_timeline
-from incident_commander.history.reports.surroundings import get_change_scope, select_preceding_changes
+from incident_commander.history.changes._queries.preceding import get_change_scope, select_preceding_changes
 from incident_commander.history.words.story import build_readable_timeline, merge_timeline, opened_at
 from incident_commander.ports import Recalled, Similar
 from incident_commander.ports.cluster import iter_pages

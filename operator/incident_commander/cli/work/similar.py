@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from contextlib import nullcontext
-
 from incident_commander.api.incident import Incident
 from incident_commander.api.pattern import Pattern
-from incident_commander.cli.options import Output
+from incident_commander.cli.options import HistoryLocation, Output
 from incident_commander.cli.render.similar import SimilarView
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.memory import HistoryLocation, open_store
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.history.recorded_memory import search_similar_incidents
@@ -44,5 +41,9 @@ def _serialize_match(match: Similar) -> Object:
 
 async def search_history(ctx: CommandContext, incident: Incident, location: HistoryLocation) -> Recalled:
     """Search the history and the namespace's unarchived Incidents, which may have no record yet."""
-    with open_store(location.store) if location.store is not None else nullcontext() as store:
+    if location.store is None:
+        return await search_similar_incidents(ctx.cluster, incident, ctx.now, location.operator_namespace, None)
+    from incident_commander.cli.work.memory import open_store  # Loads the drivers of all external stores.
+
+    with open_store(location.store) as store:
         return await search_similar_incidents(ctx.cluster, incident, ctx.now, location.operator_namespace, store)

@@ -24,6 +24,7 @@ from incident_commander.gateway.rest.models import StatisticsQuery
 from incident_commander.gateway.rest.problems import ApiError
 from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.changes._queries.client import VIEWER_ROLE, Timeline, read_timeline
+from incident_commander.history.changes._queries.preceding import get_change_scope, select_preceding_changes
 from incident_commander.history.record import Record
 from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.history.records import format_month, months_until, read_records
@@ -32,9 +33,7 @@ from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.month_data import Month, MonthData, read_month
 from incident_commander.history.reports.surroundings import (
     ReportContext,
-    get_change_scope,
     read_report_context,
-    select_preceding_changes,
 )
 from incident_commander.planning.policy import split_policy_names, strictest_consensus
 from incident_commander.ports import Cluster, Metrics, Query, Recalled, Series

@@ -28,17 +28,18 @@ from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.tenancy import Tenant
 from incident_commander.evidence.alert_expression import ALERT_SERIES, is_confined
 from incident_commander.evidence.collect.query_selection import select_queries
-from incident_commander.evidence.edited import ObjectChange, list_edits
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.history._impact_reader import read_impact_so_far
-from incident_commander.history.audience import select_visible_edits
+from incident_commander.history.changes._queries.preceding import (
+    CHANGED_BEFORE,
+    get_change_scope,
+    select_preceding_changes,
+)
 from incident_commander.history.reports.causal_series import find_causal_resource
-from incident_commander.history.reports.verdicts import get_onset
 from incident_commander.history.service_signals import query_unsmoothed
-from incident_commander.history.words.story import began_at, opened_at
-from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object, Query, Series, Version
+from incident_commander.history.words.story import began_at
+from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object, Query, Series
 
-_NEAR_ONSET, _INSTALLATION_TIME = timedelta(minutes=15), timedelta(minutes=1)
-CHANGED_BEFORE = timedelta(hours=1)
 _PLOT_LEAD, _PLOT_TRAIL = timedelta(minutes=30), timedelta(minutes=10)
 _POINTS = 240
 """Samples per series, matched to the width of a plot."""
@@ -205,30 +206,6 @@ async def read_preceding_changes(history: ChangeHistory, incident: Incident) -> 
     """Return journaled edits from the hour before the first alert. Raises ``ClusterError``."""
     scope = get_change_scope(incident)
     return select_preceding_changes(await history.since(*scope), incident) if scope else []
-
-
-def get_change_scope(incident: Incident) -> tuple[str | None, datetime] | None:
-    """Return the namespace and the earliest time of the changes that are shown with an Incident."""
-    began, ref = began_at(incident), incident.spec.target_ref
-    namespace = ref.namespace if ref is not None else incident.metadata.namespace
-    return (namespace, began - CHANGED_BEFORE) if began is not None else None
-
-
-def select_preceding_changes(versions: Sequence[Version], incident: Incident) -> list[ObjectChange]:
-    """Return the edits before the Incident that its readers may see, without the target's installation.
-
-    Those near the onset come first, and among them the target's.
-    """
-    scope, opened = get_change_scope(incident), opened_at(incident)
-    if scope is None or opened is None:
-        return []
-    before = [edit for edit in list_edits(versions, scope[1]) if edit.version.at <= opened]
-    target, recent = str(incident.spec.target_ref), (get_onset(incident) or opened) - _NEAR_ONSET
-    visible = select_visible_edits(before, incident)
-    created = [edit.version for edit in visible if edit.ref == target and edit.change_type == "Created"]
-    for installed in (version.at for version in created if version.namespace):  # A new node is no installation.
-        visible = [e for e in visible if e.change_type != "Created" or e.version.at > installed + _INSTALLATION_TIME]
-    return sorted(visible, key=lambda edit: (edit.version.at < recent, edit.ref != target))
 
 
 async def _read_target(cluster: Cluster | None, incident: Incident) -> Object | None:

@@ -8,14 +8,13 @@ from datetime import datetime
 from incident_commander.api._fix_proposal import FixProposal
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, StepOutcome
-from incident_commander.api.plan import ActionName, FixProposalRef, Plan, Step
+from incident_commander.api.plan import POD_REPLACEMENTS, ActionName, FixProposalRef, Plan, Step
 from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.planning._approval.writes import Write
 from incident_commander.planning._fix_proposals.steps import (
     MAX_PROPOSAL_AGE,
-    POD_REPLACEMENTS,
     RUNBOOK_NAME,
     ProposedFix,
 )

@@ -26,7 +26,6 @@ from incident_commander.ports import Version
 RUNBOOK_NAME = "fix-proposal"
 MAX_PROPOSAL_AGE = timedelta(days=1)
 """Shorter than the retention of attempts, which prevents a second execution."""
-POD_REPLACEMENTS = frozenset({ActionName.RESTART_ROLLOUT, ActionName.DELETE_POD, ActionName.EVICT_POD})
 PROPOSABLE_ACTIONS = frozenset(name for name, traits in ACTION_TRAITS.items() if traits.is_proposable)
 _NAME = re.compile(r"[a-z0-9]([a-z0-9.-]*[a-z0-9])?")
 
