@@ -31,44 +31,44 @@ _NO_WORD = (
     r"(?![.:-]\w))"
 )
 """Lookahead that rejects ordinary English words where a hostname is expected."""
-_URL = re.compile(
+_URL = compile_lazily(
     rf"[a-z][a-z0-9+.-]{{1,15}}://(?:[^@\s/]{{1,128}}@)?(?P<host>{_NAME})(?::(?P<port>\d{{1,5}}))?", re.IGNORECASE
 )
 _HOSTS = (
     (("://",), _URL),
-    (("(host=",), re.compile(rf"\(host=(?P<host>{_NAME})\)\(port=(?P<port>\d{{1,5}})\)")),
-    (("(short)",), re.compile(rf"\(short\)(?P<host>{_NAME}):")),  # the resolver of Kong and OpenResty
-    (("host='",), re.compile(rf"\bhost='(?P<host>{_NAME})', port=(?P<port>\d{{1,5}})")),
-    (("lookup ",), re.compile(rf"lookup {_NO_WORD}(?P<host>{_NAME})")),
+    (("(host=",), compile_lazily(rf"\(host=(?P<host>{_NAME})\)\(port=(?P<port>\d{{1,5}})\)")),
+    (("(short)",), compile_lazily(rf"\(short\)(?P<host>{_NAME}):")),  # the resolver of Kong and OpenResty
+    (("host='",), compile_lazily(rf"\bhost='(?P<host>{_NAME})', port=(?P<port>\d{{1,5}})")),
+    (("lookup ",), compile_lazily(rf"lookup {_NO_WORD}(?P<host>{_NAME})")),
     (
         ("resol", "getaddrinfo"),
-        re.compile(rf"(?:failed to resolve|resolution failed for|getaddrinfo for) ['\"]?(?P<host>{_NAME})"),
+        compile_lazily(rf"(?:failed to resolve|resolution failed for|getaddrinfo for) ['\"]?(?P<host>{_NAME})"),
     ),
     (
         (" for",),
-        re.compile(rf"(?:servers?|instances?)(?: available)? for(?: the)?(?: service)?:? ['\"]?(?P<host>{_NAME})"),
+        compile_lazily(rf"(?:servers?|instances?)(?: available)? for(?: the)?(?: service)?:? ['\"]?(?P<host>{_NAME})"),
     ),
-    (("could not be resolved",), re.compile(rf"(?P<host>{_NAME}) could not be resolved")),
-    (("bad address",), re.compile(rf"bad address ['\"](?P<host>{_NAME})(?::(?P<port>\d{{1,5}}))?['\"]")),
-    (("translate host",), re.compile(rf"translate host name ['\"](?P<host>{_NAME})['\"]")),
-    (("unknown",), re.compile(rf"unknown ?host(?:exception)?:? {_NO_WORD}(?P<host>{_NAME})")),
+    (("could not be resolved",), compile_lazily(rf"(?P<host>{_NAME}) could not be resolved")),
+    (("bad address",), compile_lazily(rf"bad address ['\"](?P<host>{_NAME})(?::(?P<port>\d{{1,5}}))?['\"]")),
+    (("translate host",), compile_lazily(rf"translate host name ['\"](?P<host>{_NAME})['\"]")),
+    (("unknown",), compile_lazily(rf"unknown ?host(?:exception)?:? {_NO_WORD}(?P<host>{_NAME})")),
     (
         ("host", "enotfound", "eai_again", "econnrefused"),
-        re.compile(
+        compile_lazily(
             rf"(?:\benotfound|eai_again|econnrefused|resolve host:?|host(?:name)?[ =:]\"?)\s*'?{_NO_WORD}"
             rf"(?P<host>{_NAME})(?::(?P<port>\d{{1,5}}))?"
         ),
     ),
     (
         (":",),
-        re.compile(
+        compile_lazily(
             rf"(?<![\w./-])(?=[\w.-]{{1,600}}[:/]\d)(?P<host>{_NAME})(?:/\d{{1,3}}(?:\.\d{{1,3}}){{3}})?"
             r":(?P<port>\d{2,5})(?!\w|[:.]\w)"
         ),
     ),
     (
         ("connect", "server at", "server on", "host "),
-        re.compile(
+        compile_lazily(
             rf"(?:connect(?:ing|ion)? (?:to|on)|server (?:at|on)|host)(?: server)?(?: at)? [\"'`]?"
             # "to the database at db:5432" and "to backend orders:8080" name the host later.
             rf"{_NO_WORD}(?P<host>{_NAME})(?![\w.=-]| (?:at|on) | [\w.-]{{1,80}}:\d)[\"'`]?"

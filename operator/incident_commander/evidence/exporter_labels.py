@@ -6,8 +6,9 @@ With ``honorLabels``, a series keeps its own values, so one alert can mix both.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
+
+from incident_commander._lazy import compile_lazily
 
 OBJECT_LABELS = (
     *("deployment", "statefulset", "daemonset", "replicaset", "job_name", "cronjob", "horizontalpodautoscaler"),
@@ -18,12 +19,12 @@ OBJECT_LABELS = (
 
 _STATE_METRICS = "state-metrics"
 _NODE_EXPORTERS = ("node-exporter", "windows-exporter", "smartctl-exporter", "node-problem-detector")
-_APPLICATION_EXPORTERS = re.compile(
+_APPLICATION_EXPORTERS = compile_lazily(
     "(postgres|pgbouncer|mysqld?|mongodb|redis|memcached|kafka|rabbitmq|nats|elasticsearch|opensearch|consul|"
     "nginx|apache|haproxy|jmx|celery)-exporter"
 )
 """Exporters that usually run in their application's namespace, or as its sidecar."""
-_EXPORTERS = re.compile(
+_EXPORTERS = compile_lazily(
     f"{_STATE_METRICS}|{'|'.join(_NODE_EXPORTERS)}|{_APPLICATION_EXPORTERS.pattern}|"
     "kubelet|cadvisor|blackbox|pushgateway|metrics-server|telegraf|(otel|opentelemetry)-?collector|"
     "(snmp|statsd|cloudwatch|stackdriver|json|sql|ssl|x509-certificate|event|process)-exporter"

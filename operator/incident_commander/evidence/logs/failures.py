@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import enum
-import re
 from dataclasses import dataclass
 from functools import cache
 
@@ -78,7 +77,7 @@ _CATEGORIES = {
 _HOST = r"(?:[A-Za-z0-9_](?:[A-Za-z0-9_.-]{0,250}[A-Za-z0-9_])?|\[[0-9A-Fa-f:.]{2,45}\])"
 _PORT = r"(?P<port>[0-9]{1,5})"
 _ADDRESSES = tuple(
-    re.compile(form)
+    compile_lazily(form)
     for form in (
         rf"host='(?P<host>{_HOST})', port={_PORT}",
         r"(?:lookup|getaddrinfo (?:ENOTFOUND|EAI_AGAIN)|UnknownHostException:|could not translate host name"

@@ -5,9 +5,9 @@ Each pattern starts at a keyword and scans a bounded distance, so matching takes
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 
+from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.redaction.named import INNER, MARK, OPENING
 
 _UP_TO = r"(?=[\w-]{0,20}\s)[^|;\r\n]{0,200}?\s"
@@ -83,7 +83,7 @@ STATEMENTS: tuple[tuple[str, str], ...] = (
 )
 """Credentials in SQL statements, protocol commands and URLs."""
 
-_COMPILED = tuple((re.compile(regex), hints.split("|")) for regex, hints in COMMANDS)
+_COMPILED = tuple((compile_lazily(regex), hints.split("|")) for regex, hints in COMMANDS)
 
 
 def find_command_secrets(line: str) -> Iterator[int]:
