@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal
 
-from pydantic import ConfigDict
+from pydantic import Field
 
 from incident_commander.api.meta import Model, ShortText
 
@@ -12,14 +12,14 @@ from incident_commander.api.meta import Model, ShortText
 class HypothesisCheck(Model):
     """The result of one attempt to refute a hypothesis or its advice."""
 
-    model_config = ConfigDict(use_attribute_docstrings=True)
-
-    name: Literal["StillTrue", "ExplainsSymptom", "DiffersFromBaseline", "AdviceSafe"]
-    """The check."""
-    passed: bool
-    """False if the evidence contradicts the hypothesis or, for AdviceSafe, if the advice had to be amended."""
-    message: ShortText
-    """The observation that decided the check."""
+    # With use_attribute_docstrings, pydantic would inspect every loaded module at start-up.
+    name: Literal["StillTrue", "ExplainsSymptom", "DiffersFromBaseline", "AdviceSafe"] = Field(description="The check.")
+    passed: bool = Field(
+        description=(
+            "False if the evidence contradicts the hypothesis or, for AdviceSafe, if the advice had to be amended."
+        )
+    )
+    message: ShortText = Field(description="The observation that decided the check.")
 
     def __str__(self) -> str:
         failure = "amended" if self.name == "AdviceSafe" else "failed"

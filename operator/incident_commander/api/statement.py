@@ -6,7 +6,7 @@ import enum
 import re
 from typing import Annotated, Literal, NamedTuple
 
-from pydantic import ConfigDict, Field
+from pydantic import Field
 
 from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
@@ -172,22 +172,13 @@ MAX_RULE_MATCHES = 4
 class RuleMatch(Model):
     """A DiagnosisRule that matched. All fields are untrusted plain text."""
 
-    model_config = ConfigDict(use_attribute_docstrings=True)
-
-    rule: ShortText
-    """Name of the DiagnosisRule."""
-    meaning: ShortText = ""
-    """The message's meaning, according to the rule."""
-    remedy: ShortText = ""
-    """The rule's advice."""
-    link: ShortText = ""
-    """URL of further instructions."""
-    noise: bool = False
-    """True if the rule marks the message as known noise."""
-    object: ShortText
-    """Kind/namespace/name of the object that the message is about."""
-    quote: ShortText
-    """The matched message, redacted."""
+    rule: ShortText = Field(description="Name of the DiagnosisRule.")
+    meaning: ShortText = Field(default="", description="The message's meaning, according to the rule.")
+    remedy: ShortText = Field(default="", description="The rule's advice.")
+    link: ShortText = Field(default="", description="URL of further instructions.")
+    noise: bool = Field(default=False, description="True if the rule marks the message as known noise.")
+    object: ShortText = Field(description="Kind/namespace/name of the object that the message is about.")
+    quote: ShortText = Field(description="The matched message, redacted.")
 
 
 class Diagnosis(Model):

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.incident import Incident
+from incident_commander.api.meta import Model
 from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.seen_before import describe_trial, format_pattern_name
-from incident_commander.views.base import View
 
 
-class Insight(View):
+class Insight(Model):
     """Unreviewed plain text that no decision depends on."""
 
     label: str
