@@ -96,6 +96,25 @@ def full_app() -> typer.Typer:
     return _add_commands(app, *_USER_COMMANDS, rehearse.app, console.app, mcp.app, notify.app, processes.app)
 
 
+def select_command(app: typer.Typer, name: str) -> typer.Typer:
+    """Remove the groups without the command ``name``, because Typer builds the options of every registered command.
+
+    Any other name keeps all commands, for the help and for spelling suggestions.
+    """
+    groups = [
+        group
+        for group in app.registered_groups
+        if group.name == name or (not group.name and group.typer_instance and _has_command(group.typer_instance, name))
+    ]
+    if groups or _has_command(app, name):
+        app.registered_groups = groups
+    return app
+
+
+def _has_command(app: typer.Typer, name: str) -> bool:
+    return any(name == (info.name or getattr(info.callback, "__name__", None)) for info in app.registered_commands)
+
+
 def _add_commands(app: typer.Typer, *commands: typer.Typer) -> typer.Typer:
     for command_group in commands:
         app.add_typer(command_group)

@@ -58,7 +58,8 @@ def _run_app(name: str, full: bool) -> None:
             stream.reconfigure(errors=plain.NAME)
     try:
         try:
-            (apps.full_app() if full else apps.plugin_app())(prog_name=name)
+            app = apps.full_app() if full else apps.plugin_app()
+            apps.select_command(app, "".join(sys.argv[1:2]))(prog_name=name)
         finally:
             sys.stdout.flush()
     except OSError as error:
