@@ -44,16 +44,21 @@ def compile_tree(tree: Path) -> dict[str, str]:
 
 
 def measure_commands(house: House) -> Iterator[dict[str, float]]:
-    """Yield the CPU seconds of whole commands: ``show`` and ``report`` on an Incident, ``diagnose`` on a bundle."""
+    """Yield the CPU seconds of whole commands: ``list``, ``show``, ``report``, and ``diagnose`` on a bundle."""
     subprocess.run(["tar", "-xf", ROOT / "bench/data/reference-stack.tar.xz", _BUNDLE], cwd=house.folder, check=True)
     name = house.plane.request("GET", kinds.INCIDENT.path(NAMESPACE))["items"][0]["metadata"]["name"]
-    incident = [name, "-n", NAMESPACE]
-    commands = {"show": incident, "report": incident, "diagnose": ["bundle", str(house.folder / _BUNDLE)]}
+    commands = {
+        "list, no Incidents": ["list", "-n", "kube-public"],
+        "list": ["list", "-n", NAMESPACE],
+        "show": ["show", name, "-n", NAMESPACE],
+        "report": ["report", name, "-n", NAMESPACE],
+        "diagnose": ["diagnose", "bundle", str(house.folder / _BUNDLE)],
+    }
     environment = {"HOME": str(house.folder), "KUBECONFIG": str(house.plane.kubeconfig), **house.settings}
 
     def measure(command: str) -> float:
         before = resource.getrusage(resource.RUSAGE_CHILDREN)
-        subprocess.run([COMMAND, command, *commands[command]], env=environment, stdout=subprocess.DEVNULL, check=True)
+        subprocess.run([COMMAND, *commands[command]], env=environment, stdout=subprocess.DEVNULL, check=True)
         after = resource.getrusage(resource.RUSAGE_CHILDREN)
         return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 
