@@ -58,6 +58,19 @@ class ActionName(enum.StrEnum):
     ESCALATE = "Escalate"
 
 
+STANDING_ACTIONS = (
+    ActionName.RESTART_ROLLOUT,
+    ActionName.ROLLBACK_ROLLOUT,
+    ActionName.ABORT_ROLLOUT,
+    ActionName.SCALE_WORKLOAD,
+    ActionName.SET_RESOURCES,
+    ActionName.PATCH_HPA,
+    ActionName.SET_ENV,
+    ActionName.DELETE_POD,
+    ActionName.EVICT_POD,
+    ActionName.PATCH_OBJECT,
+)
+"""The actions that need no diagnosis: their effect can be measured, and they have an undo or only replace pods."""
 POD_REPLACEMENTS = frozenset({ActionName.RESTART_ROLLOUT, ActionName.DELETE_POD, ActionName.EVICT_POD})
 
 

@@ -12,6 +12,7 @@ from incident_commander.api.incident import Alert, AlertStatus, Incident
 from incident_commander.api.kinds import find_kind, find_kind_by_name
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import (
+    STANDING_ACTIONS,
     ActionName,
     MatchedSymptom,
     Plan,
@@ -28,19 +29,6 @@ from incident_commander.planning.promql import find_syntax_error
 from incident_commander.planning.template import ALERT_LABELS, LABEL_REFERENCE
 
 _NAMESPACE_LABELS = ("exported_namespace", "namespace")
-STANDING_ACTIONS = (
-    ActionName.RESTART_ROLLOUT,
-    ActionName.ROLLBACK_ROLLOUT,
-    ActionName.ABORT_ROLLOUT,
-    ActionName.SCALE_WORKLOAD,
-    ActionName.SET_RESOURCES,
-    ActionName.PATCH_HPA,
-    ActionName.SET_ENV,
-    ActionName.DELETE_POD,
-    ActionName.EVICT_POD,
-    ActionName.PATCH_OBJECT,
-)
-"""The actions that need no diagnosis: their effect can be measured, and they have an undo or only replace pods."""
 _NEGATIONS = {"<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "!=", "!=": "=="}
 _LITERAL = re.compile(r"""(?P<matcher>=\s*"[^"\\\n]*")|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|#[^\r\n]*""")
 _TEMPLATE = re.compile(r"\$\{\w+\.")

@@ -9,10 +9,9 @@ from incident_commander.actions.withholding import has_withheld_values
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FixProposal, PatchType, ProposedStep
 from incident_commander.api.incident import Incident, Outcome
-from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.api.plan import STANDING_ACTIONS, ActionName, Plan, Step, Verb
 from incident_commander.errors import Refusal
 from incident_commander.evidence import queries
-from incident_commander.planning._symptoms import STANDING_ACTIONS
 from incident_commander.ports import Object
 
 
