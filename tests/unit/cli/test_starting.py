@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
+import asyncio
+import json
 import subprocess
 import sys
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
 
 import pytest
+import typer
+from aiohttp import test_utils, web
 
+from incident_commander.api.incident import Incident
 from incident_commander.cli import apps, main
+from tests.unit.cli.stage import incident
 
 
 def imported_by(module: str) -> set[str]:
@@ -63,3 +72,71 @@ def test_an_interruption_before_the_command_runs_is_quiet(monkeypatch: pytest.Mo
     with pytest.raises(SystemExit) as left:
         main.main()
     assert left.value.code == 130
+
+
+async def run_plugin(folder: Path, incidents: Sequence[Incident], *arguments: str) -> tuple[str, set[str]]:
+    """Run the plugin in a new process against a stub API server. Return its output and the modules that it loaded."""
+
+    async def respond(request: web.Request) -> web.Response:
+        stored = [item.to_json() for item in incidents]
+        if "/incidents/" in request.path:
+            return web.json_response(stored[0])
+        if "/configmaps/" in request.path:
+            return web.json_response({"kind": "Status", "reason": "NotFound"}, status=404)
+        return web.json_response({"metadata": {}, "items": stored if request.path.endswith("/incidents") else []})
+
+    code = (
+        "import atexit, sys, incident_commander.cli.main as main;"
+        "atexit.register(lambda: print(*sys.modules, file=sys.stderr)); main.plugin()"
+    )
+    async with test_utils.RawTestServer(respond) as api_server:
+        kubeconfig = {
+            "current-context": "test",
+            "contexts": [{"name": "test", "context": {"cluster": "test", "namespace": "shop"}}],
+            "clusters": [{"name": "test", "cluster": {"server": str(api_server.make_url(""))}}],
+        }
+        (folder / "kubeconfig").write_text(json.dumps(kubeconfig))
+        command = [sys.executable, "-c", code, *arguments, f"--kubeconfig={folder / 'kubeconfig'}"]
+        result = await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True, check=True)
+    return result.stdout, {name.removeprefix("incident_commander.") for name in result.stderr.split()}
+
+
+UNUSED_BY_SHOW = {
+    *("numpy", "structlog", "incident_agents", "actions.catalogue", "adapters.memory", "guards.gather"),
+    *("evidence.namespace_queries", "planning._symptoms", "views.base"),
+}
+UNUSED_BY_LIST = UNUSED_BY_SHOW | {"cryptography", "cli.render.incident", "evidence.evidence", "guards.guard"}
+
+
+@pytest.mark.parametrize(
+    ("arguments", "count", "expected", "unwanted"),
+    [
+        ("list", 0, "No Incidents", UNUSED_BY_LIST | {"api.incident"}),
+        ("list", 1, "web-crash", UNUSED_BY_LIST),
+        ("show web-crash", 1, "Next:", UNUSED_BY_SHOW),
+    ],
+    ids=["empty list", "list", "show"],
+)
+async def test_list_and_show_do_not_import_unused_modules(
+    tmp_path: Path, arguments: str, count: int, expected: str, unwanted: set[str]
+) -> None:
+    output, modules = await run_plugin(tmp_path, [incident()] * count, *arguments.split())
+    assert expected in output
+    assert "cli.work.session" in modules
+    assert not unwanted & modules
+
+
+def list_commands(app: typer.Typer) -> set[str]:
+    group: Any = typer.main.get_command(app)
+    return set(group.commands)
+
+
+def test_every_command_is_built_without_the_other_groups() -> None:
+    names = list_commands(apps.full_app())
+    for name in names:
+        assert {name} <= list_commands(apps.select_command(apps.full_app(), name)) < names
+
+
+@pytest.mark.parametrize("argument", ["", "--help", "lsit", "list_", "reset"])
+def test_any_other_argument_keeps_all_commands(argument: str) -> None:
+    assert list_commands(apps.select_command(apps.full_app(), argument)) == list_commands(apps.full_app())
