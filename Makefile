@@ -46,6 +46,7 @@ $(STAMP): requirements/bootstrap.txt requirements/dev.txt pyproject.toml
 	@$(BIN)/python -m pip install --quiet --disable-pip-version-check --require-hashes -r requirements/bootstrap.txt
 	@UV_COMPILE_BYTECODE_TIMEOUT=600 $(BIN)/uv pip sync --python $(BIN)/python --compile-bytecode --require-hashes requirements/dev.txt
 	@$(BIN)/uv pip install --python $(BIN)/python --no-deps --no-build-isolation --editable . --quiet
+	@$(BIN)/python -m compileall -q -j 0 operator agents rehearsal
 	@touch $@
 
 venv: $(STAMP) ## create .venv from the lock files
