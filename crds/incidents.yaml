@@ -4662,6 +4662,12 @@ spec:
                                     latencyMilliseconds:
                                       description: Mean duration of a request. Absent if it was not measured.
                                       type: integer
+                    migration:
+                      description: >-
+                        Evidence that the fix's image migrated data, or why that cannot be ruled out. It prevents an automatic
+                        undo.
+                      type: string
+                      maxLength: 1024
                     isAfterMerge:
                       description: >-
                         True if the merged pull request is verified because the attempt's patch was not enough.

@@ -26,10 +26,11 @@ from incident_commander.evidence.redaction.echoes import hide_echoes
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.planning._approval.intent import add_reported_config_error
 from incident_commander.planning.provenance import same_object
+from incident_commander.planning.replacement.downgrades import MIGRATION_FACTS
 
 MISSING_EVIDENCE_REASONS = frozenset({VoteReason.OTHER_PLAN, "MissingFact", "NotSureEnough", "ConfigUnchanged"})
 """Objections that logs can resolve. Beside ready pods, only a logged error shows that configuration is stale."""
-_RESTRICTING_FACTS = ("unreachableHost", "outside", "migrated", "migrationUnknown")
+_RESTRICTING_FACTS = ("unreachableHost", "outside", *MIGRATION_FACTS)
 """Facts from logs that can only stop a plan or make it need approval."""
 
 

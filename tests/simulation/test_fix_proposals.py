@@ -39,7 +39,7 @@ def set_mode(value: str) -> dict[str, Any]:
 class Shop:
     """One workload. It crashes with MODE=broken or tag 1.1, and during the fault unless MODE=safe."""
 
-    rules = DEFAULT_RULES
+    rules, tags = DEFAULT_RULES, ("1.0", "1.1")
 
     def __init__(self, mode: Mode = Mode.APPROVE) -> None:
         self.world, self.pager, self.lead, self.has_fault = World(1, rules=self.rules), Pager(), Pager(), False
@@ -53,9 +53,7 @@ class Shop:
         self.world.add_node("node")
         self.world.add_namespace("shop", managed=True)
         self.world.set_config("shop", "settings", {"COLOUR": "red"})
-        self.web = Service(
-            self.world, "shop", "web", self._run, ("1.0", "1.1"), 2, env={"MODE": "fast"}, config="settings"
-        )
+        self.web = Service(self.world, "shop", "web", self._run, self.tags, 2, env={"MODE": "fast"}, config="settings")
         self.web.deploy()
 
     def _run(self, context: Context) -> Behaviour:

@@ -11,14 +11,16 @@ configuration edit rather than the release, and the running pods have not loaded
 from __future__ import annotations
 
 from collections.abc import Collection
+from contextlib import closing
 from datetime import datetime
 from typing import Any
 
 from incident_agents.diagnosis.absence import iter_missing_sources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
-from incident_agents.diagnosis.engine import run_diagnosis
+from incident_agents.diagnosis.engine import build_case, run_diagnosis
 from incident_agents.diagnosis.ongoing_errors import find_ongoing_errors
+from incident_agents.diagnosis.reasons.migrations import describe_migration
 from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
 from incident_agents.diagnosis.symptoms.freshness import exists_now
 from incident_agents.diagnosis.topology import image_reference
@@ -27,7 +29,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.statement import Diagnosis, Hypothesis
 from incident_commander.evidence import citing
 from incident_commander.evidence.after_change import filter_evidence_since
@@ -73,9 +75,26 @@ def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime)
     errors = find_ongoing_errors(evidence, incident, after.diagnosis.hypotheses, now)
     hypotheses = [*filter(None, (masked, next_failure, pending_edit, errors)), *after.diagnosis.hypotheses][:8]
     update: dict[str, object] = {"hypotheses": hypotheses, "after": verification.check_id}
+    update["migration"] = _find_migration(evidence, incident, plan, now)
     if any(_has_unread_logs(evidence, ref) for ref in (plan.object, incident.spec.target_ref)):
         update |= {"logs_unread": True, "gaps": [LOGS_UNREAD, *after.diagnosis.gaps][:16]}
     return after.diagnosis.model_copy(update=update)
+
+
+def _find_migration(evidence: Evidence, incident: Incident, plan: Plan, now: datetime) -> str | None:
+    """Return the evidence that a patched image migrated data, or why that cannot be ruled out.
+
+    It is read as for a rollback, including the time before the change, in which a Job may have prepared the release.
+    """
+    targets = [str(step.target) for step in plan.steps if step.patches_image]
+    if not targets:
+        return None
+    with closing(build_case(evidence, incident, now)) as case:
+        for workload in (case.by_ref[target] for target in targets if target in case.by_ref):
+            for fact in describe_migration(case, workload).values():
+                is_readable = workload.namespace == incident.metadata.namespace  # Logs stay in their namespace.
+                return citing.redact_and_truncate(fact, 256) if is_readable else f"see the logs of {workload.ref}"
+    return None
 
 
 def _has_unread_logs(evidence: Evidence, ref: TargetRef | None) -> bool:

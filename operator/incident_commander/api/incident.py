@@ -694,6 +694,8 @@ class Verification(Model):
     """How the workload and its callers served in the minute before the fix."""
     after: ServiceMeasure | None = None
     """How they served in the minute before the result."""
+    migration: Text | None = None
+    """Evidence that the fix's image migrated data, or why that cannot be ruled out. It prevents an automatic undo."""
     is_after_merge: bool | None = None
     """True if the merged pull request is verified because the attempt's patch was not enough."""
 

@@ -276,6 +276,11 @@ class Step(Model):
         return ActionName.PATCH_OBJECT in (self.action, self.parameters.get("action"))
 
     @property
+    def patches_image(self) -> bool:
+        """Whether the step is a patch that gives a workload's container another image."""
+        return self.is_patch and self.changes_pod_template and any(op.path.endswith("/image") for op in self.operations)
+
+    @property
     def is_trigger(self) -> bool:
         """Whether the step sets an annotation that starts a one-off operation. Its operator may remove it again."""
         return self.action is ActionName.SET_FIELD and "trigger" in self.parameters

@@ -195,6 +195,8 @@ class Diagnosis(Model):
     """ID of the attempt whose effect, or of the new symptoms whose cause, this follow-up diagnosis checks."""
     logs_unread: bool | None = None
     """True if a follow-up diagnosis could not search the workload's logs for errors. Otherwise omitted."""
+    migration: Text | None = None
+    """Evidence of a follow-up diagnosis that a patched image migrated data, or why that cannot be ruled out."""
     rule_matches: Annotated[list[RuleMatch], Field(max_length=MAX_RULE_MATCHES)] | None = None
     """Advice from the namespace's DiagnosisRules. It is only displayed."""
 

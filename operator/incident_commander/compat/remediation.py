@@ -27,10 +27,10 @@ from incident_commander.planning._approval.intent import (
     explain_user_edit,
 )
 from incident_commander.planning._approval.replacement import add_blast_radius, list_shortfalls
-from incident_commander.planning._approval.revisions import explain_crossed_upgrade
-from incident_commander.planning._approval.writes import Write, list_writes
+from incident_commander.planning._approval.revisions import explain_crossed_upgrade, explain_reported_migration
+from incident_commander.planning._approval.writes import Write, find_source, list_writes
 from incident_commander.planning.blast_radius import explain_pending_config
-from incident_commander.planning.data import explain_data_loss, explain_unknown_migration
+from incident_commander.planning.data import explain_data_loss
 from incident_commander.ports import Clock, Cluster, Telemetry
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY, Observation
 
@@ -147,13 +147,20 @@ def check_replacement(
     writes = list_writes(plan, situations)
     reasons = [
         *(shortfall.message for shortfall in list_shortfalls(plan, situations, policy)),
-        explain_unknown_migration(plan, hypothesis),
+        explain_reported_migration(plan, hypothesis, situations),
         *map(explain_crossed_upgrade, writes),
         explain_data_loss(plan, policy),
         explain_pending_config(plan.blast_radius, runbook, hypothesis),
         *(difference for write in writes for difference in write.impact.differences),
     ]
     return plan, list(dict.fromkeys(filter(None, reasons)))
+
+
+def explain_unknown_migration(plan: Plan, hypothesis: Hypothesis) -> str | None:
+    """Return why the plan needs approval if it may roll back a release that may have migrated its data, or None."""
+    may_go_back = any(step.patches_image or (step.changes_pod_template and find_source(step)) for step in plan.steps)
+    doubt = hypothesis.facts.get("migrationUnknown")
+    return f"the release may have migrated its data: {doubt}" if doubt and may_go_back else None
 
 
 def _allows_override(policy: RemediationPolicy | None) -> bool:

@@ -22,9 +22,9 @@ from incident_commander.guards.gather import read_policy
 from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
 from incident_commander.planning.replacement._undo import (
     describe_failed_state,
+    explain_undo_downgrade,
     find_migration,
     predict_undo,
-    restores_release,
 )
 from incident_commander.ports import ChangeHistory, Cluster
 from incident_commander.verification._effect import assess_effect, describe_missing_data
@@ -52,26 +52,26 @@ async def explain_unsafe_undo(
         return "the Incident's status no longer has the certified plan"
     if plan.has_manual_undo:
         return "its Runbook sets undo: Manual"
-    workload, change, state, migration = find_workload(incident, plan), StateChange(), None, ""
+    current = verification if verification is not None and verification.attempt_id == attempt.id else Verification()
+    workload, change, state, downgrade = find_workload(incident, plan), StateChange(), None, ""
     plan = plan.model_copy(update={"steps": [step for step in plan.steps if step.name in applied]})
     if workload is not None:
         with suppress(NotFound):
             situation = await read_situation(cluster, workload, history, with_config=True, with_callers=False)
             state = measure_state(situation.target, situation.related, now, attempt.started_at)
             change = predict_undo(plan, situation, state, await read_policy(cluster, incident, situation.target), now)
-            migration = find_migration(plan, situation, attempt.started_at)
-    checks = verification.checks if verification is not None and verification.attempt_id == attempt.id else ()
+            migration = current.migration or find_migration(plan, situation, attempt.started_at)
+            downgrade = explain_undo_downgrade(plan, workload, situation, migration)
+    checks = current.checks
     effect = assess_effect(attempt, state, checks)
-    if effect is FixEffect.WORSE and restores_release(plan):
-        migration = ""  # The undo returns to the newer release, whose migrations the data has already had.
     if attempt.job and is_migration_job(await fetch_object(cluster, written_address(attempt.steps[0])) or {}):
-        migration = f"Job template {attempt.job.template}"
+        downgrade = f"the fix may have migrated data (Job template {attempt.job.template})"
     change = replace(
         change,
         failed_state=describe_failed_state(plan, attempt.before, incident.status.hypotheses) or change.failed_state,
         repairs_harm=effect is FixEffect.WORSE,
         removes_benefit=effect is FixEffect.BETTER and bool(checks) and not was_reverted(verification, attempt),
-        migration=migration,
+        downgrade=downgrade,
         missing_data=describe_missing_data(checks),
     )
     # Restoring the probe of a workload that never failed is not worth stopping its pods.

@@ -8,14 +8,16 @@ from collections.abc import Mapping
 from incident_commander.actions.action import Situation
 from incident_commander.api._approval_reason import DELETES_LOCAL_DATA
 from incident_commander.api.causes import Cause
-from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube.revisions import ends_with_restart, list_revisions
 from incident_commander.evidence.trim import iter_annotations
-from incident_commander.planning.blast_radius import RESTORES_RELEASE, StepImpact, compute_impact
+from incident_commander.planning._approval.revisions import judge_downgrade
+from incident_commander.planning._approval.writes import list_writes
+from incident_commander.planning.blast_radius import StepImpact, compute_impact
 from incident_commander.planning.policy import get_bounds
 
 _RESTART_WARNING = re.compile(
@@ -28,24 +30,15 @@ def require_data_kept(
     plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None
 ) -> None:
     """Raise ``Refusal`` (``DataMigrated``, ``RestartUnwanted``, ``LocalData``) if the plan endangers data."""
-    if "migrated" in hypothesis.facts and any(map(_restores_release, plan.steps)):
-        raise Refusal(
-            "DataMigrated",
-            "this revision has migrated its data, which the previous revision could corrupt: "
-            f"{hypothesis.facts['migrated']}",
-        )
+    for write in list_writes(plan, situations) if "migrated" in hypothesis.facts else ():
+        if (downgrade := judge_downgrade(write, hypothesis.facts)) and downgrade.is_certain:
+            raise Refusal("DataMigrated", downgrade.reason)
     workload = situations.get(str(plan.object))
     if "migrated" in hypothesis.facts and not plan.only_asks and _repeats_failed_release(hypothesis, workload):
         raise Refusal("DataMigrated", "a new pod of this release would fail too, and the migration's log would be lost")
     for step in plan.steps:
         if step.verb is not Verb.NONE:
             require_no_data_loss(compute_impact(plan, step, situations[str(step.target)]), policy)
-
-
-def _restores_release(step: Step) -> bool:
-    if step.is_patch:  # Any other image may be an older release.
-        return step.changes_pod_template and any(operation.path.endswith("/image") for operation in step.operations)
-    return step.action in RESTORES_RELEASE or (step.action is ActionName.REVERT_CHANGE and step.changes_pod_template)
 
 
 def _repeats_failed_release(hypothesis: Hypothesis, workload: Situation | None) -> bool:
@@ -57,13 +50,6 @@ def _repeats_failed_release(hypothesis: Hypothesis, workload: Situation | None) 
     return (
         hypothesis.cause is Cause.APP_NOT_ANSWERING and "servedRevision" in facts and "changedSinceStart" not in facts
     )
-
-
-def explain_unknown_migration(plan: Plan, hypothesis: Hypothesis) -> str | None:
-    """Return why the plan needs approval if it rolls back a release that may have migrated its data, or None."""
-    if "migrationUnknown" in hypothesis.facts and any(map(_restores_release, plan.steps)):
-        return f"the release may have migrated its data: {hypothesis.facts['migrationUnknown']}"
-    return None
 
 
 def explain_data_loss(plan: Plan, policy: RemediationPolicy | None) -> str | None:

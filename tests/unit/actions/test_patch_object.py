@@ -16,9 +16,9 @@ from incident_commander.actions._patch.table import PATCHABLE_KINDS
 from incident_commander.actions.action import Bounds, Situation
 from incident_commander.actions.json_patch import preview_patch
 from incident_commander.api.plan import ActionName, Op, Operation
+from incident_commander.compat.remediation import explain_unknown_migration
 from incident_commander.errors import Invalid, Refusal
 from incident_commander.planning._fix_proposals.provenance import require_volumes_kept
-from incident_commander.planning.data import explain_unknown_migration
 from incident_commander.planning.delivery import unwrap_proposal
 from incident_commander.planning.recompute import confirm_step
 from incident_commander.planning.replacement.order import predict_disruption

@@ -18,9 +18,9 @@ from incident_commander.planning.replacement._gate import StateChange, explain_u
 from incident_commander.planning.replacement._references import list_missing_references
 from incident_commander.planning.replacement._undo import (
     describe_failed_state,
+    explain_undo_downgrade,
     find_migration,
     predict_undo,
-    restores_release,
 )
 from incident_commander.verification._effect import assess_effect, describe_missing_data
 from incident_commander.verification._service.baseline import choose_pods_before
@@ -144,19 +144,15 @@ def test_measured_harm_marks_the_reverted_change_as_failed(step, restores, facts
 def test_a_fix_whose_new_settings_ran_a_migration_stays(step, is_kept):
     status = {"initContainerStatuses": [{"name": "migrate", "state": {"terminated": {"exitCode": 0}}}]}
     situation = build_situation(pods=[{"spec": {"initContainers": [{"name": "migrate"}]}, "status": status}])
-    migration = find_migration(Plan.model_construct(steps=[step]), situation, NOW)
-    assert bool(explain_unsafe_change(StateChange(migration=migration, repairs_harm=True))) is is_kept
+    plan = Plan.model_construct(steps=[step])
+    downgrade = explain_undo_downgrade(plan, WEB, situation, find_migration(plan, situation, NOW))
+    assert bool(explain_unsafe_change(StateChange(downgrade=downgrade, repairs_harm=True))) is is_kept
 
 
 @pytest.mark.parametrize(("health", "is_kept"), [("Pass", True), ("Fail", False)])
 def test_missing_data_keeps_a_fix_unless_its_pods_fail(health, is_kept):
     checks = [Check(name="WorkloadHealthy", result=health), Check(name="lag", result="Inconclusive", message="no data")]
     assert bool(explain_unsafe_change(StateChange(missing_data=describe_missing_data(checks)))) is is_kept
-
-
-def test_a_release_is_restored_by_a_rollback_or_a_revert_of_the_pod_template():
-    steps = (ROLLBACK, build_step("RevertChange"), REVERT, RESIZE)
-    assert [restores_release(Plan.model_construct(steps=[step])) for step in steps] == [True, True, False, False]
 
 
 def read_key(kind, key):

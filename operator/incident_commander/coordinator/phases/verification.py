@@ -155,34 +155,48 @@ def _conclude(view: View, verification: Verification, plan: Plan, verdict: Verdi
     relapse = verdict.result is CheckResult.FAIL and helped and observation.unhealthy_with_change
     # Pods that were healthy before the fix did not recover through it.
     relapse = relapse and (bool(observation.released_by) or _assess_effect(view) is not FixEffect.WORSE)
+    needs_cause = False
     if plan.is_proposed_fix and not relapse and (failure := _explain_useless_fix(view, observation, verdict)):
         verdict = Verdict(CheckResult.FAIL, failure)
     elif inconclusive_reason := _explain_inconclusive(plan, observation, verdict, relapse):
         verdict = Verdict(CheckResult.INCONCLUSIVE, inconclusive_reason)
-    elif relapse or (verdict.result is CheckResult.PASS and not _has_escalation(plan)):
+    else:
+        needs_cause = relapse or (verdict.result is CheckResult.PASS and not _has_escalation(plan))
+    diagnosis = _find_follow_up_diagnosis(view, verification.check_id)
+    # The executor cannot read logs, and must know before an undo whether the new image migrated data.
+    if needs_cause or (verdict.result is CheckResult.FAIL and any(step.patches_image for step in plan.steps)):
         if not is_cause_check_requested(verification):
             return _request_diagnosis(view, draft, verification, checks)
-        diagnosis = _find_follow_up_diagnosis(view, verification.check_id)
         if diagnosis is None and not view.overdue:
             return draft.build(view.until_deadline(_POLL_SECONDS))
-        if diagnosis is not None and plan.is_proposed_fix and not relapse:
-            diagnosis = drop_unexplained_anomalies(diagnosis)
-        cause = cause_check(
-            plan, diagnosis, MIN_ACTION_CONFIDENCE
-        )  # The confidence needed to act is also enough to fail the check.
-        checks.append(cause)
-        if not relapse and diagnosis is not None and cause.result is CheckResult.PASS:
-            further = _list_final_checks(view, plan, diagnosis, observation)
-            checks += further
-            cause = next((check for check in further if check.result is not CheckResult.PASS), cause)
-        if relapse:
-            verdict = _evaluate_relapse(plan, diagnosis, cause, verdict)
-        elif cause.result is not CheckResult.PASS:
-            verdict = Verdict(cause.result, f"{cause.name}: {cause.message}")
-            # A proposed fix has removed no symptom unless there was one.
-            is_useless = cause.name == SERVICE_RESTORED and _was_healthy(observation)
-            if cause.result is CheckResult.FAIL and not is_useless:
-                return _escalate_remaining_cause(_record_verdict(draft, verification, checks, verdict), cause)
+    verification = verification.model_copy(update={"migration": diagnosis.migration if diagnosis else None})
+    if needs_cause:
+        return _conclude_from_cause(view, verification, plan, verdict, diagnosis, relapse)
+    return _apply_verdict(view, _record_verdict(draft, verification, checks, verdict), verdict)
+
+
+def _conclude_from_cause(
+    view: View, verification: Verification, plan: Plan, verdict: Verdict, diagnosis: Diagnosis | None, relapse: bool
+) -> Transition:
+    """Act on a Pass or a relapse once the follow-up diagnosis has arrived or is overdue."""
+    draft, observation = Draft(view.incident, view.now), view.observation or Observation(())
+    if diagnosis is not None and plan.is_proposed_fix and not relapse:
+        diagnosis = drop_unexplained_anomalies(diagnosis)
+    # The confidence needed to act is also enough to fail the check.
+    cause = cause_check(plan, diagnosis, MIN_ACTION_CONFIDENCE)
+    checks = [*observation.checks, cause]
+    if not relapse and diagnosis is not None and cause.result is CheckResult.PASS:
+        further = _list_final_checks(view, plan, diagnosis, observation)
+        checks += further
+        cause = next((check for check in further if check.result is not CheckResult.PASS), cause)
+    if relapse:
+        verdict = _evaluate_relapse(plan, diagnosis, cause, verdict)
+    elif cause.result is not CheckResult.PASS:
+        verdict = Verdict(cause.result, f"{cause.name}: {cause.message}")
+        # A proposed fix has removed no symptom unless there was one.
+        is_useless = cause.name == SERVICE_RESTORED and _was_healthy(observation)
+        if cause.result is CheckResult.FAIL and not is_useless:
+            return _escalate_remaining_cause(_record_verdict(draft, verification, checks, verdict), cause)
     return _apply_verdict(view, _record_verdict(draft, verification, checks, verdict), verdict)
 
 

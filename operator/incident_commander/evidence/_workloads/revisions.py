@@ -118,7 +118,7 @@ class RevisionHistory:
             return False
         current = self._ids[self.revisions[0].name]
         replaced = next((other for other in self._ids.values() if other != current), current)
-        return self._introduced.index(current) < self._introduced.index(replaced)
+        return self.introduced.index(current) < self.introduced.index(replaced)
 
     def has_started(self, container: str | None = None) -> bool | None:
         """Return whether the newest release ran this container, or any. None if it has no pod to show that."""
@@ -168,7 +168,7 @@ class RevisionHistory:
         if Observed.ROLLED_BACK in self._get_record(template):
             return True
         return latest is not None and any(
-            is_rollback(self._ids[latest.name], self._ids[later.name], self._introduced)
+            is_rollback(self._ids[latest.name], self._ids[later.name], self.introduced)
             for later in self.revisions
             if later.number > latest.number
         )
@@ -176,7 +176,7 @@ class RevisionHistory:
     def is_rollback_from(self, template: Object) -> bool:
         """Return True if the workload's template is older than this one, even before its controller has reacted."""
         old, new = map(identify_template, (template, fields.mapping(self.workload, "spec", "template")))
-        return old in self._introduced and is_rollback(old, new, [*self._introduced, new])
+        return old in self.introduced and is_rollback(old, new, [*self.introduced, new])
 
     def was_withdrawn(self, template: Object) -> bool:
         """Return True if the template was rolled back by a user or a deployment tool, not by the operator."""
@@ -196,7 +196,7 @@ class RevisionHistory:
         return {revision.name: identify_template(revision.template) for revision in self.revisions}
 
     @cached_property
-    def _introduced(self) -> list[TemplateId]:
+    def introduced(self) -> list[TemplateId]:
         """The templates in the order of their first use."""
         by_age = sorted(
             self.revisions, key=lambda r: (fields.text(r.source, "metadata", "creationTimestamp"), r.number)

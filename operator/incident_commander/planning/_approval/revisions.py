@@ -4,23 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from incident_commander.actions._patch.effects import only_resizes
 from incident_commander.actions.action import Situation
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence._workloads.revisions_order import identify_template, is_rollback
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.kube import pods
-from incident_commander.evidence.kube.revisions import (
-    Revision,
-    list_skipped_revisions,
-    list_skipped_upgrades,
-    list_upgraded_containers,
-)
-from incident_commander.evidence.kube.storage import list_claim_writers
+from incident_commander.evidence.kube.revisions import Revision, list_skipped_upgrades
 from incident_commander.planning._approval.proof import has_measured_harm
 from incident_commander.planning._approval.writes import Source, Write, list_writes, read_template
-from incident_commander.planning.replacement.downgrades import describe_volume_upgrade, explain_downgrade
-from incident_commander.ports import Object
+from incident_commander.planning.replacement.downgrades import (
+    MIGRATION_FACTS,
+    Downgrade,
+    Transition,
+    as_revision,
+    find_downgrade,
+)
 
 
 def explain_unfit_revision(write: Write) -> str | None:
@@ -40,25 +40,38 @@ def explain_unfit_revision(write: Write) -> str | None:
             return f"the pods of {subject} failed when it last ran"
     if _restores_recorded_template(write) and _crosses_rollback(write):
         return f"{subject} was rolled back earlier, and the plan would bring it back"
-    known = history.revisions
-    for discarded in (known[0], *list_skipped_revisions(known, restored)) if restored else known:
-        if history.has_migrated(discarded.template):
-            return f"revision {discarded.number} migrated data; check that {subject} can read it"
     return None
 
 
-def explain_crossed_upgrade(write: Write) -> str | None:
+def explain_crossed_upgrade(write: Write, facts: Mapping[str, str] | None = None) -> str | None:
     """Describe a release that the step takes back, and that may have left data which the earlier one cannot read."""
-    if not _restores_recorded_template(write):
-        return explain_downgrade(write.step, write.situation)
-    restored, current, target = _as_revision(write.after), _as_revision(write.before), write.step.target
-    if list_upgraded_containers(current, restored) & list_claim_writers(write.situation.target):
-        return describe_volume_upgrade(target)
-    # Only the current template has pods whose logs could show a migration.
-    first, *crossed = (_as_revision(state.content, number) for number, state in enumerate(write.states))
-    if list_skipped_upgrades([_as_revision(_get_last_recorded(write)), *crossed], first):
-        return f"the plan reverts an earlier release of {target}, which may have migrated data"
-    return None
+    downgrade = judge_downgrade(write, facts)
+    return downgrade.reason if downgrade else None
+
+
+def explain_reported_migration(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+    """Describe a migration that the diagnosis reports or suspects, if a step of the plan may go back behind it."""
+    if hypothesis.facts.keys().isdisjoint(MIGRATION_FACTS):
+        return None
+    reasons = (explain_crossed_upgrade(write, hypothesis.facts) for write in list_writes(plan, situations))
+    return next(filter(None, reasons), None)
+
+
+def judge_downgrade(write: Write, facts: Mapping[str, str] | None = None) -> Downgrade | None:
+    """Judge the step's change of a pod template, if it makes one. Other resources run the same code and settings."""
+    step, is_recorded = write.step, _restores_recorded_template(write)
+    if not (step.changes_pod_template or is_recorded) or only_resizes(step):
+        return None
+    transition = Transition(
+        step.target,
+        write.situation.revision_history,
+        read_template(write.before),
+        read_template(write.after),
+        has_run=write.source is not None,
+        restored=write.revision,
+        recorded_upgrades=_list_recorded_upgrades(write) if is_recorded else None,
+    )
+    return find_downgrade(transition, facts)
 
 
 def explain_unproven_revision(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
@@ -71,13 +84,14 @@ def _restores_recorded_template(write: Write) -> bool:
     return write.source is Source.JOURNAL and read_template(write.before) != read_template(write.after)
 
 
-def _get_last_recorded(write: Write) -> Object | None:
-    """Return the live object as the journal has it, because redacted values differ from the live ones."""
-    return next((version.content for version in write.situation.versions or ()), None)
+def _list_recorded_upgrades(write: Write) -> list[Revision]:
+    """Return the releases that a restore crosses before the current one, whose pods and logs are gone.
 
-
-def _as_revision(workload: Object | None, number: int = 0) -> Revision:
-    return Revision(number, "", None, read_template(workload), {})
+    The current one is taken from the journal too, because redacted values differ from the live ones.
+    """
+    latest = next((version.content for version in write.situation.versions or ()), None)
+    first, *crossed = (as_revision(read_template(state.content), n) for n, state in enumerate(write.states))
+    return list_skipped_upgrades([as_revision(read_template(latest)), *crossed], first)
 
 
 def _crosses_rollback(write: Write) -> bool:

@@ -20,7 +20,7 @@ from incident_commander.planning._approval.replacement import list_shortfalls
 from incident_commander.planning._approval.writes import Write, list_writes
 from incident_commander.planning._custom_fixes import explain_custom_fix
 from incident_commander.planning.blast_radius import explain_pending_config
-from incident_commander.planning.data import explain_data_loss, explain_unknown_migration
+from incident_commander.planning.data import explain_data_loss
 from incident_commander.planning.prevention import check_prevention
 
 
@@ -101,7 +101,7 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     ),
     WriteRule(
         "UnfitRevision",
-        "The restored pod template was withdrawn or has failed, or a later revision migrated data.",
+        "The restored pod template was withdrawn or has failed.",
         revisions.explain_unfit_revision,
     ),
     PlanRule(
@@ -121,12 +121,13 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     ),
     PlanRule(
         "PossibleMigration",
-        "The logs cannot rule out that the reverted release migrated data.",
-        lambda d: explain_unknown_migration(d.plan, d.hypothesis),
+        "The logs cannot rule out that the reverted release migrated data, or an unknown image follows a migration.",
+        lambda d: revisions.explain_reported_migration(d.plan, d.hypothesis, d.situations),
     ),
     WriteRule(
         "Downgrade",
-        "A newer image could write to a persistent volume, or the step crosses a release whose logs are gone.",
+        "The step goes back behind a recorded migration, a newer image that could write to a persistent volume, "
+        "or a release whose logs are gone.",
         revisions.explain_crossed_upgrade,
     ),
     WriteRule(

@@ -21,6 +21,7 @@ from incident_commander.evidence.edited import list_edits
 from incident_commander.evidence.redaction.markers import has_marker
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.planning._symptoms import confine_checks
+from incident_commander.planning.replacement.downgrades import MIGRATION_FACTS
 from incident_commander.ports import Version
 
 RUNBOOK_NAME = "fix-proposal"
@@ -80,7 +81,7 @@ def translate(incident: Incident, proposal: FixProposal, versions: Mapping[str, 
         cause=Cause.UNKNOWN,
         confidence=0,
         summary="a fix was proposed",
-        facts={key: facts[key] for facts in diagnosed for key in ("migrated", "migrationUnknown") if key in facts},
+        facts={key: facts[key] for facts in diagnosed for key in MIGRATION_FACTS if key in facts},
         reference=build_reference(proposal),
         runbook=Runbook(metadata=ObjectMeta(name=RUNBOOK_NAME), spec=spec),
         targets=targets,

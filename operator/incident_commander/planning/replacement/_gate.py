@@ -20,8 +20,8 @@ class StateChange:
     """Whether the write undoes a fix that made the service worse than it was in the restored state."""
     risks_outage: bool = False
     """Whether the disruption stops pods that still carry the service, while their peers fail for an unknown reason."""
-    migration: str = ""
-    """The container or Job with which the undone fix may have migrated data."""
+    downgrade: str = ""
+    """Why the restored state may be unable to read the data that the undone fix has left."""
     missing_data: str = ""
     """The missing measurements of the undone fix."""
     removes_benefit: bool = False
@@ -32,8 +32,8 @@ def explain_unsafe_change(change: StateChange) -> str:
     """Return why only a user may make the change, or an empty string."""
     if change.missing:
         return f"it would stop serving pods whose replacements cannot start without {', '.join(change.missing[:3])}"
-    if change.migration:
-        return f"the fix may have migrated data ({change.migration})"
+    if change.downgrade:
+        return change.downgrade
     if change.repairs_harm and not change.risks_outage:
         return ""
     if change.failed_state:

@@ -9,6 +9,7 @@ from incident_commander.actions._patch.effects import only_resizes
 from incident_commander.actions.action import Situation
 from incident_commander.api._effect import WorkloadState
 from incident_commander.api.causes import Cause
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
@@ -18,6 +19,7 @@ from incident_commander.planning._change_steps import MEASURED_HARM
 from incident_commander.planning.replacement._gate import StateChange
 from incident_commander.planning.replacement._references import list_missing_references, predict_workload
 from incident_commander.planning.replacement.availability import find_budget_shortfall, find_floor_shortfall
+from incident_commander.planning.replacement.downgrades import Transition, find_downgrade
 from incident_commander.planning.replacement.order import list_active_pods, predict_disruption
 from incident_commander.ports import Object
 
@@ -74,11 +76,16 @@ def _may_affect_init(step: Step, container: Object) -> bool:
     return any(op.path.startswith("/spec/template") and not op.path.startswith(unrelated) for op in step.operations)
 
 
-def restores_release(plan: Plan) -> bool:
-    """Return True if the plan restores an earlier pod template, from a revision or from the change journal."""
-    return any(
-        s.restores_revision or (s.action is ActionName.REVERT_CHANGE and s.changes_pod_template) for s in plan.steps
+def explain_undo_downgrade(plan: Plan, workload: TargetRef, situation: Situation, migration: str) -> str:
+    """Return why undoing the plan endangers the workload's data. ``migration`` is what its new pods may have run."""
+    code = plan.model_copy(update={"steps": [step for step in plan.steps if not only_resizes(step)]})
+    source, destination = (
+        fields.mapping(state, "spec", "template")
+        for state in (situation.target, predict_workload(_invert_steps(code), situation.target))
     )
+    transition = Transition(workload, situation.revision_history, source, destination, has_run=True)
+    downgrade = find_downgrade(transition, {"migrationUnknown": migration})
+    return downgrade.reason if downgrade else ""
 
 
 def breaks_pods(cause: Cause) -> bool:
