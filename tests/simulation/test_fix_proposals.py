@@ -150,11 +150,14 @@ class ThrottledShop(Shop):
     def _run(self, context: Context) -> Behaviour:
         return Behaviour(error_ratio={"fast": 0.3, "slow": 0.7, "safe": 0.0}[context.env["MODE"]] * self.has_fault)
 
-    async def undo_harmful_fix(self) -> Shop:
+    async def escalate_with_traffic(self) -> Shop:
         Traffic(self.world)
         Application(self.world, "shop", "edge", Behaviour(requests_per_second={"web": 20}), replicas=1, port=None)
         self.world.clock.after(601, lambda: self.world.kubelet.reconsider(self.web.repository))
-        await self.escalate()
+        return await self.escalate()
+
+    async def undo_harmful_fix(self) -> Shop:
+        await self.escalate_with_traffic()
         assert (await self.apply(set_mode("slow"), name="wrong")).verdict is FixVerdict.UNDONE
         return self
 

@@ -22,6 +22,8 @@ from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator._failure.tracking import record_failure
 from incident_commander.coordinator._paging.related import may_have_related, relate
 from incident_commander.coordinator._paging.watchdog import PageWatchdog
+from incident_commander.coordinator._snapshot.objects import snapshot_cluster
+from incident_commander.coordinator._snapshot.series import MAX_STORED_QUERIES, MetricsSnapshot, SeriesStore
 from incident_commander.coordinator.archiving import Change, apply_label_change
 from incident_commander.coordinator.cascades import (
     Topologies,
@@ -94,6 +96,7 @@ class Coordinator:
             cluster, metrics, clock, Topologies(cluster, clock), settings or CoordinatorSettings(), audience
         )
         self._recently_measured: TTLCache[str, None] = TTLCache(clock.now, _MAX_MEASURED_INCIDENTS)
+        self._series: SeriesStore = TTLCache(clock.now, MAX_STORED_QUERIES)
         self._watchdog = PageWatchdog(self._context)
         self._namespace_locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
         self._telemetry: Telemetry = telemetry or NullTelemetry()
@@ -240,13 +243,30 @@ class Coordinator:
         if incident.status.phase is Phase.PENDING and (delay := self._queue.take(incident, now)):
             return View(now=now, incident=incident, settings=self._context.settings, waits_seconds=delay)
         is_due = incident.metadata.uid not in self._recently_measured
-        view = await gather_view(self._context, incident, self._get_earlier_votes(incident), measures_requests=is_due)
+        view = await self._read_snapshot(incident, measures_requests=is_due)
         if is_due and view.symptoms is not None and not view.symptoms.new_harm:
             self._recently_measured.put(incident.metadata.uid, None, now + _MEASUREMENT_INTERVAL)
         hypotheses = incident.status.hypotheses if is_waiting(incident) else []
         if incident.status.phase is Phase.DIAGNOSING and (diagnosis := view.get_statement(Role.DIAGNOSIS, Diagnosis)):
             hypotheses = diagnosis.hypotheses
         return replace(view, correlation=await self._failures.correlate(incident, hypotheses))
+
+    async def _read_snapshot(self, incident: Incident, *, measures_requests: bool) -> View:
+        """Read the phase's inputs. Verification's many checks share theirs, and reuse the samples of earlier polls.
+
+        No verdict rests on reused samples: if they would end the verification, all series are read again.
+        """
+        context, votes = self._context, self._get_earlier_votes(incident)
+        if incident.status.phase is not Phase.VERIFYING:
+            return await gather_view(context, incident, votes, measures_requests=measures_requests)
+        context = replace(context, cluster=snapshot_cluster(context.cluster))
+        for may_reuse in (True, False):
+            metrics = MetricsSnapshot(context.metrics, self._series, may_reuse=may_reuse) if context.metrics else None
+            snapshot = replace(context, metrics=metrics)
+            view = await gather_view(snapshot, incident, votes, measures_requests=measures_requests)
+            if not (metrics and metrics.has_reused) or decide(view).status.phase is Phase.VERIFYING:
+                break
+        return view
 
     def _get_earlier_votes(self, incident: Incident) -> dict[str, tuple[str, ...]]:
         """Return the current round's earlier votes, from the status and from this process's cache."""

@@ -1,0 +1,1 @@
+"""The reads of one reconcile: each object, list and series is requested once."""
