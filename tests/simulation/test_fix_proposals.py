@@ -13,6 +13,9 @@ from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixPhase, FixProp
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.policy import Mode
+from incident_commander.coordinator._fix_proposals import controller
+from incident_commander.coordinator._fix_proposals.transitions import withdraw_fix
+from incident_commander.decisions.rules import Action, DecisionRequest, evaluate_decision
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.campaign.invariants.paging import Pager
 from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
@@ -203,6 +206,29 @@ async def test_an_author_cannot_restore_a_release_that_an_approver_rolled_back(p
     status = await shop.finish()
     assert (status.verdict, status.reason, shop.mode) == (FixVerdict.NO_HARM, "UndoRefused", "fast"), status.message
     assert shop.incident.undo_command in status.message
+
+
+@pytest.mark.parametrize("phase", [FixPhase.VERIFYING, FixPhase.FINISHED])
+async def test_the_executor_refuses_to_withdraw_a_rollback_that_the_coordinator_lets_through(phase, monkeypatch):
+    monkeypatch.setattr(controller, "withdraw_fix", lambda *args, is_revert: withdraw_fix(*args, is_revert=False))
+    shop = await Shop().wait(300)
+    spec = shop.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"]
+    spec["template"]["spec"]["containers"][0]["env"][0]["value"] = "new"
+    shop.world.edit(kinds.DEPLOYMENT, "shop", "web", spec=spec)
+    await shop.wait(120)
+    await shop.propose(set_mode("fast"))
+    shop.decide("Approve")
+    await shop.until(lambda: shop.status().phase is phase)
+    await shop.wait(60)
+    shop.withdraw()
+    await shop.wait(60)
+    assert shop.mode == "fast"
+    assert "only an approver may bring back" in shop.incident.status.execution.attempts[-1].message
+
+    request = DecisionRequest(Action.UNDO, "alice", shop.incident.status.plan.digest)
+    shop.edit_incident(undo=evaluate_decision(shop.incident, request, shop.world.clock.now()).value.to_json())
+    await shop.wait(60)
+    assert shop.mode == "new"
 
 
 async def test_a_withdrawal_that_the_executor_refuses_keeps_the_verdict():

@@ -11,7 +11,7 @@ from incident_commander.actions.json_patch import is_target
 from incident_commander.actions.send import fetch_object, send
 from incident_commander.actions.write import build_undo_request, is_undone, written_address
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
-from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord
+from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Verb, VerificationPlan
 from incident_commander.api.reasons import Reason
@@ -28,6 +28,7 @@ from incident_commander.guards.claim import describe_claim
 from incident_commander.guards.gather import read_breaker
 from incident_commander.guards.past_attempts import WRITE_NOT_FOUND
 from incident_commander.history.words.plans import describe_manual_undo
+from incident_commander.planning._fix_proposals.withdrawal import REVERT_NEEDS_APPROVER, is_applied_revert
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Object
 from incident_commander.ports.freshness import require_fresh_reads
 from incident_commander.verification.observation import was_reverted
@@ -61,7 +62,7 @@ async def undo_last_attempt(
         attempt = record.finish(attempt, StepOutcome.UNDO_FAILED, "OwnedByGitOps", message, now)
         await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
         return []
-    refusal = "" if await _is_withdrawn(cluster, incident, attempt, now) else explain_late_undo(incident, attempt, now)
+    refusal = await _explain_unauthorised_undo(cluster, incident, attempt, now)
     if attempt.outcome is StepOutcome.INTENDED:
         attempt = await _recover_outcomes(cluster, attempt, now)
     refusal = refusal or await explain_kept_fix(cluster, incident, attempt, now, clearance)
@@ -111,6 +112,20 @@ async def undo_last_attempt(
     attempt = _finish_undo(incident, attempt, undone_at)
     await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
     return undo_records
+
+
+async def _explain_unauthorised_undo(cluster: Cluster, incident: Incident, attempt: Attempt, now: datetime) -> str:
+    """Return why no user's request, verification or withdrawal authorises the undo, or an empty string."""
+    late, verification = explain_late_undo(incident, attempt, now), incident.status.verification
+    if incident.undo_asked(attempt) or not await _is_withdrawn(cluster, incident, attempt, now):
+        return late
+    with require_fresh_reads():
+        if not await is_applied_revert(cluster, incident.status.plan, attempt):
+            return ""
+    has_failed = verification and (verification.attempt_id, verification.result) == (attempt.id, CheckResult.FAIL)
+    if has_failed or attempt.outcome is not StepOutcome.APPLIED:
+        return late  # This undo is due with or without the withdrawal.
+    return _describe_kept_fix(incident, REVERT_NEEDS_APPROVER)
 
 
 async def _is_withdrawn(cluster: Cluster, incident: Incident, attempt: Attempt, now: datetime) -> bool:
@@ -186,7 +201,11 @@ async def explain_kept_fix(
         obstacle = await _describe_stop(cluster, incident, attempt, clearance) or await explain_unsafe_undo(
             cluster, incident, attempt, now, clearance.history if clearance else None
         )
-    return obstacle and f"the change was not undone because {obstacle[:300]}; to revert it, run {incident.undo_command}"
+    return obstacle and _describe_kept_fix(incident, obstacle)
+
+
+def _describe_kept_fix(incident: Incident, obstacle: str) -> str:
+    return f"the change was not undone because {obstacle[:300]}; to revert it, run {incident.undo_command}"
 
 
 async def _describe_stop(cluster: Cluster, incident: Incident, attempt: Attempt, clearance: Clearance | None) -> str:

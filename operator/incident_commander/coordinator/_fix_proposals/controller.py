@@ -32,10 +32,8 @@ from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound, Refusal
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.situation import read_situation
 from incident_commander.guards._proposal_incident import choose_incident, require_available
-from incident_commander.planning._approval.writes import find_source
-from incident_commander.planning.replacement._undo import has_rolled_back
+from incident_commander.planning._fix_proposals.withdrawal import is_applied_revert
 from incident_commander.ports import Clock, Cluster, PatchType
 from incident_commander.ports.cluster import iter_pages
 
@@ -158,29 +156,16 @@ class FixProposalController:
         view = self._build_view(incident)
         proposal = await self._write_status(proposal, mirror_status(proposal, incident.status, run, view.now))
         if proposal.spec.withdrawn and proposal.status.reason != UNDO_REFUSED:
-            is_revert = await self._is_revert(incident, run)
+            attempt = find_written_attempt(incident.status, run)
+            is_revert = await is_applied_revert(self._cluster, incident.status.plan, attempt)
             try:
                 if (transition := withdraw_fix(view, proposal, run, is_revert=is_revert)) is not None:
                     await self._store(view, transition)
                     return _RETRY_SECONDS
             except Refusal as refusal:
-                attempt = find_written_attempt(incident.status, run)
                 command = "git revert" if attempt and attempt.is_in_git else incident.undo_command
                 await self._refuse_undo(proposal, str(refusal), command)
         return limits.get_retention_seconds(proposal, view.now) if proposal.status.verdict else _DELETION_POLL_SECONDS
-
-    async def _is_revert(self, incident: Incident, run: FixRun) -> bool:
-        """Return True if the applied fix restored earlier values: by its action, or with an equivalent patch."""
-        plan, attempt = incident.status.plan, find_written_attempt(incident.status, run)
-        if plan is None or attempt is None or plan.digest != attempt.plan_digest or not attempt.has_drift:
-            return False
-        if any(map(find_source, plan.steps)):
-            return True
-        for step in (step for step in plan.steps if step.changes_pod_template):
-            with suppress(NotFound):
-                if has_rolled_back(plan, await read_situation(self._cluster, step.target, with_callers=False)):
-                    return True
-        return False
 
     async def _refuse_undo(self, proposal: FixProposal, obstacle: str, command: str) -> None:
         if (verdict := proposal.status.verdict) and verdict in _APPLIED_VERDICTS:

@@ -23,6 +23,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import Refusal
 from incident_commander.planning._fix_proposals.steps import build_reference
+from incident_commander.planning._fix_proposals.withdrawal import REVERT_NEEDS_APPROVER
 
 _KEPT_ENDS = (
     Reason.UNDONE,
@@ -118,7 +119,7 @@ def withdraw_fix(view: View, proposal: FixProposal, run: FixRun, *, is_revert: b
     elif attempt != current_attempt(incident) or not status.phase.terminal:
         raise Refusal(UNDO_REFUSED, "the Incident has moved on to another plan")
     elif is_revert:
-        raise Refusal(UNDO_REFUSED, "it reverted a release or an edit, which only an approver may bring back")
+        raise Refusal(UNDO_REFUSED, REVERT_NEEDS_APPROVER)
     elif attempt.outcome is not StepOutcome.APPLIED or attempt.reason == Reason.NOT_TAKEN_BACK:
         raise Refusal(UNDO_REFUSED, f"an undo was already tried ({attempt.message})")
     run = run.model_copy(update={"is_withdrawn": True})
