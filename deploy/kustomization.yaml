@@ -9,6 +9,7 @@ resources:
   - admission/change-queries.yaml
   - admission/decisions-of-people.yaml
   - admission/ended-incidents-only.yaml
+  - admission/executor-fields-only.yaml
   - admission/executor-not-here.yaml
   - admission/executor-pod-labels-only.yaml
   - admission/executor-replicasets-to-zero.yaml

@@ -1,9 +1,10 @@
-"""`python -m generators.patch_policy`: translate PatchObject's allow-list into a ValidatingAdmissionPolicy."""
+"""`python -m generators.patch_policy`: translate the allow-lists for patches and reverts into admission policies."""
 
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from functools import reduce
 from pathlib import Path
 from typing import Any
 
@@ -16,10 +17,15 @@ from incident_commander.actions._patch.table import (
     Keys,
     Rule,
 )
+from incident_commander.actions._restore.table import EXECUTOR_KINDS, OWNERSHIP_PREFIXES, RULES
+from incident_commander.api import kinds
+from incident_commander.api.names import ANNOTATION_PAUSED_BY, ANNOTATION_RETRIED_AT
+from incident_commander.gitops.pause import FLUX_RECONCILE
 
 PATH = Path(__file__).resolve().parents[1] / "charts/incident-commander/templates/admission/patch-fields-only.yaml"
+REVERT_PATH = PATH.with_name("executor-fields-only.yaml")
 _METADATA = """metadata:
-  name: patch-fields-only.incidentcommander.io
+  name: %s.incidentcommander.io
   labels:
     {{- include "incident-commander.labels" . | nindent 4 }}"""
 _TEMPLATE = """{{- if (.Values.fixProposals).enabled }}
@@ -64,6 +70,61 @@ spec:
   validationActions: [Deny]
 {{- end }}
 """
+_REVERT_TEMPLATE = """\
+# Generated from actions/_restore/table.py by `make generate`. It limits the executor to the fields that a revert may
+# restore. Every other action, and every undo, writes a part of those fields.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+%(metadata)s
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+%(resources)s
+  matchConditions:
+    - name: is-the-executor-or-its-dry-run
+      expression: >-
+        request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:executor',
+        'system:serviceaccount:{{ .Release.Namespace }}:agent-verification']
+    # See own-objects-only.
+    - name: is-not-its-own-record
+      expression: "!(request.resource.resource == 'configmaps' && request.namespace == '{{ .Release.Namespace }}')"
+  # These variables, and p1, p2 and so on, each hold a field's old and new value.
+  variables:
+    - name: objects
+      expression: "[dyn(oldObject), dyn(object)]"
+    - name: labels
+      expression: variables.objects.map(o, dyn(o.metadata.?labels.orValue({})))
+    - name: annotations
+      expression: variables.objects.map(o, dyn(o.metadata.?annotations.orValue({})))
+  validations:
+%(validations)s
+    # This policy also sees the changes of mutating webhooks, which commonly add labels and rewrite annotations.
+    - expression: >-
+        variables.labels.all(o, o.all(k, k in {{ toJson (.Values.executor.mutatedLabels | default list) }} ||
+        (k in variables.labels[0] ? k in variables.labels[1] && variables.labels[0][k] == variables.labels[1][k]
+        : !%(prefixes)s.exists(p, k.startsWith(p)))))
+      reason: Forbidden
+      message: >-
+        the executor may not change an object's labels; if a mutating webhook changes one, list its key in the chart
+        value executor.mutatedLabels
+    - expression: >-
+        request.kind.kind in %(annotated_kinds)s || variables.annotations.all(o, o.all(k,
+        !%(prefixes)s.exists(p, k.startsWith(p)) ||
+        k in %(own_annotations)s ||
+        (k in variables.annotations[0] && k in variables.annotations[1] &&
+        variables.annotations[0][k] == variables.annotations[1][k])))
+      reason: Forbidden
+      message: the executor may not change the annotations that say how an object is managed
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+%(metadata)s
+spec:
+  policyName: executor-fields-only.incidentcommander.io
+  validationActions: [Deny]
+"""
+_SERVER_PATHS = ("/status", "/metadata/generation", "/metadata/managedFields")
 
 
 def _translate(rule: Rule, pair: str, depth: int = 1) -> str:
@@ -100,9 +161,8 @@ def _allow_server_fields(rule: Any) -> Rule:
     return {**rule, "metadata": {"annotations": Keys("|".join(patterns)), "generation": None, "managedFields": None}}
 
 
-def _format_validation(subject: str, expression: str) -> str:
+def _format_validation(expression: str, message: str) -> str:
     lines = textwrap.wrap(expression, 120, break_long_words=False, break_on_hyphens=False)
-    message = f"a proposed patch may change only the allowed fields of the {subject}"
     return "\n        ".join(["    - expression: >-", *lines]) + f"\n      reason: Forbidden\n      message: {message}"
 
 
@@ -114,16 +174,54 @@ def render() -> str:
         for kind, rule in ALLOWED_FIELDS.items()
     } | {"pod template": _translate(POD_TEMPLATE, "variables.templates")}
     return _TEMPLATE % {
-        "metadata": _METADATA,
-        "resources": "\n".join(
-            f'      - {{apiGroups: ["{k.group}"], apiVersions: [{k.version}], operations: [UPDATE],'
-            f" resources: [{k.plural}]}}"
-            for k in ALLOWED_FIELDS
-        ),
+        "metadata": _METADATA % PATH.stem,
+        "resources": _format_resources(ALLOWED_FIELDS),
         "volume_keys": ["name", *VOLUME_TYPES],
-        "validations": "\n".join(_format_validation(*entry) for entry in expressions.items()),
+        "validations": "\n".join(
+            _format_validation(expression, f"a proposed patch may change only the allowed fields of the {subject}")
+            for subject, expression in expressions.items()
+        ),
     }
+
+
+def build_revert_rule(paths: Iterable[str]) -> Rule:
+    """Return the rule for a kind's restorable paths. Labels and annotations have validations of their own."""
+    rule: dict[str, Any] = {}
+    for path in (*paths, *_SERVER_PATHS, "/metadata/labels", "/metadata/annotations"):
+        *parents, leaf = path.split("/")[1:]
+        reduce(lambda branch, key: branch.setdefault(key, {}), parents, rule)[leaf] = None
+    return rule
+
+
+def render_revert_policy() -> str:
+    """Return the chart's template that limits the executor to the fields that a revert may restore."""
+    names = sorted(EXECUTOR_KINDS)
+    groups = {RULES[name].paths: [n for n in names if RULES[n].paths == RULES[name].paths] for name in names}
+    validations = (
+        _format_validation(
+            f"!(request.kind.kind in {group}) || {_translate(build_revert_rule(paths), 'variables.objects')}",
+            f"the executor may change only {', '.join(path[1:].replace('/', '.') for path in paths)} of this object",
+        )
+        for paths, group in groups.items()
+    )
+    return _REVERT_TEMPLATE % {
+        "metadata": _METADATA % REVERT_PATH.stem,
+        "resources": _format_resources(filter(None, map(kinds.find_kind_by_name, names))),
+        "validations": "\n".join(validations),
+        "prefixes": list(OWNERSHIP_PREFIXES),
+        "annotated_kinds": [name for name in names if "/metadata/annotations" in RULES[name].paths],
+        "own_annotations": [ANNOTATION_PAUSED_BY, ANNOTATION_RETRIED_AT, FLUX_RECONCILE],
+    }
+
+
+def _format_resources(matched: Iterable[kinds.Kind]) -> str:
+    return "\n".join(
+        f'      - {{apiGroups: ["{k.group}"], apiVersions: [{k.version}], operations: [UPDATE],'
+        f" resources: [{k.plural}]}}"
+        for k in matched
+    )
 
 
 if __name__ == "__main__":
     PATH.write_text(render())
+    REVERT_PATH.write_text(render_revert_policy())

@@ -235,6 +235,8 @@ executor:
   systemNamespaces: []
   # -- Let the executor revert the creation or deletion of a Service, ConfigMap, route or HPA, any change to a NetworkPolicy, ResourceQuota or LimitRange, and the creation of a workload, which it stops. Applies in namespaces labelled `incidentcommander.io/managed=true`. Every such plan needs an approver who could make the same write.
   revertObjects: false
+  # -- Keys of labels that a mutating webhook changes or removes when a workload, ConfigMap, Service, route or HPA is updated. Admission otherwise denies such a write, because the executor may not change labels.
+  mutatedLabels: []
   # -- Resource requests and limits.
   resources:
     requests: {cpu: 25m, memory: 128Mi}

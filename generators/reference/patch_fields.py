@@ -25,7 +25,7 @@ _HEAD = f"""\
 A patch in a [FixProposal](fixproposals.md) may change only the fields on this page, and nothing in a system namespace.
 The operator checks them when it plans the patch and on the result of each dry run. The admission policy
 `patch-fields-only` checks the write itself. It recognises a patch by the request option `fieldValidation=Strict`, so it
-limits proposers, but not a compromised executor, whose rollbacks may restore any field.
+limits proposers, but not a compromised executor, which is held to the [fields of a revert](restores.md#admission).
 
 ## Formats
 

@@ -21,6 +21,7 @@ ADMISSION_POLICIES = (
     "change-queries",
     "decisions-of-people",
     "ended-incidents-only",
+    "executor-fields-only",
     "executor-not-here",
     "executor-pod-labels-only",
     "executor-replicasets-to-zero",

@@ -12,12 +12,11 @@ import jsonpointer
 from incident_commander.actions._restore.diff import diff_fields, is_within
 from incident_commander.actions._restore.merge import Merge, fill_redacted
 from incident_commander.actions._restore.span import Span
-from incident_commander.actions._restore.table import ChangeType, Method, Reverter, find_reverter, get_rules
+from incident_commander.actions._restore.table import OWNERSHIP_PREFIXES, ChangeType, Method, Reverter, find_reverter, get_rules
 from incident_commander.actions.fields import ABSENT, parent, pointer, read
 from incident_commander.actions.json_patch import JSONPatch
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
-from incident_commander.api.names import GROUP
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.content import get_content
@@ -32,7 +31,6 @@ _BOOKKEEPING = (
     pointer("spec", "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt"),
     pointer("metadata", "annotations", "kubernetes.io/change-cause"),
 )
-_OWNERSHIP_PREFIXES = (f"{GROUP}/", "meta.helm.sh/", "argocd.argoproj.io/", "kustomize.toolkit.fluxcd.io/")
 _STOPPED = {Method.SCALE_TO_ZERO: {"replicas": 0}, Method.SUSPEND: {"suspend": True}}
 
 
@@ -177,7 +175,7 @@ def _list_kept_paths(kind: Kind, recorded: Sequence[Version]) -> list[str]:
         for version in recorded
         for part in ("labels", "annotations")
         for key in fields.mapping(version.content, "metadata", part)
-        if key.startswith(_OWNERSHIP_PREFIXES)
+        if key.startswith(OWNERSHIP_PREFIXES)
     )
     return [*_LIFECYCLE, *_BOOKKEEPING, *get_rules(kind.kind).assigned, *ownership]
 

@@ -6,6 +6,10 @@ import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
+from incident_commander.api.names import GROUP
+
+OWNERSHIP_PREFIXES = (f"{GROUP}/", "meta.helm.sh/", "argocd.argoproj.io/", "kustomize.toolkit.fluxcd.io/")
+"""Labels and annotations with these prefixes say how an object is managed, and are never restored."""
 SYSTEM_NAMESPACES = frozenset({"kube-system", "kube-public", "kube-node-lease"})
 """Recorded versions are never restored here. Other fixes need a policy and a chart value that name the namespace."""
 
@@ -46,7 +50,10 @@ class KindRules:
     created: Reverter = Reverter.USER
     deleted: Reverter = Reverter.USER
     paths: tuple[str, ...] = ("/spec",)
-    """The fields that the executor may restore. Labels are left out, because they select its policy."""
+    """The fields that the executor may restore. Labels are left out, because they select its policy.
+
+    Admission holds every patch of the executor to these paths, so run ``make generate manifests`` after a change.
+    """
     immutable: tuple[str, ...] = ()
     assigned: tuple[str, ...] = ()
     """Fields that the API server allocates again."""
