@@ -340,7 +340,7 @@ spec:
                   required: [planDigest, requester]
                   properties:
                     planDigest:
-                      description: Digest of the plan to undo.
+                      description: Digest of the plan to undo, or of the preview if partOf is set.
                       type: string
                       pattern: ^sha256:[0-9a-f]{64}$
                     requester:
@@ -386,6 +386,12 @@ spec:
                             description: Name of the object. Empty for create.
                             type: string
                             maxLength: 256
+                    partOf:
+                      description: >-
+                        Digest of the plan to undo partly (kubectl incident undo --partial). Fields that were edited since
+                        stay.
+                      type: string
+                      pattern: ^(sha256:[0-9a-f]{64})?$
                 claim:
                   description: Set while a user handles the Incident (kubectl incident claim).
                   type: object
@@ -3907,6 +3913,11 @@ spec:
                           writeDigest:
                             description: >-
                               Digest of a proposed fix's writes. Used instead of the Runbook name to detect remediation loops.
+                            type: string
+                            maxLength: 256
+                          partialUndo:
+                            description: >-
+                              Digest of the preview of the last partial undo that the executor started or refused.
                             type: string
                             maxLength: 256
                     guards:

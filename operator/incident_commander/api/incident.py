@@ -139,7 +139,7 @@ class UndoRequest(Model):
     """A user's request to undo an executed plan (kubectl incident undo)."""
 
     plan_digest: Annotated[str, Field(pattern="^sha256:[0-9a-f]{64}$")]
-    """Digest of the plan to undo."""
+    """Digest of the plan to undo, or of the preview if partOf is set."""
     requester: ShortText
     """Name of the requesting user. Must match the authenticated user."""
     reason: Text = ""
@@ -148,6 +148,8 @@ class UndoRequest(Model):
     """Ends a verified temporary fix without counting it as a failure. Any other fix is undone as usual."""
     permissions: Annotated[list[Permission], Field(max_length=MAX_STEPS)] | None = None
     """The undoPermission of each executed step that has one. Admission verifies that the requester holds them."""
+    part_of: Annotated[str, Field(pattern="^(sha256:[0-9a-f]{64})?$")] | None = None
+    """Digest of the plan to undo partly (kubectl incident undo --partial). Fields that were edited since stay."""
 
 
 class Claim(Model):
@@ -554,6 +556,16 @@ class Attempt(Model):
     """The FixProposal that the plan came from."""
     write_digest: ShortText | None = None
     """Digest of a proposed fix's writes. Used instead of the Runbook name to detect remediation loops."""
+    partial_undo: ShortText | None = None
+    """Digest of the preview of the last partial undo that the executor started or refused."""
+
+    @property
+    def sole_patch(self) -> StepRecord | None:
+        """The only step, if it is a completed, reversible patch without GitOps delivery. It can be undone partly."""
+        if len(self.steps) != 1 or self.delivery or self.outcome is StepOutcome.INTENDED:
+            return None
+        step = self.steps[0]
+        return step if step.verb is Verb.PATCH and step.undo_possible and not step.subresource else None
 
     @property
     def job(self) -> PlannedJob | None:
@@ -1031,6 +1043,17 @@ class Incident(Model):
         Admission lets only users write ``spec.undo``, and checks the permissions that it lists.
         """
         undo = self.spec.undo
-        if undo is None or undo.plan_digest != attempt.plan_digest:
+        if undo is None or attempt.plan_digest not in (undo.plan_digest, attempt.sole_patch and undo.part_of):
             return False
         return all(step.undo_permission in (None, *(undo.permissions or ())) for step in attempt.steps)
+
+    def is_partial_undo_due(self, attempt: Attempt) -> bool:
+        """Return True if a user requested a partial undo of the attempt, and the executor has not finished it.
+
+        Its ``planDigest`` names no plan, so a release without partial undos ignores the request.
+        """
+        undo = self.spec.undo
+        if undo is None or undo.plan_digest == attempt.plan_digest or not self.undo_asked(attempt):
+            return False
+        is_new = attempt.partial_undo != undo.plan_digest and attempt.has_drift
+        return is_new or attempt.outcome is StepOutcome.UNDOING

@@ -9,6 +9,7 @@ from datetime import datetime, timedelta
 
 from pydantic import ValidationError
 
+from incident_commander.actions._restore.partial_undo import is_partly_undone
 from incident_commander.actions._restore.span import VERSIONS, recreates_target
 from incident_commander.actions.rollouts import require_rolling
 from incident_commander.actions.send import fetch_object, read_stage_job
@@ -368,7 +369,8 @@ async def _check_undo(cluster: Cluster, incident: Incident) -> tuple[bool | None
         if not step.undo_operations:
             continue
         try:
-            if is_undone(step, current := await fetch_object(cluster, written_address(step))) is None:
+            current = await fetch_object(cluster, written_address(step))
+            if not (is_undone(step, current) or (attempts[-1].partial_undo and is_partly_undone(step, current or {}))):
                 return False, ""
             if attempts[-1].fix_proposal and step.target.kind == "ConfigMap":
                 blocker = await _describe_stale_readers(cluster, attempts[-1], step) or blocker

@@ -104,5 +104,8 @@ async def check_undo(cluster: Cluster, attempt: Attempt) -> None:
                     live = [
                         (s, await fetch_object(cluster, written_address(s))) for s in attempt.steps if s.undo_possible
                     ]
-                    advice = describe_manual_undo(live) or advice
+                    if manual := describe_manual_undo(live):
+                        advice = (
+                            f"{manual}, or preview kubectl incident undo --partial" if attempt.sole_patch else manual
+                        )
             raise StaleRequest(f"the undo would be refused: {refusal}", advice, "") from None

@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 
 from pydantic import ValidationError
 
-from incident_commander.api.incident import Approval, Attempt, Claim, Incident, Phase, Snooze, UndoRequest
+from incident_commander.api.incident import Approval, Attempt, Claim, Incident, Phase, Snooze, StepOutcome, UndoRequest
 from incident_commander.api.meta import Model
 from incident_commander.api.names import LABEL_RESTORED
 from incident_commander.api.notes import MAX_NOTES, Closure, Note
@@ -64,6 +64,8 @@ class DecisionRequest:
     """The user whose claim may be replaced."""
     snooze_for: timedelta | None = None
     """Zero ends a snooze. None snoozes for ``DEFAULT_SNOOZE``, unless a snooze is already active."""
+    preview_digest: str = ""
+    """Digest of the partial undo that the user saw. If set, only that part is undone."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,7 +131,7 @@ def get_pending_plan(incident: Incident, digest: str | None, now: datetime) -> P
     return plan
 
 
-def get_undoable_attempt(incident: Incident, digest: str | None) -> Attempt:
+def get_undoable_attempt(incident: Incident, digest: str | None, *, partly: bool = False) -> Attempt:
     """Return the attempt to undo, or raise ``DecisionRefused``. A ``digest`` of None accepts any plan."""
     status, undo = incident.status, incident.spec.undo
     if LABEL_RESTORED in incident.metadata.labels:
@@ -138,9 +140,10 @@ def get_undoable_attempt(incident: Incident, digest: str | None) -> Attempt:
         raise NotApplicable("no fix was applied")
     attempt, plan = incident.undoable_attempts[-1], status.plan
     require_digest(attempt.plan_digest, digest)
-    if not attempt.is_left_applied:
+    if not (attempt.is_left_applied or (partly and attempt.outcome is StepOutcome.UNDO_FAILED)):
         raise NotApplicable(f"the last attempt ({attempt.id}) ended as {attempt.outcome}, so there is nothing to undo")
-    if undo is not None and undo.plan_digest == attempt.plan_digest:
+    is_requested = undo is not None and undo.plan_digest == attempt.plan_digest and attempt.is_left_applied
+    if undo is not None and (is_requested or incident.is_partial_undo_due(attempt)):
         raise AlreadyDecided(f"{undo.requester} already requested the undo")
     if status.phase is Phase.ROLLING_BACK:
         raise NotApplicable("the fix is already being undone")
@@ -154,6 +157,9 @@ def get_undoable_attempt(incident: Incident, digest: str | None) -> Attempt:
         raise NotApplicable(
             f"no step of the last attempt ({attempt.id}) can be undone", "review it and revert manually"
         )
+    if partly and attempt.sole_patch is None:
+        message = "only a fix that consists of one patch, without GitOps delivery, can be undone partly"
+        raise NotApplicable(message, "review it and revert manually")
     return attempt
 
 
@@ -178,8 +184,11 @@ def _decide_plan(incident: Incident, request: DecisionRequest, now: datetime) ->
 
 
 def _request_undo(incident: Incident, request: DecisionRequest) -> SpecChange:
-    attempt = get_undoable_attempt(incident, request.plan_digest)
-    undo = UndoRequest(plan_digest=attempt.plan_digest, requester=request.user, reason=request.reason)
+    attempt = get_undoable_attempt(incident, request.plan_digest, partly=bool(request.preview_digest))
+    digest, earlier = request.preview_digest or attempt.plan_digest, incident.spec.undo
+    undo = UndoRequest(plan_digest=digest, requester=request.user, reason=request.reason)
+    if request.preview_digest or (earlier is not None and earlier.part_of):  # A merge patch would keep that value.
+        undo = undo.model_copy(update={"part_of": attempt.plan_digest if request.preview_digest else ""})
     permissions = [step.undo_permission for step in attempt.steps if step.undo_permission]
     if permissions or (incident.spec.undo is not None and incident.spec.undo.permissions):
         undo = undo.model_copy(update={"permissions": permissions})

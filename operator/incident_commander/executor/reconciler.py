@@ -22,6 +22,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict, Refusal, Unavailable
 from incident_commander.executor import breaker, gather, journal, record
 from incident_commander.executor._jobs import JobRunner
+from incident_commander.executor._partial_undo.run import undo_partly
 from incident_commander.executor.check import Denied, GuardDeferred, verify_plan
 from incident_commander.executor.claims import Claims
 from incident_commander.executor.clearance import MAX_READ_AGE, Clearance
@@ -236,7 +237,12 @@ class Executor:
         async with self._targets.hold(_list_lock_names(*incident.undo_attempts[-1:])):
             if self._clock.now() - requested_at > MAX_READ_AGE:
                 return 0.0
-            for step in await undo_last_attempt(self._cluster, self._clock, incident, self._clearance):
+            undo = (
+                undo_partly
+                if any(map(incident.is_partial_undo_due, incident.undo_attempts[-1:]))
+                else undo_last_attempt
+            )
+            for step in await undo(self._cluster, self._clock, incident, self._clearance):
                 self._telemetry.step_finished(step.action.value, step.outcome.value)
         self._wake_next()
         await self._trip_if_needed()

@@ -12,7 +12,14 @@ import jsonpointer
 from incident_commander.actions._restore.diff import diff_fields, is_within
 from incident_commander.actions._restore.merge import Merge, fill_redacted
 from incident_commander.actions._restore.span import Span
-from incident_commander.actions._restore.table import OWNERSHIP_PREFIXES, ChangeType, Method, Reverter, find_reverter, get_rules
+from incident_commander.actions._restore.table import (
+    OWNERSHIP_PREFIXES,
+    ChangeType,
+    Method,
+    Reverter,
+    find_reverter,
+    get_rules,
+)
 from incident_commander.actions.fields import ABSENT, parent, pointer, read
 from incident_commander.actions.json_patch import JSONPatch
 from incident_commander.api import kinds

@@ -124,6 +124,9 @@ def undo(
     lift: Annotated[
         bool, typer.Option("--lift", help="End a verified temporary fix without counting it as a failure.")
     ] = False,
+    partial: Annotated[
+        bool, typer.Option("--partial", help="Restore only the fields that no other client has changed since the fix.")
+    ] = False,
 ) -> Work:
     """Undo an Incident's last change.
 
@@ -132,9 +135,11 @@ def undo(
     """
     from incident_commander.cli.work import undo
 
+    if lift and partial:
+        raise typer.BadParameter("a lift ends the whole fix; omit --lift or --partial", param_hint="--partial")
     if lift:
         return lambda desk: undo.lift_fix(desk, name, digest=digest, reason=reason, yes=yes)
-    return lambda desk: undo.undo(desk, name, operator_namespace, digest=digest, reason=reason, yes=yes)
+    return lambda desk: undo.undo(desk, name, operator_namespace, digest=digest, reason=reason, yes=yes, partly=partial)
 
 
 @command(

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import Attempt, Incident
+from incident_commander.api.reasons import Reason
 from incident_commander.cli.render.incident import build_table
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.decide import explain_refusals, record_decision
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.decisions.effects import LIFT_WARNING, warn_about_fault
+from incident_commander.decisions.errors import NotApplicable
 from incident_commander.decisions.preflight import check_undo
 from incident_commander.decisions.rules import (
     Action,
@@ -17,33 +19,46 @@ from incident_commander.decisions.rules import (
     evaluate_decision,
     get_undoable_attempt,
 )
-from incident_commander.errors import ClusterError
+from incident_commander.errors import ClusterError, Refusal
+from incident_commander.executor._partial_undo.preview import preview_partial_undo
 from incident_commander.executor.breaker import BreakerRule, select_attempts, simulate_undo
 from incident_commander.guards.breaker import list_tripped_namespaces
 from incident_commander.guards.gather import list_recorded_attempts, read_breaker, read_history
 from incident_commander.guards.permission import format_allow_command
-from incident_commander.history.words.plans import undo_rows
+from incident_commander.history.words.plans import Row, undo_rows
 
 _RULE = BreakerRule()
 
 
 async def undo(
-    ctx: CommandContext, name: str, operator_namespace: str, *, digest: str | None, reason: str, yes: bool
+    ctx: CommandContext,
+    name: str,
+    operator_namespace: str,
+    *,
+    digest: str | None,
+    reason: str,
+    yes: bool,
+    partly: bool = False,
 ) -> None:
     """Show the undo and its consequences, then request it after confirmation."""
     _, incident = await ctx.incident(name)
     ctx.set_operation(f"undo the fix for Incident {incident.key}")
     with explain_refusals(ctx, incident):
-        attempt = get_undoable_attempt(incident, digest)
-        await check_undo(ctx.cluster, attempt)
+        attempt = get_undoable_attempt(incident, digest, partly=partly)
+        if partly:
+            rows, preview_digest = await _preview_part(ctx, incident, attempt)
+        else:
+            await check_undo(ctx.cluster, attempt)
+            rows, preview_digest = list(undo_rows(attempt)), ""
     failed, scope = (
         (0, None) if attempt.fix_proposal else await _count_failures_after_undo(ctx, incident, operator_namespace)
     )
     risks = [*warn_about_fault(incident, attempt), *_warn_about_breaker(failed, scope)]
     warnings = [("" if index else "Warning", risk) for index, risk in enumerate(risks)]
-    ctx.out.print(build_table([*undo_rows(attempt), *warnings]))
-    ctx.confirm(f"Undo attempt {attempt.id} of {incident.key}?", yes=yes)
-    request = DecisionRequest(Action.UNDO, await ctx.username(), attempt.plan_digest, reason=reason)
+    ctx.out.print(build_table([*rows, *warnings]))
+    ctx.confirm(f"Undo {'this part of ' if partly else ''}attempt {attempt.id} of {incident.key}?", yes=yes)
+    user = await ctx.username()
+    request = DecisionRequest(Action.UNDO, user, attempt.plan_digest, reason=reason, preview_digest=preview_digest)
     change = await record_decision(ctx, incident, request)
     ctx.out.print(styled(f"{change.confirmation} Follow it with `{ctx.program} show {name} {ctx.flag()}`."))
     blocked = "Automatic remediation of these fields" if attempt.fix_proposal else "Remediation of this object"
@@ -57,6 +72,20 @@ async def undo(
         )
         reset = f"{ctx.program} breaker reset --reason ...{f' -n {scope}' if scope else ''}"
         ctx.print_command(f"{when} reset it with", reset)
+
+
+async def _preview_part(ctx: CommandContext, incident: Incident, attempt: Attempt) -> tuple[list[Row], str]:
+    """Return the rows that list every field that returns or stays, and the digest that binds a request to them."""
+    try:
+        part = await preview_partial_undo(ctx.cluster, incident, attempt, ctx.now())
+    except Refusal as refusal:
+        advice = "run the undo without --partial" if refusal.reason == Reason.NO_OP else "edit the object manually"
+        raise NotApplicable(f"the partial undo would be refused: {refusal}", advice, "") from None
+    rollout = "; its pods are replaced again" if any(d.path.startswith("spec.template") for d in part.returned) else ""
+    rows: list[Row] = [("Undo", f"a part of {part.step.target}{rollout}")]
+    for label, differences in (("Returns", part.returned), ("Stays", part.kept)):
+        rows += [("" if n else label, str(d.mask_values()) or d.path) for n, d in enumerate(differences)]
+    return [*rows, ("Check", "this combination of values may never have run, and it is not verified")], part.digest
 
 
 async def lift_fix(ctx: CommandContext, name: str, *, digest: str | None, reason: str, yes: bool) -> None:

@@ -236,7 +236,8 @@ def follow_undo(view: View) -> Transition:
                 f"the fix {result} ({failed.message[:500]}), but {message}",
             )
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, reason, message, resolved=False).build()
-    if attempt.outcome in (StepOutcome.INTENDED, StepOutcome.APPLIED, StepOutcome.UNDOING, StepOutcome.FAILED):
+    unfinished = (StepOutcome.INTENDED, StepOutcome.APPLIED, StepOutcome.UNDOING, StepOutcome.FAILED)
+    if attempt.outcome in unfinished or incident.is_partial_undo_due(attempt):
         if not view.overdue:
             return draft.build(view.until_deadline())
         if not is_undo_overdue(incident.status):
@@ -287,7 +288,8 @@ def _verify_undo(view: View, draft: Draft, attempt: Attempt) -> Transition:
         return _finish_lifted(draft, f"{undo.requester} lifted the temporary fix: {attempt.message}{caveat}")
     draft.record(Reason.UNDONE, f"{attempt.message}; confirmed{caveat}", warning=True)
     if undo is not None and incident.undo_asked(attempt):
-        message = f"undone at the request of {undo.requester}{f': {undo.reason}' if undo.reason else ''}{caveat}"
+        undone = "partly undone" if attempt.partial_undo else "undone"
+        message = f"{undone} at the request of {undo.requester}{f': {undo.reason}' if undo.reason else ''}{caveat}"
         return draft.end(Phase.CLOSED, Outcome.ROLLED_BACK, Reason.UNDONE, message, resolved=False).build()
     reached_verification = (
         incident.status.verification is not None and incident.status.verification.attempt_id == attempt.id
@@ -343,7 +345,7 @@ def is_undo_requested(view: View) -> bool:
     attempts = view.incident.undo_attempts
     return (
         bool(attempts)
-        and attempts[-1].is_left_applied
+        and (attempts[-1].is_left_applied or view.incident.is_partial_undo_due(attempts[-1]))
         and view.incident.undo_asked(attempts[-1])
         and view.incident.status.phase is not Phase.ROLLING_BACK
     )
