@@ -82,6 +82,8 @@ async def test_an_edit_after_the_preview_refuses_the_request_and_a_new_one_works
     attempt = shop.incident.status.execution.attempts[-1]
     assert (attempt.outcome, shop.env["MODE"]) == (StepOutcome.UNDO_FAILED, "slow")
     assert shop.incident.status.phase.terminal
+    with pytest.raises(CommandError, match="the undo failed after a later edit"):
+        await shop.request_undo(partly=False)
     await shop.request_undo()
     await shop.wait(120)
     assert shop.env == {"MODE": "fast", "WORKERS": "4"}

@@ -106,6 +106,8 @@ async def check_undo(cluster: Cluster, attempt: Attempt) -> None:
                     ]
                     if manual := describe_manual_undo(live):
                         advice = (
-                            f"{manual}, or preview kubectl incident undo --partial" if attempt.sole_patch else manual
+                            f"{manual}, or repeat kubectl incident undo with --partial"
+                            if attempt.sole_patch
+                            else manual
                         )
             raise StaleRequest(f"the undo would be refused: {refusal}", advice, "") from None

@@ -14,6 +14,7 @@ from incident_commander.api.names import LABEL_RESTORED
 from incident_commander.api.notes import MAX_NOTES, Closure, Note
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.decisions.effects import describe_claim_effect, describe_release_effect
 from incident_commander.decisions.errors import (
@@ -141,6 +142,8 @@ def get_undoable_attempt(incident: Incident, digest: str | None, *, partly: bool
     attempt, plan = incident.undoable_attempts[-1], status.plan
     require_digest(attempt.plan_digest, digest)
     if not (attempt.is_left_applied or (partly and attempt.outcome is StepOutcome.UNDO_FAILED)):
+        if attempt.sole_patch and attempt.has_drift and attempt.reason == Reason.CHANGED_SINCE:
+            raise NotApplicable("the undo failed after a later edit", "to preview a partial undo", "undo --partial")
         raise NotApplicable(f"the last attempt ({attempt.id}) ended as {attempt.outcome}, so there is nothing to undo")
     is_requested = undo is not None and undo.plan_digest == attempt.plan_digest and attempt.is_left_applied
     if undo is not None and (is_requested or incident.is_partial_undo_due(attempt)):
