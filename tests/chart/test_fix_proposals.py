@@ -236,7 +236,7 @@ async def test_a_patch_has_the_api_servers_result_and_is_undone(cluster, executo
 
 
 @pytest.mark.apiserver
-@pytest.mark.parametrize(("name", "text"), patches.FORBIDDEN)
+@pytest.mark.parametrize(("name", "text"), [p for p in patches.FORBIDDEN if p not in patches.NOT_RESTORABLE])
 def test_admission_denies_other_fields_to_a_patch_but_not_to_a_revert(cluster, name, text):
     _, path = create_target(cluster, PATCHABLE_KINDS[name])
     request, body = (
@@ -246,6 +246,18 @@ def test_admission_denies_other_fields_to_a_patch_but_not_to_a_revert(cluster, n
     request("PATCH", f"{path}?dryRun=All", *body)
     with pytest.raises(ApiError, match="may change only the allowed fields"):
         request("PATCH", f"{path}?dryRun=All&fieldValidation=Strict", *body)
+
+
+@pytest.mark.apiserver
+@pytest.mark.parametrize(("name", "text"), patches.NOT_RESTORABLE)
+def test_admission_denies_the_remaining_fields_to_a_revert_too(cluster, name, text):
+    _, path = create_target(cluster, PATCHABLE_KINDS[name])
+    # Both policies deny a proposed patch, and the API server reports either.
+    for option, policy in (("", "executor-fields-only"), ("&fieldValidation=Strict", "(executor|patch)-fields-only")):
+        with pytest.raises(ApiError, match=policy):
+            cluster.service_account("executor").request(
+                "PATCH", f"{path}?dryRun=All{option}", yaml.safe_load(text), patches.CONTENT_TYPES["strategic"]
+            )
 
 
 @pytest.mark.apiserver

@@ -80,6 +80,14 @@ ALLOWED = [
     ),
     (HPA, "merge", "spec: {maxReplicas: 6, behavior: {scaleDown: {stabilizationWindowSeconds: 60}}}"),
 ]
+NOT_RESTORABLE = [
+    ("Deployment", "metadata: {labels: {incidentcommander.io/managed: 'true'}}"),
+    ("Deployment", "metadata: {annotations: {incidentcommander.io/offer: x}}"),
+    ("Deployment", "metadata: {finalizers: [example.com/keep]}"),
+    ("Deployment", "metadata: {ownerReferences: [{apiVersion: v1, kind: Pod, name: a, uid: '1'}]}"),
+    ("ConfigMap", "immutable: true"),
+    (HPA, "spec: {scaleTargetRef: {name: db}}"),
+]
 FORBIDDEN = [
     *(
         ("Deployment", patch)
@@ -96,17 +104,12 @@ FORBIDDEN = [
             web("envFrom: [{secretRef: {name: db}}]"),
             web("readinessProbe: {httpGet: {host: other.example, port: 80}}"),
             "spec: {template: {metadata: {labels: {azure.workload.identity/use: 'true'}}}}",
-            "metadata: {labels: {incidentcommander.io/managed: 'true'}}",
-            "metadata: {annotations: {incidentcommander.io/offer: x}}",
-            "metadata: {finalizers: [example.com/keep]}",
-            "metadata: {ownerReferences: [{apiVersion: v1, kind: Pod, name: a, uid: '1'}]}",
         )
     ),
     ("CronJob", f"spec: {{jobTemplate: {{{pod('serviceAccountName: admin')}}}}}"),
-    ("ConfigMap", "immutable: true"),
     ("Service", "spec: {type: NodePort}"),
     ("Ingress", "metadata: {annotations: {nginx.ingress.kubernetes.io/server-snippet: x}}"),
-    (HPA, "spec: {scaleTargetRef: {name: db}}"),
+    *NOT_RESTORABLE,
 ]
 CONTENT_TYPES = {
     "json": "application/json-patch+json",
