@@ -65,13 +65,27 @@ async def test_only_a_partial_undo_restores_the_fields_beside_an_edit(capsys):
     capsys.readouterr()
     await shop.request_undo()
     returns, stays = capsys.readouterr().out.split("Returns")[1].split("Stays")
-    assert ("MODE" in returns, "WORKERS" in returns, "WORKERS" in stays) == (True, False, True)
+    assert ("MODE" in returns, "WORKERS" in returns, stays.count("WORKERS")) == (True, False, 1)
     # Earlier releases act only on a request whose planDigest is that of an attempt.
     assert shop.incident.spec.undo.plan_digest != shop.incident.status.execution.attempts[-1].plan_digest
     await shop.wait(120)
     assert shop.env == {"MODE": "fast", "WORKERS": "3"}
     assert shop.incident.status.outcome is Outcome.ROLLED_BACK
     assert "partly undone at the request of alice" in shop.incident.status.message
+
+
+async def test_a_key_of_a_config_map_returns_beside_an_edited_one():
+    shop, data = EditedShop(), {"GREETING": "good morning to you", "FAREWELL": "see you again soon"}
+    shop.world.set_config("shop", "settings", data)
+    await shop.wait(300)
+    patch = json.dumps({"data": dict.fromkeys(data, "changed by the fix")})
+    await shop.apply({"target": {"kind": "ConfigMap", "name": "settings"}, "patch": patch})
+    shop.world.set_config("shop", "settings", {"GREETING": "changed by the fix", "FAREWELL": "mine"})
+    await shop.wait(30)
+    await shop.request_undo()
+    await shop.wait(120)
+    assert shop.world.api.get(kinds.CONFIG_MAP, "shop", "settings")["data"] == data | {"FAREWELL": "mine"}
+    assert shop.incident.status.outcome is Outcome.ROLLED_BACK
 
 
 async def test_an_edit_after_the_preview_refuses_the_request_and_a_new_one_works():

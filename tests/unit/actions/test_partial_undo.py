@@ -10,6 +10,7 @@ import pytest
 
 from incident_commander.actions._restore.partial_undo import PartialUndo, compute_partial_undo, is_partly_undone
 from incident_commander.actions.fields import changes, read
+from incident_commander.actions.withheld import build_digest_reference
 from incident_commander.api.incident import Attempt, StepOutcome, StepRecord
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
@@ -25,7 +26,7 @@ def build_workload(env: dict[str, str] | None = None, **container: Any) -> dict[
     return {"apiVersion": "apps/v1", "kind": "Deployment", "spec": {"template": {"spec": pod}}}
 
 
-def build_config(**data: str) -> dict[str, Any]:
+def build_config(**data: object) -> dict[str, Any]:
     return {"apiVersion": "v1", "kind": "ConfigMap", "data": data}
 
 
@@ -61,6 +62,14 @@ def test_edited_and_added_keys_stay():
     undo, result = compute(*KEYS)
     assert result == build_config(A="1", B="3", C="1")
     assert ([d.path for d in undo.returned], [d.path for d in undo.kept]) == (["data.A"], ["data.B", "data.C"])
+
+
+def test_a_withheld_value_returns_as_a_reference_for_the_write_to_resolve():
+    old, unchanged = (build_digest_reference(text, "salt") for text in ("old", "same"))
+    before, fixed = build_config(A=old, B=old, C=unchanged), build_config(A="2", B="2", C=unchanged)
+    undo, result = compute(before, fixed, build_config(A="2", B="3", C="same"))
+    assert result == build_config(A=old, B="3", C="same")
+    assert [d.path for d in undo.kept] == ["data.B"]
 
 
 def test_a_later_edit_changes_the_digest():

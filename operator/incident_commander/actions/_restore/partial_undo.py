@@ -66,7 +66,8 @@ def compute_partial_undo(attempt: Attempt, step: StepRecord, live: Object, fixed
     if not (returned := list(diff_values(live, result))):
         raise Refusal(Reason.CHANGED_SINCE, f"every field that the fix wrote to {step.target} was changed since")
     edits = [*diff_values(_replace_fields(live, _read_pre_image(step, live)), result), *diff_values(fixed, live)]
-    kept = list({edit.path: edit for edit in edits}.values())
+    by_path = {edit.path: edit for edit in edits}
+    kept = [edit for edit in by_path.values() if f"{edit.path}.value" not in by_path]  # A variable is listed once.
     for back, edit in product(returned, kept):
         if _are_coupled(back.path, edit.path):
             message = f"{back.path} would return without {edit.path}, and they may only work together"
@@ -109,7 +110,7 @@ def _merge_fields(step: StepRecord, live: Object) -> dict[str, object]:
     before, values = _read_pre_image(step, live), {}
     for operation in step.operations:
         path = operation.path
-        sides = (before[path], withheld.resolve(decode(operation.value), live), read(live, path))
+        sides = (before[path], _decode_value(operation.value, live), read(live, path))
         value = Merge(("",), ()).revert(path, *(None if side is ABSENT else side for side in sides))
         values[path] = ABSENT if value is None else value
     return values
@@ -122,7 +123,19 @@ def _read_pre_image(step: StepRecord, live: Object) -> dict[str, object]:
         has_parent = isinstance(read(live, parent(field.path)), dict)
         if not (has_parent if field.path in written else has_recorded_value(live, field)):
             raise Refusal(Reason.CHANGED_SINCE, f"{step.target}: {parent(field.path)} was moved or removed since")
-    return {f.path: withheld.resolve(decode(f.value), live) for f in step.pre_image if f.path in written}
+    return {f.path: _decode_value(f.value, live) for f in step.pre_image if f.path in written}
+
+
+def _decode_value(text: str | None, live: Object) -> object:
+    """Decode a recorded value. Withheld text that the object no longer has stays a reference until the write."""
+
+    def resolve(reference: object) -> object:
+        try:
+            return withheld.resolve(reference, live)
+        except Refusal:
+            return reference
+
+    return withheld.map_references(decode(text), resolve)
 
 
 def _replace_fields(live: Object, values: Mapping[str, object]) -> Object:

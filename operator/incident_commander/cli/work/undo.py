@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from incident_commander.actions.withheld import mask_references
 from incident_commander.api.incident import Attempt, Incident
 from incident_commander.api.reasons import Reason
 from incident_commander.cli.render.incident import build_table
@@ -20,6 +21,7 @@ from incident_commander.decisions.rules import (
     get_undoable_attempt,
 )
 from incident_commander.errors import ClusterError, Refusal
+from incident_commander.evidence.differences import Difference
 from incident_commander.executor._partial_undo.preview import preview_partial_undo
 from incident_commander.executor.breaker import BreakerRule, select_attempts, simulate_undo
 from incident_commander.guards.breaker import list_tripped_namespaces
@@ -84,8 +86,13 @@ async def _preview_part(ctx: CommandContext, incident: Incident, attempt: Attemp
     rollout = "; its pods are replaced again" if any(d.path.startswith("spec.template") for d in part.returned) else ""
     rows: list[Row] = [("Undo", f"a part of {part.step.target}{rollout}")]
     for label, differences in (("Returns", part.returned), ("Stays", part.kept)):
-        rows += [("" if n else label, str(d.mask_values()) or d.path) for n, d in enumerate(differences)]
+        rows += [("" if n else label, _describe_difference(d)) for n, d in enumerate(differences)]
     return [*rows, ("Check", "this combination of values may never have run, and it is not verified")], part.digest
+
+
+def _describe_difference(difference: Difference) -> str:
+    shown = difference._replace(before=mask_references(difference.before), after=mask_references(difference.after))
+    return str(shown.mask_values()) or difference.path
 
 
 async def lift_fix(ctx: CommandContext, name: str, *, digest: str | None, reason: str, yes: bool) -> None:
