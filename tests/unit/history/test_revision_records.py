@@ -25,7 +25,11 @@ from incident_commander.history.changes import _revision_recorder
 from incident_commander.history.changes._revision_log import MAX_TEMPLATES, RevisionLog, find_common_records, parse_log
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.changes.watched import WRITERS, store_names
-from incident_commander.planning._approval.revisions import explain_unfit_revision, explain_unproven_revision
+from incident_commander.planning._approval.revisions import (
+    explain_crossed_upgrade,
+    explain_unfit_revision,
+    explain_unproven_revision,
+)
 from incident_commander.planning._approval.writes import Write
 from incident_commander.ports._revision_records import Observed
 from incident_rehearsal.behaviour import Behaviour, Exit, Image
@@ -86,7 +90,8 @@ class Releases:
     async def explain_rollback(self, *, recorded=True, action=ActionName.ROLLBACK_ROLLOUT):
         situation, now = await self.read(recorded=recorded), self.world.clock.now()
         step = CATALOGUE[action].plan(situation, {}, bounds=Bounds(), issued_at=now, step_name="restore")
-        return explain_unfit_revision(Write(Plan.model_construct(steps=[step]), step, situation, now))
+        write = Write(Plan.model_construct(steps=[step]), step, situation, now)
+        return explain_unfit_revision(write) or explain_crossed_upgrade(write)
 
     def read_stored(self):
         return self.world.api.store.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, store_names(WRITERS[0])[0])["data"]

@@ -99,8 +99,8 @@ def find_downgrade(transition: Transition, facts: Mapping[str, str] | None = Non
         return Downgrade(f"the release has migrated its data; check that the new pods can read it: {migrated}")
     if transition.direction is not Direction.ONWARD and doubt:
         return Downgrade(f"the release may have migrated its data: {doubt}")
-    reason = _explain_recorded_migration(transition) or _explain_upgrade(transition)
-    return Downgrade(reason) if reason else None
+    risk = _explain_recorded_migration(transition) or _explain_upgrade(transition)
+    return Downgrade(risk) if risk else None
 
 
 def _explain_recorded_migration(transition: Transition) -> str | None:
