@@ -14,7 +14,7 @@ STAGES = ("stored", "planned", "voted", "approved", "acted", "proven")
 """Each stage starts when the previous one ends. The first starts when the alert fires."""
 
 EXIT_SETUP_TIMEOUT = 75
-"""EX_TEMPFAIL of sysexits.h; the only exit code that .ci/run retries."""
+"""EX_TEMPFAIL of sysexits.h; the only exit code that .ci/stages.sh retries."""
 
 
 @dataclass
