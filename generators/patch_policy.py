@@ -28,8 +28,7 @@ _METADATA = """metadata:
   name: %s.incidentcommander.io
   labels:
     {{- include "incident-commander.labels" . | nindent 4 }}"""
-_TEMPLATE = """{{- if (.Values.fixProposals).enabled }}
-# Generated from actions/_patch/table.py by `make generate`. It limits PatchObject to the allowed fields.
+_HEADER = """\
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 %(metadata)s
@@ -42,7 +41,10 @@ spec:
     - name: is-the-executor-or-its-dry-run
       expression: >-
         request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:executor',
-        'system:serviceaccount:{{ .Release.Namespace }}:agent-verification']
+        'system:serviceaccount:{{ .Release.Namespace }}:agent-verification']"""
+_TEMPLATE = """{{- if (.Values.fixProposals).enabled }}
+# Generated from actions/_patch/table.py by `make generate`. It limits PatchObject to the allowed fields.
+%(header)s
     # A rollback or revert may restore any field. Only PatchObject asks for strict validation, a request option
     # that no patch can alter.
     - name: is-a-proposed-patch
@@ -73,19 +75,7 @@ spec:
 _REVERT_TEMPLATE = """\
 # Generated from actions/_restore/table.py by `make generate`. It limits the executor to the fields that a revert may
 # restore. Every other action, and every undo, writes a part of those fields.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-%(metadata)s
-spec:
-  failurePolicy: Fail
-  matchConstraints:
-    resourceRules:
-%(resources)s
-  matchConditions:
-    - name: is-the-executor-or-its-dry-run
-      expression: >-
-        request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:executor',
-        'system:serviceaccount:{{ .Release.Namespace }}:agent-verification']
+%(header)s
     # See own-objects-only.
     - name: is-not-its-own-record
       expression: "!(request.resource.resource == 'configmaps' && request.namespace == '{{ .Release.Namespace }}')"
@@ -125,6 +115,11 @@ spec:
   validationActions: [Deny]
 """
 _SERVER_PATHS = ("/status", "/metadata/generation", "/metadata/managedFields")
+
+
+def _add_header(template: str) -> str:
+    """Insert the lines that both policies share: what they match, and whose requests."""
+    return template.replace("%(header)s", _HEADER)
 
 
 def _translate(rule: Rule, pair: str, depth: int = 1) -> str:
@@ -173,7 +168,7 @@ def render() -> str:
         + _translate(_allow_server_fields(rule), "variables.objects")
         for kind, rule in ALLOWED_FIELDS.items()
     } | {"pod template": _translate(POD_TEMPLATE, "variables.templates")}
-    return _TEMPLATE % {
+    return _add_header(_TEMPLATE) % {
         "metadata": _METADATA % PATH.stem,
         "resources": _format_resources(ALLOWED_FIELDS),
         "volume_keys": ["name", *VOLUME_TYPES],
@@ -204,7 +199,7 @@ def render_revert_policy() -> str:
         )
         for paths, group in groups.items()
     )
-    return _REVERT_TEMPLATE % {
+    return _add_header(_REVERT_TEMPLATE) % {
         "metadata": _METADATA % REVERT_PATH.stem,
         "resources": _format_resources(filter(None, map(kinds.find_kind_by_name, names))),
         "validations": "\n".join(validations),
