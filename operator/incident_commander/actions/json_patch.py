@@ -74,7 +74,7 @@ def undo_patch(record: StepRecord, current: Object) -> JSONPatch:
     return [*_build_tests(record, current, present), *map(_serialize_operation, record.undo_operations)]
 
 
-def preview_patch(step: Step, current: Object) -> Object:
+def preview_patch(step: Step | StepRecord, current: Object) -> Object:
     """Return a copy of the object with the step's fields written. Withheld values remain references."""
     result = copy.deepcopy(dict(current))
     for operation in step.operations:

@@ -22,6 +22,7 @@ from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator._failure.tracking import record_failure
 from incident_commander.coordinator._paging.related import may_have_related, relate
 from incident_commander.coordinator._paging.watchdog import PageWatchdog
+from incident_commander.coordinator._partial_reverts import describe_partial_reverts
 from incident_commander.coordinator._snapshot.objects import snapshot_cluster
 from incident_commander.coordinator._snapshot.series import MAX_STORED_QUERIES, MetricsSnapshot, SeriesStore
 from incident_commander.coordinator.archiving import Change, apply_label_change
@@ -44,7 +45,9 @@ from incident_commander.coordinator.transition_metrics import count
 from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.errors import AlreadyExists, ClusterError, Conflict, Forbidden, NotFound
 from incident_commander.history import feed
+from incident_commander.history.changes.memory import Memory
 from incident_commander.history.events import build_event
+from incident_commander.history.reports.verdicts import get_applied_attempt
 from incident_commander.history.timeline import last_serial
 from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, PatchType, Telemetry
 from incident_commander.ports.cache import TTLCache
@@ -181,6 +184,11 @@ class Coordinator:
         """Decide the next transition, after the extra reads that may make an escalation unnecessary."""
         context, incident = self._context, view.incident
         transition = decide(view)
+        is_finishing = transition.status.phase.terminal and not incident.status.phase.terminal
+        if is_finishing and (attempt := get_applied_attempt(incident)):
+            history = Memory(context.cluster, context.clock.now, context.settings.operator_namespace)
+            view = replace(view, partial_reverts=await describe_partial_reverts(context.cluster, history, attempt))
+            transition = decide(view)
         if incident.status.fix_proposal is not None:
             return view, await record_failure(context.cluster, view, transition)
         if escalates_without_changes(incident, transition):

@@ -106,6 +106,8 @@ class View:
     """The target's present failure; read only while the Incident could hide a new one."""
     has_symptom_runbook: bool = False
     """True if a Runbook without causes names one of the alerts; read only once a proposal is overdue."""
+    partial_reverts: str = ""
+    """What remains of the edits that the fix partly reverted; read only when the Incident is about to finish."""
 
     @property
     def mode(self) -> Mode:

@@ -154,6 +154,14 @@ def compute_restore(
     return _revert_edit(kind, name, live, recorded, Merge(paths, [*keep, *_list_kept_paths(kind, recorded)]))
 
 
+def trace_revert(before: Version, after: Version, content: Object, keep: Sequence[str]) -> Merge:
+    """Return the merge that reverts an edit in redacted content. It ignores metadata that configures nothing."""
+    paths = ("/spec", "/binaryData", *get_rules(after.kind.kind).paths)
+    merge = Merge(paths, [*keep, *_list_kept_paths(after.kind, (before, after))])
+    merge.revert("", before.content, after.content, content)
+    return merge
+
+
 def format_paths(paths: Sequence[str]) -> str:
     """Format the first few JSON Pointers as dotted field names."""
     names = [".".join(map(jsonpointer.unescape, path.split("/")[1:])) for path in paths[:4]]

@@ -63,6 +63,8 @@ class Merge:
     conflicts: list[str] = field(default_factory=list)
     redacted: list[str] = field(default_factory=list)
     excluded: list[str] = field(default_factory=list)
+    reverted: list[str] = field(default_factory=list)
+    """The fields that still had the change, including redacted ones but not release stamps."""
 
     def revert(self, path: str, before: Any, after: Any, live: Any) -> Any:
         """Return ``live`` without the change from ``before`` to ``after``."""
@@ -77,9 +79,10 @@ class Merge:
         if indexed := _index_items(sides):
             return list(self._revert_entries(path, *indexed).values()) or None
         result = before if same(path, after, live) else _revert_sequence(before, after, live)
-        if result is None and not same(path, after, live):
-            if not any(stamp in path for stamp in _RELEASE_STAMPS):
-                self.conflicts.append(path)
+        is_conflict = result is None and not same(path, after, live)
+        if not any(stamp in path for stamp in _RELEASE_STAMPS):
+            (self.conflicts if is_conflict else self.reverted).append(path)
+        if is_conflict:
             return live
         if has_marker(result):
             self.redacted.append(path)

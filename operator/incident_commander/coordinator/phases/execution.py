@@ -181,10 +181,11 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
     escalations = [s for s in plan.steps if s.action is ActionName.ESCALATE] if plan else []
     drift = describe_outdated_releases(view.incident)
     if escalations:
-        contained = f"contained but not fixed: {escalations[0].summary}"
+        contained = _add_partial_reverts(view, f"contained but not fixed: {escalations[0].summary}")
         if drift:
             contained = f"{contained.rstrip('.')}. {drift}"
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.ESCALATED, contained, resolved=False).build()
+    message = _add_partial_reverts(view, message)
     if drift:
         message = f"{message}. {drift.rstrip('.')}"
     rolled_back = (
@@ -200,6 +201,12 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
         return draft.end(Phase.RESOLVED, Outcome.NO_HARM, Reason.NO_HARM, message, resolved=True).build()
     outcome = Outcome.PREVENTED if is_prevented else Outcome.REMEDIATED
     return draft.end(Phase.RESOLVED, outcome, Reason.REMEDIATED, message, resolved=True).build()
+
+
+def _add_partial_reverts(view: View, message: str) -> str:
+    """Append the partly reverted edits, shortening the message so that their commands are not truncated."""
+    note = view.partial_reverts
+    return f"{message[: max(0, 1022 - len(note))].rstrip('.')}. {note}" if note else message
 
 
 def roll_back(view: View, draft: Draft, message: str, reason: Reason = Reason.ROLLING_BACK) -> Transition:
