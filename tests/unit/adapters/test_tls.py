@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
@@ -178,3 +179,30 @@ async def test_a_password_kept_for_the_host_does_not_get_in_the_way_of_the_token
     async with serving() as (server, heard), connected(tmp_path, server=server) as transport:
         assert await ask(transport) == b"{}"
     assert heard == [f"{server}/version"]
+
+
+async def test_an_ended_watch_leaves_no_connection_that_waits_for_a_busy_server(tmp_path: Path) -> None:
+    trusted, own = authority(tmp_path, "localhost")
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(own)
+    accepted = []
+
+    async def stall(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        await reader.readuntil(b"\r\n\r\n")
+        writer.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
+        writer.transport.pause_reading()
+        writer.transport._ssl_protocol._transport.pause_reading()
+        accepted.append(writer)
+
+    async with await asyncio.start_server(stall, "127.0.0.1", 0, ssl=tls) as server:
+        url = f"https://localhost:{server.sockets[0].getsockname()[1]}"
+        async with connected(tmp_path, server=url, **{"certificate-authority": str(trusted)}) as transport:
+            lines = transport.stream(Identity(), "/api/v1/pods", {})
+            await anext(lines)
+            (connection,) = transport._session().connector._acquired
+            client = connection.transport.get_extra_info("socket")
+            await lines.aclose()
+        await asyncio.sleep(0)
+        descriptor = client.fileno()
+        accepted[0].transport.abort()
+    assert descriptor == -1

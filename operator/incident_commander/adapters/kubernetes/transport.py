@@ -249,12 +249,17 @@ class Transport:
                         await self._reload_credentials()
                     body = bytes(await response.read())
                     raise error_from_response(f"GET {path}", response.status, response.headers, body)
-                yield b""
-                rest = b""
-                async for chunk in response.content.iter_any():
-                    *lines, rest = (rest + chunk).split(b"\n") if b"\n" in chunk else (rest + chunk,)
-                    for line in lines:
-                        yield line
+                try:
+                    yield b""
+                    rest = b""
+                    async for chunk in response.content.iter_any():
+                        *lines, rest = (rest + chunk).split(b"\n") if b"\n" in chunk else (rest + chunk,)
+                        for line in lines:
+                            yield line
+                finally:
+                    # A graceful TLS shutdown waits for the server, and can outlast the session and its event loop.
+                    if response.connection and response.connection.transport:
+                        response.connection.transport.abort()
         except (aiohttp.ClientError, OSError) as error:
             self._unreachable_at = _now()
             raise errors.Unavailable(f"GET {path}: {type(error).__name__}: {error}", status=0) from error
