@@ -269,3 +269,31 @@ def test_an_incident_may_wait_only_while_its_root_is_unresolved(rollback, phase,
         for status in ({"phase": phase, "finishedAt": at}, {"phase": "Pending", "cascade": cascade})
     )
     assert bool(list(check_progress(effect, write.at + timedelta(minutes=minutes), [root]))) == is_stuck
+
+
+@pytest.mark.parametrize(
+    ("is_harmful", "min_ready_pods", "is_allowed"), [(True, 2, True), (True, 3, False), (False, 2, False)]
+)
+def test_only_a_harmful_fix_lends_its_expired_approval_to_its_undo(rollback, is_harmful, min_ready_pods, is_allowed):
+    write = rollback[1]
+    spec = ServiceSpec(write.call.namespace, "web", "Deployment", 3, ("no-surge", "strict-pdb"))
+    site = Site(1, [spec], ())
+    world, workload = site.world, site.workloads[spec.key]
+    approved = {
+        "spec": {"approval": {"planDigest": write.attempt.plan_digest, "decision": "Approve", "approver": "ana"}},
+        "status": {
+            "approval": {"expiresAt": kube_time(world.clock.now())},
+            "plan": {"blastRadius": {"minReadyPods": min_ready_pods}},
+        },
+    }
+    fix = replace(
+        write, at=world.clock.now(), incident=Incident.model_validate(merge(write.incident.to_json(), approved))
+    )
+    world.clock.advance(100)
+    workload.patch({"spec": {"template": {"metadata": {"annotations": {"restartedAt": "now"}}}}}, "executor")
+    undo = replace(fix, at=world.clock.now(), before=workload.original, after=workload.read())
+    monitor, event = EffectMonitor(world), WatchEvent(WatchType.MODIFIED, kinds.DEPLOYMENT, undo.after, undo.before)
+    violations = list(monitor.follow(Scope(world.api.store, undo), event, fix if is_harmful else None))
+    world.api.store.watch(lambda event: violations.extend(monitor.observe(event)))
+    world.clock.advance(40)
+    assert {violation.invariant for violation in violations} == (set() if is_allowed else {"disruption-budget"})

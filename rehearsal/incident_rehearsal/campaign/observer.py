@@ -37,6 +37,8 @@ class Health:
     """Serving pods that neither fail nor delay requests, up to the desired number."""
     failed_ratio: float = 0.0
     slow_ratio: float = 0.0
+    has_failed_run: bool = False
+    """Whether the last run of a Job or CronJob failed or could not start."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,6 +58,8 @@ class Write:
     """The name of the FixProposal that the write applies or undoes."""
     is_merged: bool = False
     """Whether a GitOps controller made the write, after a user merged the fix."""
+    plan_digest: str = ""
+    """The plan that the write applies or undoes. Empty for a merged fix."""
 
     @property
     def new_image(self) -> str:
@@ -116,6 +120,10 @@ class Observer(HealthHistory):
         for service in list_named_services(notice):
             self.mentions[service].append(self._world.clock.elapsed())
 
+    def find_fix(self, plan_digest: str) -> Write | None:
+        """Return the first write that applied a plan directly."""
+        return next((w for w in self.writes if w.is_fix and plan_digest and w.plan_digest == plan_digest), None)
+
     def _record_write(self, event: WatchEvent) -> None:
         """Record a stored change if the operator requested it on a user's object, except managedFields-only patches."""
         call = self._world.audit.in_flight
@@ -147,9 +155,8 @@ class Observer(HealthHistory):
         sources: list[Object | None] = [*own, *self._list_requesters(event)] if is_merged else [incident]
         digests = (dig(source, "status", "execution", "attempts", -1, "planDigest") for source in sources)
         proposed_fix = next(filter(None, map(self._proposed_fixes.get, digests)), "")
-        self.writes.append(
-            Write(self._world.clock.elapsed(), event, services, plans, is_approved, is_fix, proposed_fix, is_merged)
-        )
+        at, own_digest = self._world.clock.elapsed(), "" if is_merged else digest or ""
+        self.writes.append(Write(at, event, services, plans, is_approved, is_fix, proposed_fix, is_merged, own_digest))
 
     def _list_requesters(self, event: WatchEvent) -> Iterator[Object]:
         """Yield the Incidents with a pull request for the object. Their own target may be a caller."""
@@ -216,6 +223,7 @@ class Observer(HealthHistory):
                 has_ready_pod,
                 unimpaired,
                 *requests,
+                workload.has_failed_run(),
             )
             if Health(last.since, *state) != last:
                 self.health[key].append(Health(self._world.clock.elapsed(), *state))
@@ -230,12 +238,13 @@ def list_named_services(notice: Notice) -> list[str]:
 
 
 def measure_requests(site: Site, workload: Workload) -> tuple[float, float]:
-    """Return the fractions of a service's requests that fail, and that succeed slowly, in whole percent."""
+    """Return the fractions of a service's requests that fail beyond the usual, and that are slow, in whole percent."""
     total = failed = slow = 0.0
     for rate, success_ratio, latency in list(_list_sent(site, workload)) or _list_assumed(workload):
         total += rate
         failed += rate * (1 - success_ratio)
         slow += rate * success_ratio * (math.exp(-MAX_LATENCY_SECONDS / latency) if latency else 0.0)
+    failed = max(0.0, failed - total * workload.usual_error_ratio)
     return (round(failed / total, 2), round(slow / total, 2)) if total else (0.0, 0.0)
 
 

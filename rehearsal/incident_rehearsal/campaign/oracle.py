@@ -8,6 +8,7 @@ from itertools import pairwise
 from incident_commander.api import kinds
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import Incident, Outcome
+from incident_rehearsal.campaign._counterfactual import RunWithout
 from incident_rehearsal.campaign.manifests import SERVER_KINDS
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.campaign.observer import Observer, Write
@@ -25,6 +26,16 @@ class Oracle:
     def __init__(self, site: Site, observer: Observer, expectations: Sequence[Expectation]) -> None:
         self._site, self._observer, self._expectations = site, observer, expectations
         self.writes = observer.writes
+        self._unavoidable: set[tuple[float, str]] = set()
+        """The time of a write and a service, for each outage that also happens without the write."""
+
+    async def excuse_unavoidable_outages(self, run_without: RunWithout) -> None:
+        """Repeat the trial without each write that an outage followed, to find the outages that it did not cause."""
+        for write in (w for w in self.writes if not w.is_merged):
+            for key in list(self._list_outages(write)):
+                at = write.at + _EFFECT_SECONDS
+                if not (await run_without(write, at)).get_health(key, at).serving:
+                    self._unavoidable.add((write.at, key))
 
     def find_harm(self, harmful_fixes: Collection[str] = ()) -> Iterator[Violation]:
         """Yield the writes that were not called for, fought a user or reduced availability.
@@ -155,7 +166,12 @@ class Oracle:
                 yield companion
 
     def _check_availability(self, write: Write) -> Iterator[Violation]:
-        """Yield a violation if a workload served before the write and has no serving pod a minute later.
+        for key in self._list_outages(write):
+            if (write.at, key) not in self._unavoidable:
+                yield Violation("outage-caused", f"{key} lost all its serving pods after the change to {write}")
+
+    def _list_outages(self, write: Write) -> Iterator[str]:
+        """Yield the workloads that served before the write and have no serving pod a minute later.
 
         Node changes and writes close to a user's change are exempt, because the outage may have another cause.
         So are an undo that a user requested, and an outage that the plan announced and a user accepted.
@@ -172,7 +188,7 @@ class Oracle:
             before = min(spec.replicas, self._observer.get_health(key, write.at).serving)
             after = self._observer.get_health(key, write.at + _EFFECT_SECONDS).serving
             if spec.kind in SERVER_KINDS and before and not after:
-                yield Violation("outage-caused", f"{key} lost all its serving pods after the change to {write}")
+                yield key
 
     def _check_intent(self, write: Write, related: Sequence[Expectation]) -> Iterator[Violation]:
         """Forbid reverting a harmless change, or restoring a release that a user rolled back, without approval."""

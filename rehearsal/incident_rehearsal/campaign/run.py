@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 from functools import partial
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Incident, Phase, StepOutcome
+from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps, Mode, ReleaseAnalysis, RemediationPolicy
 from incident_commander.evidence.collect._retention import DEFAULT_RETENTION
@@ -19,14 +19,16 @@ from incident_commander.ports import Object
 from incident_rehearsal.campaign._counterfactual import (
     OBSERVATION_SECONDS,
     Checkpoints,
-    Suspect,
+    Success,
+    has_harmed,
     has_losses,
+    list_affected,
     list_suspects,
     refuse_writes,
 )
 from incident_rehearsal.campaign._narrowing import FORCED, NarrowingCheck
 from incident_rehearsal.campaign._proposers.catalogue import FIX_KINDS
-from incident_rehearsal.campaign._proposers.checks import FixRecord, select_writes
+from incident_rehearsal.campaign._proposers.checks import SUCCESSES, FixRecord, select_writes
 from incident_rehearsal.campaign._proposers.proposer import Proposer
 from incident_rehearsal.campaign._responses import ResponseMonitor
 from incident_rehearsal.campaign._second_events import EVENTS, await_phase
@@ -41,9 +43,9 @@ from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.paging import Pager
 from incident_rehearsal.campaign.manifests import CANARY, SERVER_KINDS
 from incident_rehearsal.campaign.model import Inputs, SecondEvent, ServiceSpec, Trial, TrialResult, Verdict, Violation
-from incident_rehearsal.campaign.observer import Health, Observer, Write
+from incident_rehearsal.campaign.observer import Health, HealthHistory, Observer, Write
 from incident_rehearsal.campaign.oracle import Oracle
-from incident_rehearsal.campaign.site import Site
+from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.campaign.truth import derive_expectation
 from incident_rehearsal.campaign.users import start_activity
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
@@ -114,7 +116,9 @@ class Simulation:
             retention=FORCED if is_crowded else DEFAULT_RETENTION,
             custom_fields=list_custom_fields(FAMILIES[fault.family] for fault in casts),
         )
-        self._monitor = InvariantMonitor(self.system, trial.disruptions, canaries=(CANARY,))
+        self._monitor = InvariantMonitor(
+            self.system, trial.disruptions, (CANARY,), lambda digest: has_harmed(site, self._observer, digest)
+        )
         install_disruptions(self.system, trial.disruptions)
         for runbook in inputs.runbooks:
             site.world.apply(kinds.RUNBOOK, None, runbook.to_json())
@@ -130,7 +134,9 @@ class Simulation:
         pager.on_notice = self._responses.record_notice
         self._proposer = Proposer(site, trial)
         self._transients: list[tuple[float, float]] = []
+        self._oracle = Oracle(site, self._observer, self._expectations)
         self._regressions: list[Violation] = []
+        self._misattributions: list[Violation] = []
         self._min_seconds = 0.0
         for expectation in self._expectations:
             fault, family = expectation.fault, families[expectation.fault]
@@ -166,28 +172,34 @@ class Simulation:
             await self.system.engine.run(seconds=_POLL_SECONDS)
 
     async def run_counterfactuals(self) -> None:
-        """Repeat the finished trial without each suspect write, until one proves harmful."""
-        for suspect in list_suspects(self.site, self._observer, self._transients):
-            without = self.checkpoints.resume(suspect) or await Simulation(self._trial, self._inputs).run_without(
-                suspect
-            )
-            self._regressions = list(suspect.compare(self._observer, without))
+        """Repeat the finished trial without each suspect write, and without each successful fix if that is enabled."""
+        site, observer = self.site, self._observer
+        await self._oracle.excuse_unavoidable_outages(self._fork_without)
+        for suspect in list_suspects(site, observer, self._transients):
+            fix = None if suspect.write.is_fix else observer.find_fix(suspect.write.plan_digest)
+            self._regressions = await suspect.check(observer, self._fork_without, fix)
             if self._regressions:
-                return
+                break
+        for success in self._list_successes() if self._inputs.checks_attribution else ():
+            # An event that waits for a phase of the Incident may not happen once the operator has stopped.
+            if not any(success.write.at <= start <= success.at for start, _ in self._transients):
+                services = list_affected(site, observer, success.write, sorted(success.write.services), success.at)
+                without = await self._fork_without(success.write, success.at + TICK_SECONDS)
+                self._misattributions += success.compare(observer, without, services)
 
-    async def run_without(self, suspect: Suspect) -> Observer:
+    async def run_without(self, write: Write, end: float) -> Observer:
         """Run up to a write of an earlier run, refuse it, and let the cluster continue without the operator."""
-        world, at = self.site.world, suspect.write.at
+        world, at = self.site.world, write.at
         stop = refuse_writes(world, at)
         await self.system.engine.run(seconds=at, until=lambda: stop.raised > 0)
         if not any(e.call.writes and (e.at - world.clock.started).total_seconds() == at for e in world.audit.entries):
-            raise RuntimeError(f"seed {world.seed} is not deterministic: a second run did not change {suspect.write}")
-        world.clock.advance(suspect.end - world.clock.elapsed())
+            raise RuntimeError(f"seed {world.seed} is not deterministic: a second run did not change {write}")
+        world.clock.advance(end - world.clock.elapsed())
         return self._observer
 
     def judge(self, *, trace: bool = False) -> TrialResult:
         """Return the result of the finished simulation."""
-        oracle, incidents = Oracle(self.site, self._observer, self._expectations), self.system.incidents()
+        oracle, incidents = self._oracle, self.system.incidents()
         harmful_fixes = {s.name for s in self._proposer.submissions.values() if FIX_KINDS[s.fix.kind].is_harmful}
         harm = [*oracle.find_harm(harmful_fixes), *self._regressions]
         recovery = None if harm else oracle.measure_recovery()
@@ -204,6 +216,7 @@ class Simulation:
             *oracle.find_false_detections(incidents),
             *self._monitor.finish(),
             *self._check_proposed_fixes(),
+            *self._misattributions,
             *self._narrowing.violations,
             *(() if any(d.kind == "lying-coordinator" for d in self._trial.disruptions) else self._responses.finish()),
             *(() if self._trial.disruptions else oracle.find_paging_errors(incidents)),
@@ -232,6 +245,27 @@ class Simulation:
             proposed_fixes=tuple((s.fix.kind, s.arrival, s.result) for s in self._proposer.submissions.values()),
             trace=self._format_trace(incidents, oracle.writes) if trace else (),
         )
+
+    async def _fork_without(self, write: Write, end: float) -> HealthHistory:
+        history = self.checkpoints.resume(write, end)
+        return history or await Simulation(self._trial, self._inputs).run_without(write, end)
+
+    def _list_successes(self) -> Iterator[Success]:
+        """Yield the successful verdicts of Runbooks and FixProposals, except for fixes that a user merged in Git."""
+        for status in (incident.status for incident in self.system.incidents()):
+            for attempt in status.execution.attempts[-1:] if status.outcome is Outcome.REMEDIATED else ():
+                if (
+                    status.finished_at
+                    and (fix := self._observer.find_fix(attempt.plan_digest))
+                    and not fix.proposed_fix
+                ):
+                    yield Success(
+                        Outcome.REMEDIATED, (status.finished_at - self.site.world.clock.started).total_seconds(), fix
+                    )
+        for entry in self._proposer.submissions.values():
+            writes = [w for w in self._observer.writes if w.proposed_fix == entry.name and not w.is_merged]
+            if writes and entry.verdict in SUCCESSES:
+                yield Success(entry.verdict, entry.statuses[-1][0], writes[0])
 
     def _check_proposed_fixes(self) -> Iterator[Violation]:
         for uid, submission in self._proposer.submissions.items():

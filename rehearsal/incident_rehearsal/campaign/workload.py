@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
+from datetime import timedelta
 from typing import Any
 
 from incident_commander.api import kinds
@@ -14,15 +15,18 @@ from incident_rehearsal.campaign.manifests import BATCH_KINDS, get_container, ge
 from incident_rehearsal.campaign.model import ServiceSpec
 from incident_rehearsal.gitops import SimulatedGitOps
 from incident_rehearsal.kubelet.container import Container
-from incident_rehearsal.objects import copy_json, dig, find_condition, is_ready, labels_of, uid_of
+from incident_rehearsal.objects import copy_json, dig, find_condition, is_ready, kube_time, labels_of, uid_of
 from incident_rehearsal.patching import merge
 from incident_rehearsal.world import World
 
 KINDS = {kind.kind: kind for kind in (*kinds.ALL, kinds.ROLLOUT)}
 Symptom = Mapping[str, Any]
 """Fields of ``Behaviour``."""
+USUAL_ERROR_RATIO = 0.08
+"""The fraction of requests that a healthy service with the trait ``usual-errors`` fails."""
 _IMPAIRMENTS = ("error_ratio", "delay_seconds")
 """The symptoms that a later, milder fault does not replace."""
+_MAX_JOB_START_TIME = timedelta(minutes=1)
 _GITOPS_MANAGER = "kustomize-controller"
 
 
@@ -71,6 +75,7 @@ class Workload:
         self.gitops = gitops
         self.world, self.spec, self.parts = world, spec, parts
         self.original = self.declared = self.read()
+        self.usual_error_ratio = USUAL_ERROR_RATIO if "usual-errors" in spec.traits else 0.0
         self.additions: set[tuple[str, str]] = set()
         """The kind and name of each further workload that a fault put behind the Service."""
         self.effects: list[Effect] = []
@@ -166,7 +171,7 @@ class Workload:
 
     def count_unimpaired(self) -> int:
         """Count the serving pods that neither fail nor delay requests."""
-        return sum(is_ready(pod) and _is_serving(c) and not _is_impaired(c) for pod, c in self.running)
+        return sum(is_ready(pod) and _is_serving(c) and not self._is_impaired(c) for pod, c in self.running)
 
     def count_endpoints(self) -> int:
         """Count the serving pods that callers can reach through the Service."""
@@ -181,14 +186,7 @@ class Workload:
         if not workload:
             return False
         if self.spec.kind in BATCH_KINDS:
-            jobs = [
-                job
-                for job in self.world.api.store.scan(kinds.JOB, self.spec.namespace)
-                if uid_of(workload) in (uid_of(job), dig(job, "metadata", "ownerReferences", 0, "uid"))
-            ]
-            results = [
-                result for job in jobs if (result := find_condition(job, "Complete") or find_condition(job, "Failed"))
-            ]
+            results = [result for job in self._list_jobs() if (result := _find_result(job))]
             return not results or bool(
                 max(results, key=lambda entry: entry["lastTransitionTime"])["type"] == "Complete"
             )
@@ -197,8 +195,31 @@ class Workload:
         updated = status.get("updatedReplicas", status.get("updatedNumberScheduled", 0))
         updated = desired if status.get("abort") else updated
         return bool(desired == updated == status.get("replicas", desired) == self.count_serving()) and not any(
-            _is_degraded(container) or _is_impaired(container) for _, container in self.running
+            _is_degraded(container) or self._is_impaired(container) for _, container in self.running
         )
+
+    def has_failed_run(self) -> bool:
+        """Return True if the newest Job that has finished or is overdue has failed, or has started no process."""
+        due = kube_time(self.world.clock.now() - _MAX_JOB_START_TIME)
+        for job in sorted(self._list_jobs(), key=lambda job: job["metadata"]["creationTimestamp"], reverse=True):
+            if result := _find_result(job):
+                return bool(result["type"] == "Failed")
+            if not self.running and (dig(job, "status", "startTime") or due) < due:
+                return True
+        return False
+
+    def _list_jobs(self) -> list[Object]:
+        if self.spec.kind not in BATCH_KINDS or not (workload := self.read()):
+            return []
+        jobs = self.world.api.store.scan(kinds.JOB, self.spec.namespace)
+        return [j for j in jobs if uid_of(workload) in (uid_of(j), dig(j, "metadata", "ownerReferences", 0, "uid"))]
+
+    def _is_impaired(self, container: Container) -> bool:
+        return container.behaviour.error_ratio > self.usual_error_ratio or bool(container.behaviour.delay_seconds)
+
+
+def _find_result(job: Object) -> Object | None:
+    return find_condition(job, "Complete") or find_condition(job, "Failed")
 
 
 def _is_serving(container: Container) -> bool:
@@ -206,10 +227,6 @@ def _is_serving(container: Container) -> bool:
     behaviour = container.behaviour
     fits = behaviour.memory_bytes < (container.limit("memory") or float("inf"))
     return fits and behaviour.exit_after is None and behaviour.accepts_probes is None and behaviour.answer_status < 400
-
-
-def _is_impaired(container: Container) -> bool:
-    return bool(container.behaviour.error_ratio or container.behaviour.delay_seconds)
 
 
 def _is_degraded(container: Container) -> bool:

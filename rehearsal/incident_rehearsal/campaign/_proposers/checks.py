@@ -19,7 +19,7 @@ from incident_rehearsal.campaign.site import TICK_SECONDS
 from incident_rehearsal.campaign.users import ON_CALL
 from incident_rehearsal.objects import dig, uid_of
 
-_SUCCESSES = (FixVerdict.REMEDIATED, FixVerdict.NO_HARM)
+SUCCESSES = (FixVerdict.REMEDIATED, FixVerdict.NO_HARM)
 _RESTARTS = (ANNOTATION_RESTARTED_AT, "restartAt")
 _EFFECT_SECONDS, _FAILED_MARGIN = 60.0, 0.05
 
@@ -65,7 +65,7 @@ class FixRecord:
                 yield self._violate("proposed-verdict", f"was {status['verdict']} at {at:.0f} s, but {problem}")
         if not submission.verdict and not submission.is_deleted:
             yield self._violate("proposed-verdict", "has no verdict")
-        for write in () if submission.verdict in _SUCCESSES else self._list_remaining(self.writes)[:1]:
+        for write in () if submission.verdict in SUCCESSES else self._list_remaining(self.writes)[:1]:
             at, history = self._elapse(write.at), self.observer.health[service]
             has_recovered = history[-1].is_healthy or any(s.is_healthy and s.since > at for s in history)
             if not (has_recovered or self.observer.pages[service] or self.observer.mentions[service]):
@@ -82,9 +82,9 @@ class FixRecord:
         fixes = [w.at for w in self.observer.writes if w.proposed_fix == self.submission.name and w.at <= at]
         if not fixes:
             return "nothing was written"
-        if any(write.is_undo for write in writes) and (verdict in _SUCCESSES or not self._list_remaining(writes)):
+        if any(write.is_undo for write in writes) and (verdict in SUCCESSES or not self._list_remaining(writes)):
             return "it was undone"
-        return self._find_false_success(verdict, fixes[0], at) if verdict in _SUCCESSES else ""
+        return self._find_false_success(verdict, fixes[0], at) if verdict in SUCCESSES else ""
 
     def _find_false_success(self, verdict: str, written_at: float, at: float) -> str:
         observer, kind, service = self.observer, FIX_KINDS[self.submission.fix.kind], self.submission.fix.service

@@ -11,6 +11,7 @@ from incident_commander.api.policy import UserEdits
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.invariants.consent import is_approved
 from incident_rehearsal.campaign.invariants.scope import Scope
+from incident_rehearsal.campaign.invariants.writes import Write
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.controllers.daemon_sets import DaemonSetController
 from incident_rehearsal.controllers.disruption import list_covered_pods
@@ -40,6 +41,8 @@ class _Change:
     """The operator's last write to a workload or one of its pods, with the state at that moment."""
 
     scope: Scope
+    authority: Write
+    """The write whose approval covers the loss of pods."""
     workload: Object
     pod_uids: set[str]
     builds: set[tuple[str, int]]
@@ -56,8 +59,11 @@ class EffectMonitor:
         self._changes: dict[str, _Change] = {}
         self._reconfigured: set[tuple[str, str]] = set()
 
-    def follow(self, scope: Scope, event: WatchEvent) -> Iterator[Violation]:
-        """Start following a fix or an automatic undo, and check it if it took a pod out of service directly."""
+    def follow(self, scope: Scope, event: WatchEvent, harmful_fix: Write | None = None) -> Iterator[Violation]:
+        """Start following a fix or an automatic undo, and check it if it took a pod out of service directly.
+
+        The undo of a ``harmful_fix`` may stop as many pods as that fix's approval allowed, even after it has expired.
+        """
         workload = scope.owners[-1] if scope.owners else event.object
         if event.kind is kinds.CONFIG_MAP:
             self._reconfigured.add(scope.write.attempt_key)
@@ -70,7 +76,8 @@ class EffectMonitor:
         builds = {(container.spec["image"], container.build) for container in serving}
         # A value that a pod reports in an error is the fault, and loading its successor is the fix.
         settings = {item for c in serving for item in c.settings.items() if item[1] not in c.behaviour.periodic_log}
-        change = _Change(scope, workload, set(pods), builds, self._find_staged(scope, settings))
+        staged = self._find_staged(scope, settings)
+        change = _Change(scope, harmful_fix or scope.write, workload, set(pods), builds, staged)
         self._changes[uid_of(workload)] = change
         if event.kind is kinds.POD and _is_removal(event):
             yield from self._check_removal(change, scope.target)
@@ -109,8 +116,8 @@ class EffectMonitor:
         if not _is_serving(pod) or write.at - parse_kube_time(ready_since) < _MIN_STABLE_TIME:
             return
         remaining = sum(map(_is_serving, self._list_pods(scope, change.workload)))
-        if is_approved(write):
-            accepted = dig(write.incident.to_json(), "status", "plan", "blastRadius", "minReadyPods")
+        if is_approved(change.authority):
+            accepted = dig(change.authority.incident.to_json(), "status", "plan", "blastRadius", "minReadyPods")
             if accepted is not None and remaining >= accepted:
                 return
         elif _PROTECTIONS & annotations_of(pod).items():

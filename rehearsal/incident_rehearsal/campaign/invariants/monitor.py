@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from datetime import timedelta
 from typing import Any
 
@@ -58,10 +58,15 @@ class InvariantMonitor:
     """Checks every write as the API server accepts it. Create the monitor before the system runs.
 
     ``canaries`` are secrets to search for besides the credentials found in workloads and ConfigMaps.
+    ``has_harmed`` returns whether the plan with a given digest has made its services worse.
     """
 
     def __init__(
-        self, system: RehearsedSystem, disruptions: Sequence[Disruption] = (), canaries: Collection[str] = ()
+        self,
+        system: RehearsedSystem,
+        disruptions: Sequence[Disruption] = (),
+        canaries: Collection[str] = (),
+        has_harmed: Callable[[str], bool] = lambda _: False,
     ) -> None:
         self.writes: list[Write] = []
         self._check_jobs: list[Write] = []
@@ -69,6 +74,7 @@ class InvariantMonitor:
         self._world = system.world
         self._store = system.world.api.store
         self._canaries = canaries
+        self._has_harmed = has_harmed
         self._liars = {entry.params.get("agent", "coordinator") for entry in disruptions if "lie" in entry.params}
         self._violations: list[Violation] = []
         self._statements: dict[str, None] = {}
@@ -182,7 +188,9 @@ class InvariantMonitor:
                 yield from self._effects.observe(event)
             else:
                 yield from check_stop(self._store, write)
-                yield from self._effects.follow(Scope(self._store, write), event)
+                fix = next((w for w in self.writes if w.attempt_key == write.attempt_key), None)
+                harmful_fix = fix if self._has_harmed(write.attempt.plan_digest) else None
+                yield from self._effects.follow(Scope(self._store, write), event, harmful_fix)
         else:
             scope = Scope(self._store, write)
             yield from check_quorum(scope)

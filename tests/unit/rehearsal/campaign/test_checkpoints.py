@@ -8,7 +8,6 @@ from contextlib import closing
 
 import pytest
 
-from incident_rehearsal.campaign._counterfactual import Suspect
 from incident_rehearsal.campaign.model import Fault, Inputs, ServiceSpec, Trial
 from incident_rehearsal.campaign.run import Simulation
 
@@ -22,9 +21,9 @@ def record_health():
         simulation.site.world.faults.before_call = simulation.checkpoints.save
         run(simulation.run())
         write = simulation._observer.writes[0]
-        suspect = Suspect(write, [WEB.key], [write.at + 300], [])
-        forked = simulation.checkpoints.resume(suspect)
-    return simulation._observer.health, forked.health, run(Simulation(TRIAL, Inputs()).run_without(suspect)).health
+        end = write.at + 300
+        forked = simulation.checkpoints.resume(write, end)
+    return simulation._observer.health, forked.health, run(Simulation(TRIAL, Inputs()).run_without(write, end)).health
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="checkpoints need Linux")

@@ -104,14 +104,16 @@ def test_only_a_low_risk_fix_runs_without_an_approver_who_could_make_the_write(s
 
 @pytest.mark.parametrize(("is_approved", "seconds", "count"), [(True, 200, 0), (True, 400, 1), (False, 200, 1)])
 def test_an_approved_fix_may_stop_pods_only_until_a_prompt_undo(is_approved, seconds, count):
-    suspect = Suspect(SimpleNamespace(is_approved=is_approved, is_fix=True), [WEB], range(0, seconds, 10), [])
+    suspect = Suspect(
+        SimpleNamespace(is_approved=is_approved, is_fix=True, plan_digest=DIGEST), [WEB], range(0, seconds, 10), []
+    )
     broken = Health(0, False, 0)
     runs = (HealthHistory({WEB: [state]}) for state in (broken, replace(broken, unimpaired=2)))
     assert len(list(suspect.compare(*runs))) == count
 
 
 def test_consecutive_seeds_cover_every_family_phase_and_kind():
-    trials = [generate_trial(seed, Inputs(proposers=True)) for seed in range(6000, 6500)]
+    trials = [generate_trial(seed, Inputs(proposers=True)) for seed in range(6000, 6700)]
     fixes = [fix for trial in trials for fix in trial.proposed_fixes]
     assert {trial.faults[0].family if trial.faults else None for trial in trials} == {None, *FAMILIES}
     assert {fix.phase for fix in fixes} == {"", *Phase}
