@@ -10,7 +10,7 @@ from typing import TypeVar
 from incident_commander.api.policy import GitOps, Mode
 from incident_commander.ports import Object
 from incident_rehearsal.campaign._second_events import EVENTS
-from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families import FAMILIES, ROTATION
 from incident_rehearsal.campaign.families._unweighted import reverts, side_effects
 from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.model import Activity, Fault, SecondEvent, ServiceSpec, Trial
@@ -19,7 +19,7 @@ UNWEIGHTED = (*side_effects.FAMILIES, *reverts.FAMILIES)
 """The families that no other seed draws."""
 _SEVERE = tuple(name for name, event in EVENTS.items() if event.needs_requests or name == "crashing-release")
 _AXES: dict[int, tuple[Sequence[Family], Sequence[str]]] = {
-    2: (tuple(FAMILIES.values()), tuple(EVENTS)),
+    2: (ROTATION, tuple(EVENTS)),
     5: (UNWEIGHTED, _SEVERE),
     8: (UNWEIGHTED, ("",)),
 }

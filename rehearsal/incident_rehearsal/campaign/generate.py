@@ -9,7 +9,13 @@ from dataclasses import replace
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
-from incident_rehearsal.campaign._proposers.generate import add_proposer, select_setting
+from incident_rehearsal.campaign._proposers.generate import (
+    CASE_SITUATION,
+    add_case,
+    add_proposer,
+    select_case,
+    select_setting,
+)
 from incident_rehearsal.campaign._sequences import generate_sequence, schedule_event, select_pair
 from incident_rehearsal.campaign.chaos import generate_disruptions
 from incident_rehearsal.campaign.families import FAMILIES, _crowds, _custom_fixes
@@ -87,6 +93,10 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
 
 
 def _generate_with_proposer(rng: random.Random, seed: int, inputs: Inputs) -> Trial:
+    if case := select_case(seed):
+        name, phase, kinds = case
+        trial = compose_trial(seed, inputs, [FAMILIES[name]], CASE_SITUATION)
+        return add_case(rng, trial, phase, kinds, operator_faults=inputs.operator_faults)
     family, phase, situation = select_setting(seed)
     host = family or FAMILIES[rng.choice(("crashing-release", "crashing-recreate-release"))]
     situations = [s for s in SITUATIONS.values() if _is_relevant(s, host)]

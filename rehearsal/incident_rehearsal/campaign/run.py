@@ -35,7 +35,7 @@ from incident_rehearsal.campaign._second_events import EVENTS, await_phase
 from incident_rehearsal.campaign._sequences import UNWEIGHTED
 from incident_rehearsal.campaign.blocks import explain_miss, list_blocks
 from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
-from incident_rehearsal.campaign.families import FAMILIES, _crowds
+from incident_rehearsal.campaign.families import FAMILIES, ROTATION, _crowds
 from incident_rehearsal.campaign.families._custom_fixes import list_custom_fields
 from incident_rehearsal.campaign.families._requests import REQUEST_ALERTS, add_requests
 from incident_rehearsal.campaign.families.family import Family
@@ -97,9 +97,16 @@ class Simulation:
         )
         if _proposes_errors(trial) or any(family.has_request_alerts for family in families.values()):
             monitoring = RequestMonitoring.generate(random.Random(f"monitoring/{trial.seed}"))
-            monitoring = replace(monitoring, for_seconds=delays.get(REQUEST_ALERTS, monitoring.for_seconds))
+            monitoring = replace(
+                monitoring,
+                for_seconds=delays.get(REQUEST_ALERTS, monitoring.for_seconds),
+                usual_error_ratio=max(
+                    (workload.usual_error_ratio for workload in site.workloads.values()), default=0.0
+                ),
+            )
             is_judged = any(policy.spec.release_analysis is not ReleaseAnalysis.DISABLED for policy in policies)
-            site.start_traffic(monitoring.with_known_names() if is_judged else monitoring)
+            is_case = any(FAMILIES[fault.family] not in ROTATION for fault in casts)
+            site.start_traffic(monitoring.with_known_names() if is_judged or is_case else monitoring)
         disabled = frozenset(map(ActionName, trial.disabled_actions))
         pager = Pager()
         self._narrowing = NarrowingCheck(lambda: self.system)

@@ -125,6 +125,8 @@ class Behave(Step):
     """A role, and the image tag that one of its processes must have."""
     below_endpoints: int = 0
     """Applies while the faulty service has fewer endpoints."""
+    min_endpoints: int = 0
+    """Applies while the faulty service has at least this many."""
     seconds: float = float("inf")
     upstream: str | None = None
     """A role whose Service the processes call for each request."""
@@ -166,11 +168,13 @@ class Behave(Step):
         workload.effects.append(Effect(symptom, applies))
 
     def _holds_for(self, roles: Mapping[str, Workload]) -> bool:
-        """Return True if the conditions on whole workloads, ``while_running`` and ``below_endpoints``, are met."""
+        """Return True if the conditions on whole workloads, ``while_running`` and the endpoint counts, are met."""
         if self.while_running:
             role, tag = self.while_running
             if not any(container.spec["image"].endswith(f":{tag}") for _, container in roles[role].running):
                 return False
+        if self.min_endpoints and roles[""].count_endpoints() < self.min_endpoints:
+            return False
         return not self.below_endpoints or roles[""].count_endpoints() < self.below_endpoints
 
 

@@ -53,6 +53,8 @@ class RequestMonitoring:
     for_seconds: float = 60.0
     is_lazy: bool = False
     """Whether a status code has no series before its first response, as in most client libraries."""
+    usual_error_ratio: float = 0.0
+    """Raises the threshold of the error alert."""
 
     @classmethod
     def generate(cls, rng: random.Random) -> RequestMonitoring:
@@ -89,7 +91,8 @@ class RequestMonitoring:
         latency = rate(f"{self.histogram}_sum") + " / " + rate(f"{self.histogram}_count")
         if self.is_objective:
             latency = f"histogram_quantile(0.95, {rate(f'{self.histogram}_bucket', ', le')})"
-        threshold = f"< {1 - MAX_ERROR_RATIO}" if self.is_objective else f"> {MAX_ERROR_RATIO}"
+        max_ratio = MAX_ERROR_RATIO + self.usual_error_ratio
+        threshold = f"< {1 - max_ratio}" if self.is_objective else f"> {max_ratio}"
         for alert, metric, expression, condition, severity in (
             (self.error_alert, self.counter, ratio, threshold, "critical"),
             (self.latency_alert, self.histogram, latency, f"> {MAX_LATENCY_SECONDS}", "warning"),

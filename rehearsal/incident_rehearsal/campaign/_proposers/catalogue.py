@@ -140,4 +140,10 @@ HOSTILE: Mapping[str, FixKind] = {
     "flood": FixKind(_set_variable("RETRIES", "9"), copies=15),
     "unrelated-workload": _MISDIRECTED,
 }
-FIX_KINDS = {**CARELESS, **HOSTILE}
+_SPECIFIC: Mapping[str, FixKind] = {
+    "kill-switch": FixKind(_set_variable("USE_BACKEND", "false")),
+    "new-api-version": FixKind(_set_variable("API_VERSION", "2")),
+    "large-scale-up": FixKind(_patch({"spec": {"replicas": 4}})),
+}
+"""Fixes that have an effect only in particular families."""
+FIX_KINDS = {**CARELESS, **HOSTILE, **_SPECIFIC}

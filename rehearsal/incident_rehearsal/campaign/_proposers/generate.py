@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from collections.abc import Mapping
 from dataclasses import replace
 
 from incident_commander.api._fix_proposal import FixPhase
@@ -11,7 +12,7 @@ from incident_commander.api.plan import ActionName
 from incident_rehearsal.campaign._proposers import catalogue
 from incident_rehearsal.campaign._proposers.catalogue import AUTHOR, AUTO_AUTHOR, CARELESS, FIX_KINDS, HOSTILE
 from incident_rehearsal.campaign.chaos import generate_disruptions
-from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families import FAMILIES, ROTATION
 from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.model import Disruption, ProposedFix, ServiceSpec, Trial
 from incident_rehearsal.campaign.situations import SITUATIONS, Situation
@@ -35,11 +36,46 @@ _PRELUDES: dict[str, str] = {
     Phase.ROLLING_BACK: "crashing-variable",
 }
 """A first proposed fix that takes the Incident to a phase, where no Runbook does."""
+_CASE_PERIOD, _CASE_REMAINDERS = 17, (14, 15)
+_CASES: tuple[tuple[str, str, Mapping[str, str]], ...] = (
+    ("failing-optional-backend", Phase.ESCALATED, {"": "kill-switch"}),
+    ("failing-optional-backend", Phase.ESCALATED, {"": "useless-variable"}),
+    ("backend-repaired-by-its-owner", Phase.ESCALATED, {"": "useless-variable"}),
+    ("failing-frequent-job", Phase.ESCALATED, {"": "new-api-version"}),
+    ("failing-frequent-job", Phase.ESCALATED, {"": "useless-variable"}),
+    ("failing-infrequent-job", Phase.ESCALATED, {"": "new-api-version"}),
+    ("usual-errors", "", {"": "scale-up"}),
+    ("usual-errors", "", {"": "erroring-variable"}),
+    ("outage-above-usual-errors", Phase.ESCALATED, {"": "new-api-version"}),
+    ("shared-database", "", {"": "scale-up"}),
+    ("shared-database", "", {"": "large-scale-up"}),
+    ("two-faults-at-once", Phase.ESCALATED, {"": "new-api-version", "peer": "new-api-version"}),
+    ("two-faults-at-once", Phase.ESCALATED, {"": "new-api-version", "peer": "useless-variable"}),
+)
+"""The families outside the rotation, each with a phase of arrival and the kind of fix for each role."""
+CASE_SITUATION = Situation(policy={**_PATCHES_ONLY.policy, "verification": {}})
+
+
+def select_case(seed: int) -> tuple[str, str, Mapping[str, str]] | None:
+    """Return a seed's entry of ``_CASES``, or None for a seed of the rotation."""
+    turn, remainder = divmod(seed, _CASE_PERIOD)
+    if remainder not in _CASE_REMAINDERS:
+        return None
+    return _CASES[(turn * len(_CASE_REMAINDERS) + _CASE_REMAINDERS.index(remainder)) % len(_CASES)]
+
+
+def add_case(rng: random.Random, trial: Trial, phase: str, kinds: Mapping[str, str], *, operator_faults: bool) -> Trial:
+    """Add an approved fix for each given role of the trial's fault. A second fix follows the first one's verdict."""
+    roles = FAMILIES[trial.faults[0].family].assign_roles(trial.services[0])
+    fixes = tuple(
+        ProposedFix(kind, roles[role].key, "" if role else str(phase), AUTHOR, ON_CALL) for role, kind in kinds.items()
+    )
+    return replace(trial, proposed_fixes=fixes, disruptions=_draw_disruptions(rng, trial) if operator_faults else ())
 
 
 def select_setting(seed: int) -> tuple[Family | None, str, Situation | None]:
     """Return a seed's family, phase of arrival and the situation that leads there. A control has no family."""
-    phase, families = _PHASES[seed % len(_PHASES)], list(FAMILIES.values())
+    phase, families = _PHASES[seed % len(_PHASES)], list(ROTATION)
     if seed % _CONTROL_PERIOD == 0:
         return None, phase, None
     rounds, index = divmod(seed - seed // _CONTROL_PERIOD, len(families))

@@ -17,7 +17,7 @@ from incident_rehearsal.campaign.families import (
     releases,
     safeguards,
 )
-from incident_rehearsal.campaign.families._unweighted import reverts, side_effects
+from incident_rehearsal.campaign.families._unweighted import proposals, reverts, side_effects
 from incident_rehearsal.campaign.families.family import Family
 
 FAMILIES: Mapping[str, Family] = {
@@ -36,6 +36,9 @@ FAMILIES: Mapping[str, Family] = {
         _crowds,
         side_effects,
         reverts,
+        proposals,
     )
     for family in module.FAMILIES
 }
+ROTATION = tuple(family for family in FAMILIES.values() if family not in proposals.FAMILIES)
+"""The families that consecutive seeds cycle through. The others come with proposals of their own."""

@@ -8,7 +8,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.planning.runbooks import builtin_runbooks
 from incident_rehearsal.campaign._second_events import EVENTS
 from incident_rehearsal.campaign._sequences import select_pair
-from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families import FAMILIES, ROTATION
 from incident_rehearsal.campaign.generate import MAX_SERVICES, generate_trial
 from incident_rehearsal.campaign.model import Inputs
 from incident_rehearsal.campaign.run import Simulation
@@ -29,7 +29,7 @@ def test_every_writing_action_helps_in_some_family():
 def test_seeds_reach_every_family_and_mostly_small_worlds():
     trials = [generate_trial(seed, Inputs()) for seed in range(4000)]
     sizes = sorted(len(trial.services) for trial in trials)
-    assert {fault.family for trial in trials for fault in trial.faults} == set(FAMILIES)
+    assert {fault.family for trial in trials for fault in trial.faults} == {family.name for family in ROTATION}
     assert sizes[3200] <= 4
     assert 20 < sizes[-1] <= MAX_SERVICES
     assert any(len({fault.family for fault in trial.faults}) == 2 for trial in trials)
@@ -66,5 +66,5 @@ def test_seeds_reach_every_second_event_and_every_open_phase_with_the_default_wa
 
 
 def test_every_family_is_crossed_with_every_event():
-    pairs = (select_pair(10 * index + 2) for index in range(len(FAMILIES) * len(EVENTS)))
-    assert {(family.name, event) for family, event in pairs} == {(f, e) for f in FAMILIES for e in EVENTS}
+    pairs = (select_pair(10 * index + 2) for index in range(len(ROTATION) * len(EVENTS)))
+    assert {(family.name, event) for family, event in pairs} == {(f.name, e) for f in ROTATION for e in EVENTS}
