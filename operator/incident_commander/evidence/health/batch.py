@@ -104,7 +104,11 @@ def check_cron_job(target: TargetRef, obj: Object, objects: Objects, since: date
     if not finished:
         return health
     at, last = max(finished, key=lambda pair: pair[0])
-    failed = fields.condition(last, "Failed").get("status") == "True"
+    failures = [job for _, job in finished if fields.condition(job, "Failed").get("status") == "True"]
+    failed = last in failures
+    if since is not None and failures and not failed:
+        message = f"its last Job completed, but {fields.name(failures[-1])} has failed since the change"
+        return replace(health, reason="SomeJobsFailed", message=message)
     message = f"its last Job {fields.name(last)} {'failed' if failed else 'completed'} at {at:%Y-%m-%dT%H:%M:%S}Z"
     return replace(
         health, healthy=not failed, reason="LastJobFailed" if failed else "LastJobCompleted", message=message

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
+from incident_commander.api import kinds
 from incident_commander.evidence.health.state import describe
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.owners import Objects, list_pods
+from incident_commander.evidence.kube.owners import Objects, list_pods, owns
 from incident_commander.evidence.kube.pod_history import has_lost_readiness
 from incident_commander.evidence.kube.pods import ContainerProblem
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
@@ -29,6 +30,9 @@ def describe_persistent_failures(obj: Object, objects: Objects, since: datetime,
     history = list_revisions(obj, objects)
     live = (pod for pod in list_pods(obj, objects) if not pods.is_terminating(pod))
     updated = [pod for pod in live if is_in_newest_revision(pod, obj, history) is not False]
+    if fields.text(obj, "kind") == kinds.CRON_JOB.kind:  # A Job keeps the template with which it was created.
+        jobs = [job for job in objects.get(kinds.JOB.resource, ()) if (fields.created(job) or since) >= since]
+        updated = [pod for pod in updated if any(owns(job, pod) for job in jobs)]
     stalled = [_is_stalled(pod, since, now) for pod in updated if not pods.is_finished(pod)]
     if stalled and all(stalled):
         return f"every updated pod has been unready or unschedulable for {_MAX_STALL.total_seconds():.0f} s"
