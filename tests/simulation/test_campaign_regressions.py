@@ -1,6 +1,7 @@
 """Minimal trials for defects that `rehearse` found."""
 
 import random
+import re
 from dataclasses import replace
 
 import pytest
@@ -241,8 +242,6 @@ async def test_a_deleted_allow_policy_is_offered_although_the_deny_policy_is_the
 @pytest.mark.parametrize(
     ("family", "kind", "changes", "result"),
     [
-        ("flaky-cron-job", "useless-variable", {}, "Undone"),
-        ("false-alarm", "weaken-probe", {}, "Undone"),
         ("false-alarm", "useless-variable", {"approver": "intern"}, "Refused: NotApproved"),
         ("false-alarm", "scale-up", {"retraction": "withdraw", "retracted_in": "AwaitingApproval"}, "Withdrawn"),
     ],
@@ -279,6 +278,30 @@ def test_a_generated_proposed_fix_leaves_no_change(seed, result):
     assert f"Finished: {result}" in trace, trace
 
 
+@pytest.mark.parametrize(
+    ("seed", "verdicts"),
+    [
+        pytest.param(960038, ["Unverified"], id="kill-switch"),
+        pytest.param(960021, ["Unverified", "Remediated"], id="two-faults"),
+        pytest.param(960073, ["Unverified"], id="job-without-a-run"),
+        pytest.param(960056, ["Remediated"], id="job-with-a-run"),
+        pytest.param(960072, ["Undone"], id="job-that-fails-again"),
+        pytest.param(950236, ["Unverified"], id="stuck-job-from-just-before-the-fix"),
+        pytest.param(960089, ["NoHarm"], id="usual-errors"),
+        pytest.param(960090, ["Undone"], id="harm-above-usual-errors"),
+        pytest.param(960106, ["Remediated"], id="recovery-to-usual-errors"),
+    ],
+)
+def test_only_a_measured_failure_undoes_a_proposed_fix(seed, verdicts):
+    trace = run_without_violations(generate_trial(seed, Inputs(proposers=True)))
+    assert re.findall(r"FixProposal \S+: Finished: (\w+)", trace) == verdicts, trace
+
+
+def test_the_undo_of_a_restart_is_no_further_restart():
+    trace = run_without_violations(generate_trial(930019, Inputs()))
+    assert "nothing to undo, because the restart has replaced every pod" in trace, trace
+
+
 def test_a_proposed_scale_up_needs_approval_to_load_a_pending_edit():
     trial = generate_trial(8100250, Inputs(proposers=True))
     trace = run_without_violations(replace(trial, proposed_fixes=(replace(trial.proposed_fixes[0], approver=""),)))
@@ -300,7 +323,7 @@ def test_a_pause_in_a_flapping_fault_does_not_verify_a_proposed_scale_up():
     ("seed", "expected"),
     [
         pytest.param(8100637, "Refused: HidesSymptom", id="probe-of-a-stalled-release"),
-        pytest.param(8100664, "not undone because it would stop more serving pods", id="probe-of-the-only-pod"),
+        pytest.param(8100664, "Finished: Unverified", id="probe-of-the-only-pod"),
     ],
 )
 def test_a_proposed_fix_stops_no_serving_pods_needlessly(seed, expected):

@@ -8,8 +8,7 @@ import pytest
 import yaml
 
 from incident_commander.api import kinds
-from incident_commander.api._effect import FixEffect
-from incident_commander.api.incident import CheckResult, Outcome, Phase
+from incident_commander.api.incident import Outcome, Phase
 from incident_commander.coordinator.phases import verification
 from incident_commander.errors import ForgeRefused, Invalid, Refusal
 from incident_commander.executor.gitops import pauses
@@ -18,7 +17,8 @@ from incident_commander.executor.gitops.context import GitContext
 from incident_commander.gitops.change import RepositoryChange
 from incident_commander.gitops.repositories import Repository
 from incident_commander.ports.forge import FileEdit
-from incident_commander.verification.judge import Verdict
+from incident_commander.verification._outage.assess import assess
+from incident_commander.verification._outage.facts import Effect, Service, Window
 from incident_rehearsal.gitops import URL
 from tests.simulation.test_gitops import ARGO, FLUX, NO_SYNC, Shop
 from tests.unit.cli.stage import Stage, words
@@ -31,6 +31,14 @@ crashes = pytest.mark.parametrize("crashes", [False, pytest.param(True, marks=py
 def build_shop(crashes=False, **options):
     shop = Shop("Mitigate", **options)
     return shop.crash_after_each_write() if crashes else shop
+
+
+def force_assessment(monkeypatch, service, effect):
+    def force(*arguments):
+        assessment = assess(*arguments)
+        return replace(assessment, state=replace(assessment.state, window=Window.OVER, service=service, effect=effect))
+
+    monkeypatch.setattr(verification, "assess", force)
 
 
 def test_request_opens_first_and_follows_the_delivery(monkeypatch):
@@ -73,9 +81,7 @@ def test_refused_patch_leaves_the_request_and_its_merge_resolves_the_incident(cr
 def test_merge_after_a_failed_verification_is_verified_again(is_undone, monkeypatch):
     shop = build_shop(family="grown-working-set" if is_undone else "missing-image").reach(Phase.VERIFYING)
     with monkeypatch.context() as patch:
-        verdict = Verdict(CheckResult.FAIL if is_undone else CheckResult.INCONCLUSIVE, "no data")
-        patch.setattr(verification, "decide_verdict", lambda *_, **__: verdict)
-        patch.setattr(verification, "_assess_effect", lambda _: FixEffect.UNCHANGED)
+        force_assessment(patch, Service.FAILED if is_undone else Service.DEGRADED, Effect.UNCHANGED)
         patch.setattr("incident_commander.executor.undo.explain_kept_fix", AsyncMock(return_value=""))
         shop.reach(Phase.ESCALATED).run(30)
     assert ("was undone" if is_undone else "was inconclusive") in shop.body
@@ -288,8 +294,7 @@ def test_policy_that_admits_only_argo_cd_leaves_the_request(delivery, since):
 
 def test_request_is_withdrawn_if_its_patch_made_the_service_worse(monkeypatch):
     shop = build_shop(family="grown-working-set").reach(Phase.VERIFYING)
-    monkeypatch.setattr(verification, "decide_verdict", lambda *_, **__: Verdict(CheckResult.FAIL, "no pod serves"))
-    monkeypatch.setattr(verification, "_assess_effect", lambda _: FixEffect.WORSE)
+    force_assessment(monkeypatch, Service.FAILED, Effect.WORSE)
     monkeypatch.setattr("incident_commander.executor.undo.explain_kept_fix", AsyncMock(return_value=""))
     shop.reach(Phase.ESCALATED).run(30)
     assert (shop.attempt.pull_request.state, shop.paused) == ("Withdrawn", False)

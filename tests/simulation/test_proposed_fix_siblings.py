@@ -20,13 +20,15 @@ from incident_commander.coordinator._fix_proposals.siblings import (
     _get_onset,
     _may_share_outage,
 )
-from incident_commander.coordinator.phases import verification
+from incident_commander.coordinator._verification import fix
+from incident_commander.verification._outage import facts
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.demo.applications import Application
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import build_policy
 from tests.simulation.test_fix_proposals import ThrottledShop, set_mode
+from tests.simulation.test_gitops_delivery import force_assessment
 from tests.simulation.test_standing_runbooks import Worker
 from tests.unit.coordinator.board import Board, later
 
@@ -57,14 +59,14 @@ class TwoAlertShop(ThrottledShop):
 
 
 def report_past_anomaly(monkeypatch):
-    find_diagnosis = verification._find_follow_up_diagnosis
+    read_follow_up = fix.read_follow_up
 
-    def add_past_anomaly(view, attempt_id):
-        diagnosis, target = find_diagnosis(view, attempt_id), view.incident.spec.target_ref
-        anomaly = Hypothesis(cause=Cause.UNKNOWN, object=target, confidence=80, summary="error ratio rose")
-        return diagnosis and diagnosis.model_copy(update={"hypotheses": [anomaly, *diagnosis.hypotheses]})
+    def add_past_anomaly(plan, diagnosis, *arguments, **options):
+        anomaly = Hypothesis(cause=Cause.UNKNOWN, object=plan.object, confidence=80, summary="error ratio rose")
+        diagnosis = diagnosis and diagnosis.model_copy(update={"hypotheses": [anomaly, *diagnosis.hypotheses]})
+        return read_follow_up(plan, diagnosis, *arguments, **options)
 
-    monkeypatch.setattr(verification, "_find_follow_up_diagnosis", add_past_anomaly)
+    monkeypatch.setattr(fix, "read_follow_up", add_past_anomaly)
 
 
 async def test_a_standing_runbook_is_not_judged_on_the_past_outage(monkeypatch):
@@ -77,7 +79,7 @@ async def test_a_standing_runbook_is_not_judged_on_the_past_outage(monkeypatch):
     ("onset", "errors_after", "verdict", "mode"),
     [
         (601, 0.0, FixVerdict.REMEDIATED, "safe"),
-        (601, 0.5, FixVerdict.UNDONE, "fast"),
+        (601, 0.5, FixVerdict.UNVERIFIED, "safe"),
         (841, 0.5, FixVerdict.UNVERIFIED, "safe"),
     ],
 )
@@ -109,14 +111,18 @@ class ConfiguredShop(TwoAlertShop):
 
 
 @pytest.mark.parametrize("approval_seconds", [40, 240])
-async def test_a_fix_is_verified_after_an_undone_one_had_resolved_the_alert(approval_seconds):
+async def test_a_fix_is_verified_after_an_undone_one_had_resolved_the_alert(approval_seconds, monkeypatch):
     shop, policy = ConfiguredShop(), build_policy(Mode.APPROVE, verification={"windowSeconds": 180})
     shop.world.edit(kinds.REMEDIATION_POLICY, None, "rehearsal", spec=policy.spec.to_json())
     shop.world.clock.after(601, lambda: shop.set_page_errors(1))
     await shop.escalate()
     await shop.propose_colour("blank")
     shop.decide("Approve")
-    assert (await shop.finish("blank")).verdict is FixVerdict.UNDONE
+    await shop.wait(150)
+    with monkeypatch.context() as patch:
+        force_assessment(patch, facts.Service.FAILED, facts.Effect.UNCHANGED)
+        patch.setattr("incident_commander.executor.undo.explain_kept_fix", AsyncMock(return_value=""))
+        assert (await shop.finish("blank")).verdict is FixVerdict.UNDONE
 
     await shop.propose_colour("blue")
     await shop.wait(approval_seconds)
@@ -163,12 +169,12 @@ class ProxyShop(ThrottledShop):
 
 
 @pytest.mark.parametrize(("is_linked", "mode"), [(True, "stub"), (False, "stub"), (True, "spare")])
-async def test_a_proxy_may_move_its_backends_traffic_but_not_drop_it(is_linked, mode):
+async def test_a_proxy_is_verified_only_if_its_backends_traffic_goes_somewhere(is_linked, mode):
     shop = await ProxyShop(is_linked).wait(600)
     shop.has_fault = True
     await shop.wait(360)
     status = await shop.apply(set_mode(mode))
-    assert (status.verdict, shop.mode) == (("Undone", "fast") if mode == "stub" else ("Remediated", mode)), status
+    assert (status.verdict, shop.mode) == ("Unverified" if mode == "stub" else "Remediated", mode), status
     assert ("Deployment/pages gets 0.0 requests/s" in str(status)) == (mode == "stub")
     assert "not measured" not in status.message
 
@@ -223,4 +229,4 @@ def test_a_refiring_alert_does_not_move_the_onset(fired_at, onset):
 def test_only_a_job_that_had_already_failed_is_ignored(kind, name, fired_at, is_ignored):
     alert = SimpleNamespace(name=name, starts_at=later(fired_at))
     incident = SimpleNamespace(spec=SimpleNamespace(target_ref=SimpleNamespace(kind=kind), alerts=[alert]))
-    assert siblings._is_earlier_job_failure(incident, later(0)) is is_ignored
+    assert siblings._reports_earlier_job(incident, later(0)) is is_ignored

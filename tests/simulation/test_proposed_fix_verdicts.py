@@ -163,10 +163,10 @@ async def test_an_expired_approval_does_not_cover_the_outage_of_an_undo():
     assert (status.verdict, "minHealthyPercent" in status.message) == ("Unverified", True), status.message
 
 
-async def test_a_probe_is_restored_if_no_requests_are_counted():
+async def test_a_removed_probe_is_only_a_doubt_if_no_requests_are_counted():
     status = await Store("unready", monitoring=RequestMonitoring(), port=None).propose(NO_PROBE)
-    assert status.verdict == "Undone", status.message
-    assert "weakens a readiness probe" in str(status.failed_checks)
+    assert (status.verdict, "kubectl incident undo" in status.message) == ("Unverified", True), status.message
+    assert "changes the probe" in str(status.failed_checks)
 
 
 @pytest.mark.parametrize(("mode", "survivors"), [("unready", 0), ("errors", 2)])
@@ -179,4 +179,19 @@ async def test_pods_that_started_with_an_undone_config_map_are_replaced_or_named
 
 async def test_a_pending_alert_shows_harm_where_no_requests_are_counted():
     status = await Store("ok", monitoring=RequestMonitoring(for_seconds=900)).propose(set_variable("errors"))
-    assert (status.verdict, "CallsFailing is pending" in str(status.failed_checks)) == ("Undone", True), status.message
+    assert (status.verdict, "the error ratio" in str(status.failed_checks)) == ("Undone", True), status.message
+
+
+@pytest.mark.parametrize("step", [USELESS, RESTART], ids=["variable", "restart"])
+async def test_a_useless_rollout_fails_soon_while_every_request_fails(step):
+    store = Store("errors")
+    status = await store.propose(step)
+    assert ("did not help" in status.message, store.seconds < 170) == (True, True), (store.seconds, status.message)
+
+
+async def test_a_completed_restart_is_not_repeated_by_its_undo():
+    store = Store("errors")
+    status = await store.propose(RESTART)
+    await store.wait(60)
+    assert "restartedAt" in str(store.world.api.get(kinds.DEPLOYMENT, "shop", "api")["spec"])
+    assert (status.verdict, "was undone" in status.message) == ("Unverified", False), status.message

@@ -16,7 +16,7 @@ from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.engine import build_case
 from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import CheckResult, Incident, Verification
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis
 from incident_commander.evidence import citing
@@ -27,7 +27,9 @@ from incident_commander.evidence.logs._rates import Occurrences, estimate_zone_o
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import IndexedLog
 from incident_commander.ports import Object
+from incident_commander.verification._service.served import USERS_SERVED
 from incident_commander.verification.cause import ONGOING_ERRORS
+from incident_commander.verification.observation import Observation
 
 _MIN_OCCURRENCES = 3
 _MIN_FAILED_REQUEST_RATIO = 0.05
@@ -87,10 +89,11 @@ def find_ongoing_errors(
         for workload in filter(None, map(case.by_ref.get, [*sorted(subjects), *sorted(dependants - subjects)])):
             # A database also logs the mistakes of its clients and probes.
             suspected = quoted if workload.ref in subjects and not detect_datastore(workload) else {}
+            is_counted = _are_failures_counted(incident, workload.short_ref)
             for pod, log in ((member, log) for member in workload.active_pods for log in case.logs(member)):
                 parsed = IndexedLog(log)
                 timeline = _build_timeline(parsed, pod, incident, now)
-                if timeline is None or not (lines := list(_iter_errors(parsed, timeline, set(suspected)))):
+                if timeline is None or not (lines := list(_iter_errors(parsed, timeline, set(suspected), is_counted))):
                     continue
                 line = next((line for line in lines if _mask_variables(line) in quoted), lines[0])
                 explanation = quoted.get(_mask_variables(line))
@@ -108,6 +111,15 @@ def find_ongoing_errors(
                     analyser=ONGOING_ERRORS,
                 )
     return None
+
+
+def _are_failures_counted(incident: Incident, name: str) -> bool:
+    """Return True if request metrics show the workload at its usual error ratio, which a new pod's log cannot know."""
+    verification = incident.status.verification or Verification()
+    if not verification.before or Observation((*verification.checks,)).result(USERS_SERVED) is not CheckResult.PASS:
+        return False
+    target = verification.before.target
+    return target.name == name and any(counts.failures is not None for counts in target.requests)
 
 
 def _build_timeline(parsed: IndexedLog, pod: Object, incident: Incident, now: datetime) -> _Timeline | None:
@@ -152,12 +164,12 @@ def _build_timeline(parsed: IndexedLog, pod: Object, incident: Incident, now: da
     return _Timeline(positions, recent_from.timestamp(), now.timestamp(), baseline_until.timestamp(), is_healthy)
 
 
-def _iter_errors(parsed: IndexedLog, timeline: _Timeline, suspected: set[str]) -> Iterator[str]:
+def _iter_errors(parsed: IndexedLog, timeline: _Timeline, suspected: set[str], is_counted: bool) -> Iterator[str]:
     """Yield the latest line of each ongoing error that is not routine, then that of failing requests."""
     groups = [(group, parse_http_status(group.line)) for group in parsed.remarks]
     requests = sum(len(timeline.list_recent(group.indexes)) for group, status in groups if status)
     failed = sorted(index for group, status in groups if status.startswith("5") for index in group.indexes)
-    are_requests_failing = (
+    are_requests_failing = not is_counted and (
         timeline.is_ongoing(failed)
         and len(timeline.list_recent(failed)) >= _MIN_FAILED_REQUEST_RATIO * requests
         and timeline.is_new(failed) is not False

@@ -16,7 +16,7 @@ from incident_commander.evidence.kube import fields
 
 
 class RestartRollout(Action):
-    """No parameters. The undo reverts the restart annotation, which replaces the pods again.
+    """No parameters. The undo replaces the pods again, so it is automatic only while the restart is incomplete.
 
     An Argo Rollout is restarted through ``spec.restartAt``, because a template change would start a canary.
     """

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from datetime import datetime
+
+from incident_commander.api.incident import Alert
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence.queries import equals, matches, pod_pattern
-from incident_commander.ports import Query
+from incident_commander.evidence.scraping import describe_lost_source
+from incident_commander.ports import Metrics, Query
 
 
 def _build_pod_query(
@@ -117,3 +121,10 @@ def node_conditions(node: str) -> Query:
         {"node": node},
         "bool",
     )
+
+
+async def may_await_increment(
+    metrics: Metrics, name: str, alert: Alert, target: TargetRef | None, now: datetime
+) -> bool:
+    """Return True for a counter whose scrape job is still up. Many clients export one only after its first event."""
+    return name.endswith(("_total", "_count")) and not await describe_lost_source(metrics, alert, target, now)

@@ -11,8 +11,8 @@ from incident_commander.api.detection import are_all_detected, is_regression
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Attempt, Check, Incident
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import Plan
-from incident_commander.coordinator._served import check_without_workload, read_signals, read_undone_periods
+from incident_commander.api.plan import ACTION_TRAITS, Plan
+from incident_commander.coordinator._served import list_firing_alerts, read_signals, read_undone_periods
 from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound
 from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.history import ServiceHistory
@@ -25,7 +25,7 @@ from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenan
 from incident_commander.evidence.situation import read_situation
 from incident_commander.planning._change_steps import LAST_WORKING_STATE, MEASURED_HARM
 from incident_commander.ports import Cluster, Metrics, Object
-from incident_commander.verification._effect import adds_capacity
+from incident_commander.verification._outage.signals import adds_capacity
 from incident_commander.verification._service.harm import (
     LOOKBACK,
     Change,
@@ -35,7 +35,8 @@ from incident_commander.verification._service.harm import (
     measure_before,
     measure_latest,
 )
-from incident_commander.verification._service.served import build_unknown_check, check_served
+from incident_commander.verification._service.jobs import check_runs
+from incident_commander.verification._service.served import build_unknown_check, check_served, is_outage_lasting
 from incident_commander.verification._symptom import (
     FixTimes,
     SymptomVerdict,
@@ -48,6 +49,7 @@ from incident_commander.verification._symptom import (
 from incident_commander.verification.delivery import estimate_delivery
 from incident_commander.verification.observation import NewFailure, Observation
 
+_MAY_STOP_WORK = {name for name, traits in ACTION_TRAITS.items() if traits.may_stop_work}
 _MAX_OUTAGE_HISTORY = timedelta(hours=1)
 """A longer range is read at a step that leaves too few samples from after the fix."""
 _SYNC_NOTICE_DELAY = timedelta(minutes=1)
@@ -55,14 +57,17 @@ _SYNC_NOTICE_DELAY = timedelta(minutes=1)
 
 
 async def observe_service(
-    cluster: Cluster, metrics: Metrics | None, incident: Incident, attempt: Attempt, now: datetime
+    cluster: Cluster, metrics: Metrics | None, incident: Incident, attempt: Attempt, health: Check | None, now: datetime
 ) -> Observation:
-    """Compare the requests of the fix's workload and its callers with those before the fix. Raises ``ClusterError``."""
+    """Compare the requests of the fix's workload and its callers with those before the fix. Raises ``ClusterError``.
+
+    ``health`` is the target's own check, which has the runs of a Job.
+    """
     plan, verification = incident.status.plan, incident.status.verification
     if plan is None or verification is None:
         return Observation(())
     if not (workloads := _list_workloads(incident, plan, attempt)):
-        return Observation((check_without_workload(incident, plan, attempt),) if plan.is_proposed_fix else ())
+        return Observation((_check_runs(incident, plan, attempt, health),) if plan.is_proposed_fix else ())
     is_merged = attempt.delivery is Delivery.PULL_REQUEST or verification.is_after_merge
     began_at = (verification.started_at or now) - _SYNC_NOTICE_DELAY if is_merged else attempt.started_at
     observation, problem = Observation(()), "Prometheus no longer has their series"
@@ -84,10 +89,16 @@ async def observe_service(
         callers = [replace(c, released_at=None) if c.pods.workload.short_ref in written else c for c in history.callers]
         times = await _read_times(cluster, plan, attempt, is_overtaken=False)
         delivered_at = times.delivered_at and max(times.delivered_at, began_at)
-        is_scale_up = adds_capacity(attempt, history.target.pods)
+        is_scale_up = adds_capacity(attempt.before, history.target.pods, attempt.steps)
         change = Change(began_at, delivered_at, attempt.before, is_scale_up, times.rolled_out_at)
-        observation = Observation((), service_before=measure_before(history, change), service=measure_latest(history))
-        if served:
+        # Only a rollout shows when the fix took effect. Other changes keep their whole window.
+        is_down = any(step.changes_pod_template for step in plan.steps) and is_outage_lasting(
+            history, change, {plan.object.short_ref}
+        )
+        observation = Observation(
+            (), is_down, service_before=measure_before(history, change), service=measure_latest(history)
+        )
+        if served or is_down:
             served = (await _observe_served(cluster, metrics, incident, plan, history, change),)
         if check := check_service(replace(history, callers=callers), change):
             return replace(observation, checks=(check, *served))
@@ -96,6 +107,12 @@ async def observe_service(
             (build_service_check(ServiceReason.UNKNOWN, f"requests cannot be counted: {problem}"), *served)
         )
     return replace(observation, checks=served)
+
+
+def _check_runs(incident: Incident, plan: Plan, attempt: Attempt, health: Check | None) -> Check:
+    may_stop_work = any(step.action in _MAY_STOP_WORK for step in plan.steps)
+    was_alerting = bool(list_firing_alerts(incident, attempt))
+    return check_runs(health, plan.object.short_ref, was_alerting=was_alerting, may_stop_work=may_stop_work)
 
 
 async def _observe_served(

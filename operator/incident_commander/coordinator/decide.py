@@ -75,7 +75,8 @@ def _suggest_next_revert(incident: Incident, transition: Transition) -> Transiti
         and not incident.status.phase.terminal
         and status.timeline != incident.status.timeline
     )
-    has_failed = status.current_attempts and status.verification and status.verification.result is CheckResult.FAIL
+    checks = status.verification.checks if status.current_attempts and status.verification else ()
+    has_failed = any(check.result is CheckResult.FAIL for check in checks)
     remedy = next(filter(None, (hypothesis.facts.get(NEXT_REMEDY) for hypothesis in status.hypotheses)), "")
     return (
         transition.with_prefix(f"Another change may be at fault. {remedy}.")

@@ -17,7 +17,7 @@ from incident_commander.actions.write import is_undone, written_address
 from incident_commander.api import kinds
 from incident_commander.api._jobs import JobStage
 from incident_commander.api.agent import Agent
-from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome, StepRecord
+from incident_commander.api.incident import NOTHING_TO_UNDO, Attempt, Incident, Phase, StepOutcome, StepRecord
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import statement_annotation
 from incident_commander.api.plan import ActionName, Plan, VerificationPlan
@@ -366,7 +366,7 @@ async def _check_undo(cluster: Cluster, incident: Incident) -> tuple[bool | None
     if not attempts:
         return None, ""
     for step in attempts[-1].steps:
-        if not step.undo_operations:
+        if not step.undo_operations or step.reason == NOTHING_TO_UNDO:
             continue
         try:
             current = await fetch_object(cluster, written_address(step))

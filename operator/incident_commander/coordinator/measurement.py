@@ -46,6 +46,7 @@ from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification._new_outage import has_lasting_outage, is_page_due
+from incident_commander.verification._service.jobs import has_completed_run, is_earlier_job_failure
 from incident_commander.verification._service.served import USERS_SERVED, ServedReason
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
@@ -148,10 +149,16 @@ async def _add_measurements(
     """Add the checks of the service and the symptom. Also return the alerts that their series do not outdate."""
     alerts, plan = incident.spec.alerts, incident.status.plan
     is_overtaken, service = bool(observation.changed_since or observation.released_by), Observation(())
+    health = next((check for check in observation.checks if check.name == WORKLOAD_HEALTHY), None)
+    if has_completed_run(health):
+        alerts = [alert for alert in alerts if not is_earlier_job_failure(alert, attempt.started_at)]
     if not (is_overtaken or observation.scaled_to_zero or CHANGE_IN_PLACE in observation.failing):
-        service = await observe_service(cluster, metrics, incident, attempt, now)
+        service = await observe_service(cluster, metrics, incident, attempt, health, now)
     is_harmful = service.failing - {USERS_SERVED} or service.reason(USERS_SERVED) == ServedReason.NO_LONGER_SERVED
-    checks, has_failed = service.checks, observation.failed_permanently or bool(is_harmful)
+    checks, has_failed = (
+        service.checks,
+        observation.failed_permanently or service.failed_permanently or bool(is_harmful),
+    )
     symptom = None
     if plan is not None and plan.verification.alert_resolved:
         symptom, failure = await observe_symptoms(cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken)

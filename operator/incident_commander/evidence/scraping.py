@@ -95,13 +95,6 @@ async def find_vanished_input(
     return vanished
 
 
-async def may_await_increment(
-    metrics: Metrics, name: str, alert: Alert, target: TargetRef | None, now: datetime
-) -> bool:
-    """Return True for a counter whose scrape job is still up. Many clients export one only after its first event."""
-    return name.endswith(_COUNTER_SUFFIXES) and not await describe_lost_source(metrics, alert, target, now)
-
-
 async def _describe_recent_gap(metrics: Metrics, inputs: set[Source], ended: datetime, now: datetime) -> str:
     """Describe an input that failed when the alert ended, and that its rule may not have seen since."""
     jobs = {source[0] for source in inputs}

@@ -1,4 +1,4 @@
-"""Check an automatic undo at the gate, against live objects and the state recorded before the fix."""
+"""Evaluate the undo table against live objects and the state recorded before the fix."""
 
 from __future__ import annotations
 
@@ -9,13 +9,14 @@ from datetime import datetime
 from incident_commander.actions.json_patch import is_untouched
 from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import is_done, written_address
-from incident_commander.api._effect import FixEffect
+from incident_commander.api._effect import WorkloadState
 from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord, Verification
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import Plan, Verb
+from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import NotFound
 from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
+from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander.evidence.migrators import is_migration_job
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
@@ -26,11 +27,23 @@ from incident_commander.planning.replacement._undo import (
     find_migration,
     predict_undo,
 )
+from incident_commander.planning.replacement.order import list_active_pods
 from incident_commander.ports import ChangeHistory, Cluster
-from incident_commander.verification._effect import assess_effect, describe_missing_data
-from incident_commander.verification._service.harm import SERVICE_NOT_WORSE, ServiceReason
-from incident_commander.verification._service.served import USERS_SERVED, ServedReason
-from incident_commander.verification.observation import Observation, was_reverted
+from incident_commander.verification._outage.assess import assess_effect
+from incident_commander.verification._outage.facts import (
+    Destination,
+    Disruption,
+    Effect,
+    Hold,
+    Reversal,
+    Support,
+    UndoState,
+)
+from incident_commander.verification._outage.signals import Signal, read_checks, read_pods
+from incident_commander.verification._outage.table import find_row
+from incident_commander.verification._outage.undo import UNDO_TABLE, UndoDecision, UndoRule, assess_reversal
+
+_JUDGED = (CheckResult.PASS, CheckResult.FAIL)
 
 
 def find_workload(incident: Incident, plan: Plan) -> TargetRef | None:
@@ -40,49 +53,104 @@ def find_workload(incident: Incident, plan: Plan) -> TargetRef | None:
 
 
 async def explain_unsafe_undo(
-    cluster: Cluster, incident: Incident, attempt: Attempt, now: datetime, history: ChangeHistory | None
+    cluster: Cluster, incident: Incident, attempt: Attempt, now: datetime, history: ChangeHistory | None, hold: str = ""
 ) -> str:
-    """Return why the gate refuses to undo the attempt now, or an empty string. Raises ``ClusterError``."""
+    """Return why only a user may undo the attempt now, or an empty string. Raises ``ClusterError``.
+
+    ``hold`` describes a claim or an emergency stop that covers the undo.
+    """
     plan, verification = incident.status.plan, incident.status.verification
     # The undo itself reports the steps that another client has reverted or overwritten.
     applied = {step.name for step in attempt.steps if await _is_in_effect(cluster, step)}
     if not applied:
-        return ""
+        return hold
     if plan is None or plan_digest(plan) != attempt.plan_digest:
         return "the Incident's status no longer has the certified plan"
-    if plan.has_manual_undo:
-        return "its Runbook sets undo: Manual"
-    current = verification if verification is not None and verification.attempt_id == attempt.id else Verification()
-    workload, change, state, downgrade = find_workload(incident, plan), StateChange(), None, ""
+    if verification is None or verification.attempt_id != attempt.id:
+        verification = Verification()
+    is_spent = await is_spent_restart(cluster, attempt)
+    reversal = Reversal.NOTHING if is_spent else assess_reversal(plan, attempt, is_applied=True)
+    workload = find_workload(incident, plan)
     plan = plan.model_copy(update={"steps": [step for step in plan.steps if step.name in applied]})
+    change, pods = StateChange(), None
     if workload is not None:
         with suppress(NotFound):
             situation = await read_situation(cluster, workload, history, with_config=True, with_callers=False)
-            state = measure_state(situation.target, situation.related, now, attempt.started_at)
-            change = predict_undo(plan, situation, state, await read_policy(cluster, incident, situation.target), now)
-            migration = current.migration or find_migration(plan, situation, attempt.started_at)
-            downgrade = explain_undo_downgrade(plan, workload, situation, migration)
-    checks = current.checks
-    effect = assess_effect(attempt, state, checks)
+            pods = measure_state(situation.target, situation.related, now, attempt.started_at)
+            change = predict_undo(plan, situation, pods, await read_policy(cluster, incident, situation.target), now)
+            migration = verification.migration or find_migration(plan, situation, attempt.started_at)
+            change = replace(change, downgrade=explain_undo_downgrade(plan, workload, situation, migration))
     if attempt.job and is_migration_job(await fetch_object(cluster, written_address(attempt.steps[0])) or {}):
-        downgrade = f"the fix may have migrated data (Job template {attempt.job.template})"
-    change = replace(
-        change,
-        failed_state=describe_failed_state(plan, attempt.before, incident.status.hypotheses) or change.failed_state,
-        repairs_harm=effect is FixEffect.WORSE,
-        removes_benefit=effect is FixEffect.BETTER and bool(checks) and not was_reverted(verification, attempt),
-        downgrade=downgrade,
-        missing_data=describe_missing_data(checks),
+        change = replace(change, downgrade=f"the fix may have migrated data (Job template {attempt.job.template})")
+    if failed_state := describe_failed_state(plan, attempt.before, incident.status.hypotheses):
+        change = replace(change, failed_state=failed_state)
+    signals = read_checks(verification.checks) | read_pods(attempt.before, pods, attempt.steps)
+    # The undo of a completed rollout costs the same pods as the rollout, which the approver accepted.
+    is_accepted = verification.result is CheckResult.FAIL and _has_valid_approval(incident, attempt, now)
+    state = UndoState(
+        _assess_effect(verification, signals),
+        reversal,
+        Hold.HELD if hold else Hold.NONE,
+        _assess_destination(change),
+        _assess_disruption(change, plan, signals, pods if is_accepted else None),
+        Support.NONE if plan.is_proposed_fix and verification.result in _JUDGED else Support.POSSIBLE,
     )
-    # Restoring the probe of a workload that never failed is not worth stopping its pods.
-    is_healthy = not incident.spec.alerts and all(pods and pods.is_healthy for pods in (attempt.before, state))
-    only_probes = all("/readinessProbe" in op.path for step in plan.steps for op in step.operations)
-    is_needless_outage = is_healthy and only_probes and change.disruption
-    if plan.is_proposed_fix and verification is not None and checks and not is_needless_outage:
-        # The undo of a completed rollout costs the same pods as the rollout, which the approver accepted.
-        is_accepted = bool(state and state.is_healthy) and _has_valid_approval(incident, attempt, now)
-        change = _adapt_to_proposed_fix(change, plan, verification, is_accepted)
-    return explain_unsafe_change(change)
+    row = find_row(UNDO_TABLE, state)
+    return "" if row.decision is UndoDecision.UNDO else _explain_refusal(row.rule, hold, change, verification)
+
+
+async def is_spent_restart(cluster: Cluster, attempt: Attempt) -> bool:
+    """Return True if the attempt only restarted pods, and all have been replaced. An undo would restart them again."""
+    for step in (step for step in attempt.steps if step.verb is not Verb.NONE):
+        if step.action is not ActionName.RESTART_ROLLOUT or step.target.kind not in MEASURED_KINDS:
+            return False
+        try:
+            situation = await read_situation(cluster, step.target, with_callers=False)
+        except NotFound:
+            return False
+        history = list_revisions(situation.target, situation.related)
+        if not all(is_in_newest_revision(pod, situation.target, history) for pod in list_active_pods(situation)):
+            return False
+    return bool(attempt.steps)
+
+
+def _assess_effect(verification: Verification, signals: Signal) -> Effect:
+    """Return the effect. A Pass shows that the fix ended a failure, and pods alone show nothing before any check."""
+    effect = assess_effect(signals if verification.checks else signals & ~Signal.PODS_BETTER)
+    has_ended_failure = verification.result is CheckResult.PASS and Signal.NOTHING_FAILED not in signals
+    return Effect.BETTER if has_ended_failure and effect is not Effect.WORSE else effect
+
+
+def _assess_destination(change: StateChange) -> Destination:
+    if change.missing or change.downgrade:
+        return Destination.UNSAFE
+    return Destination.FAILED if change.failed_state else Destination.SAFE
+
+
+def _assess_disruption(change: StateChange, plan: Plan, signals: Signal, accepted: WorkloadState | None) -> Disruption:
+    """Classify the undo's cost. ``accepted`` has the pods of a rollout whose approval also covers its undo."""
+    if not change.disruption:
+        return Disruption.NONE
+    if change.risks_outage:
+        return Disruption.OUTAGE
+    is_overloaded = signals & (Signal.DEGRADED | Signal.UNSETTLED)
+    may_stop_pods = not any(step.changes_pod_template for step in plan.steps) or (accepted and accepted.is_healthy)
+    is_allowed = Signal.NOT_SERVED in signals or (may_stop_pods and not is_overloaded)
+    return Disruption.ALLOWED if is_allowed else Disruption.EXCESSIVE
+
+
+def _explain_refusal(rule: UndoRule, hold: str, change: StateChange, verification: Verification) -> str:
+    missing = next((check.message for check in verification.checks if Signal.NO_DATA in read_checks([check])), "")
+    is_verified = verification.result is CheckResult.PASS
+    explanations = {
+        UndoRule.HELD: hold,
+        UndoRule.IRREVERSIBLE: "an undo would only restart the pods again",
+        UndoRule.MANUAL: "its Runbook sets undo: Manual",
+        UndoRule.HELPS: "it would restore the failure that the fix ended" if is_verified else "the fix has helped",
+        UndoRule.UNMEASURED: f"its effect is unknown: {missing}",
+        UndoRule.DISRUPTIVE: change.disruption,
+    }
+    return explanations.get(rule) or explain_unsafe_change(change) or "the fix cannot be undone"
 
 
 def _has_valid_approval(incident: Incident, attempt: Attempt, now: datetime) -> bool:
@@ -91,30 +159,6 @@ def _has_valid_approval(incident: Incident, attempt: Attempt, now: datetime) -> 
     if approval is None or request is None or request.expires_at is None:
         return False
     return (approval.decision, approval.plan_digest) == ("Approve", attempt.plan_digest) and now <= request.expires_at
-
-
-def _adapt_to_proposed_fix(
-    change: StateChange, plan: Plan, verification: Verification, is_rollout_accepted: bool
-) -> StateChange:
-    """Let a useless fix return to the failing state that it found, and protect a fix that ended an outage."""
-    observation = Observation(tuple(verification.checks))
-    served = observation.reason(USERS_SERVED)
-    if verification.result is CheckResult.PASS and served != ServedReason.NOTHING_FAILED:
-        return replace(change, failed_state="the failure that the fix ended")
-    if change.removes_benefit or verification.result not in (CheckResult.PASS, CheckResult.FAIL):
-        return change
-    is_overloaded = observation.reason(SERVICE_NOT_WORSE) in (ServiceReason.DEGRADED, ServiceReason.UNSETTLED)
-    may_roll_out = is_rollout_accepted and verification.result is CheckResult.FAIL
-    needs_pods = served != ServedReason.NOT_SERVED and (
-        is_overloaded or (any(s.changes_pod_template for s in plan.steps) and not may_roll_out)
-    )
-    is_effect_known = verification.after or USERS_SERVED in observation.failing or observation.awaits_job
-    return replace(
-        change,
-        failed_state="",
-        disruption=change.disruption if needs_pods else "",
-        missing_data="" if is_effect_known else change.missing_data,
-    )
 
 
 async def _is_in_effect(cluster: Cluster, step: StepRecord) -> bool:

@@ -11,14 +11,14 @@ from incident_commander.actions.json_patch import is_target
 from incident_commander.actions.send import fetch_object, send
 from incident_commander.actions.write import build_undo_request, is_undone, written_address
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
-from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord
+from incident_commander.api.incident import NOTHING_TO_UNDO, Attempt, CheckResult, Incident, StepOutcome, StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Verb, VerificationPlan
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound, Refusal
 from incident_commander.executor import journal, record
-from incident_commander.executor._undo_check import explain_unsafe_undo
+from incident_commander.executor._undo_check import explain_unsafe_undo, is_spent_restart
 from incident_commander.executor.clearance import Clearance
 from incident_commander.executor.handover import release_fields
 from incident_commander.executor.leftovers import LeftoverRemoval
@@ -36,6 +36,7 @@ from incident_commander.verification.observation import was_reverted
 _log = structlog.get_logger(__name__)
 
 UNDO_TRIES = 5
+_SPENT_RESTART = "nothing to undo, because the restart has replaced every pod"
 _WITHDRAWAL_PERIOD = timedelta(hours=1)
 UNDO_GRACE_PERIOD = timedelta(minutes=5)
 """How long after verification an automatic undo is still allowed, to cover restarts and leader changes."""
@@ -79,18 +80,36 @@ async def undo_last_attempt(
             incident = await journal.store(cluster, incident, record.with_attempt(incident.status.execution, attempt))
         except Conflict:
             return []
+    attempt, undo_records = await _undo_steps(
+        cluster, clock, incident, attempt, clearance.history if clearance else None
+    )
+    # The cleanup takes seconds, during which a user may already re-enable remediation with `allowed-since`.
+    undone_at = clock.now()
+    if clearance is not None:  # Only now, so that new pods start with every value restored.
+        removal = LeftoverRemoval(cluster, clock, clearance, incident, attempt)
+        await removal.run()
+        incident, attempt = removal.incident, removal.attempt
+    attempt = _finish_undo(incident, attempt, undone_at)
+    await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
+    return undo_records
+
+
+async def _undo_steps(
+    cluster: Cluster, clock: Clock, incident: Incident, attempt: Attempt, history: ChangeHistory | None
+) -> tuple[Attempt, list[StepRecord]]:
+    """Undo the written steps. Return the updated attempt, and their records in the order of the undo."""
     undo_records: list[StepRecord] = []
+    is_spent = not incident.undo_asked(attempt) and await is_spent_restart(cluster, attempt)
     for index in _order_undo(attempt):
         step = attempt.steps[index]
         if rollback := _find_remaining_rollback(undo_records):
             outcome, reason, reverter = StepOutcome.UNDO_FAILED, rollback.reason, None
             message = f"left unchanged because the rollback of {rollback.target} could not be undone"
+        elif is_spent:
+            outcome, reason, message, reverter = StepOutcome.UNDONE, NOTHING_TO_UNDO, _SPENT_RESTART, None
         else:
             outcome, reason, message, reverter = await _undo_step(
-                cluster,
-                step,
-                was_reverted(incident.status.verification, attempt),
-                clearance.history if clearance else None,
+                cluster, step, was_reverted(incident.status.verification, attempt), history
             )
         _log.info(message, incident=incident.key, step=step.name, outcome=outcome.value, reason=reason)
         attempt = record.with_step(
@@ -103,15 +122,7 @@ async def undo_last_attempt(
             finished_at=clock.now(),
         )
         undo_records.append(attempt.steps[index])
-    # The cleanup takes seconds, during which a user may already re-enable remediation with `allowed-since`.
-    undone_at = clock.now()
-    if clearance is not None:  # Only now, so that new pods start with every value restored.
-        removal = LeftoverRemoval(cluster, clock, clearance, incident, attempt)
-        await removal.run()
-        incident, attempt = removal.incident, removal.attempt
-    attempt = _finish_undo(incident, attempt, undone_at)
-    await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
-    return undo_records
+    return attempt, undo_records
 
 
 async def _explain_unauthorised_undo(cluster: Cluster, incident: Incident, attempt: Attempt, now: datetime) -> str:
@@ -195,12 +206,11 @@ async def explain_kept_fix(
     """Return why only a user may undo the attempt, whatever it wrote, or an empty string."""
     if attempt.outcome is StepOutcome.UNDOING or incident.undo_asked(attempt):
         return ""
-    if claim := explain_claim_block(incident, attempt):
-        return claim
+    claim = incident.spec.claim if explain_claim_block(incident, attempt) else None
     with require_fresh_reads():
-        obstacle = await _describe_stop(cluster, incident, attempt, clearance) or await explain_unsafe_undo(
-            cluster, incident, attempt, now, clearance.history if clearance else None
-        )
+        hold = describe_claim(claim) if claim else await _describe_stop(cluster, incident, attempt, clearance)
+        history = clearance.history if clearance else None
+        obstacle = await explain_unsafe_undo(cluster, incident, attempt, now, history, hold)
     return obstacle and _describe_kept_fix(incident, obstacle)
 
 

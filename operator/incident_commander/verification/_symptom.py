@@ -25,7 +25,7 @@ _SLOW_REQUEST_COST = 0.5
 """A slow request of unknown duration counts as this much of a failure."""
 _MAX_SILENT_TIME = timedelta(minutes=3)
 """Leaves time for the next measurement and the delivery before the page deadline."""
-_WORST_FIRST = (Course.WORSE, Course.UNCHANGED, Course.BETTER, Course.UNKNOWN, Course.RECOVERED)
+_WORST_FIRST = (Course.WORSE, Course.UNCHANGED, Course.RELAPSED, Course.BETTER, Course.UNKNOWN, Course.RECOVERED)
 _RESULTS = {Course.RECOVERED: CheckResult.PASS, Course.UNKNOWN: CheckResult.INCONCLUSIVE}
 
 
@@ -70,7 +70,7 @@ def judge_symptoms(
 
     A queue or a plain rate can lag behind a good fix, so it can only confirm a recovery.
     """
-    recoveries, outdated = [], set()
+    recoveries, outdated, has_lasting_relapse = [], set(), False
     for symptom in symptoms:
         recovery = _assess(symptom, times, now)
         is_harm = recovery is None and not symptom.is_refusal and _began_with_fix(symptom, times, now)
@@ -80,6 +80,7 @@ def judge_symptoms(
             continue
         earlier = _list_earlier_courses(symptom, times, now)
         recoveries.append(_attribute_to_fix(symptom, recovery, earlier, times, now))
+        has_lasting_relapse |= recoveries[-1].course is Course.RELAPSED and earlier[0] in _DECISIVE_AFTER
         is_lasting = {recovery.course, *earlier[: len(earlier) // 2]} == {Course.RECOVERED}
         if is_lasting and symptom.quantity.is_service_level:
             outdated.add(symptom.fingerprint)
@@ -87,13 +88,15 @@ def judge_symptoms(
         return None
     recoveries.sort(key=lambda recovery: _WORST_FIRST.index(recovery.course))
     course = recoveries[0].course
-    if course in _DECISIVE_AFTER and (outdated or any(other.course is Course.BETTER for other in recoveries)):
+    if course in _DECISIVE_AFTER and (
+        outdated or any(r.course in (Course.BETTER, Course.RELAPSED) for r in recoveries)
+    ):
         course = Course.BETTER  # An undo would bring another symptom back.
     elapsed = (now - times.written_at).total_seconds()
     return SymptomVerdict(
         build_check(course, "; ".join(dict.fromkeys(recovery.message for recovery in recoveries))),
         frozenset(outdated),
-        course in _DECISIVE_AFTER and elapsed >= _DECISIVE_AFTER[course] * plan.window_seconds,
+        has_lasting_relapse or (course in _DECISIVE_AFTER and elapsed >= _DECISIVE_AFTER[course] * plan.window_seconds),
     )
 
 
@@ -235,10 +238,10 @@ def _attribute_to_fix(
     symptom: Symptom, recovery: Recovery, earlier: list[Course], times: FixTimes, now: datetime
 ) -> Recovery:
     """Hold a bad value against the fix only if the pods ran the fix and the series never recovered with it."""
-    if recovery.course is not Course.RECOVERED and Course.RECOVERED in earlier:
-        return Recovery(Course.BETTER, f"{recovery.message}, although it had recovered after the fix")
     if recovery.course not in _DECISIVE_AFTER:
         return recovery
+    if Course.RECOVERED in earlier:
+        return Recovery(Course.RELAPSED, f"{recovery.message}, although it had recovered after the fix")
     if symptom.is_refusal:
         return Recovery(Course.UNKNOWN, f"{recovery.message}, but these are client errors (4xx), which may be intended")
     delivered = times.delivered_at and assess_recovery(symptom, times.written_at, times.delivered_at, now)

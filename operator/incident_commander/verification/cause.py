@@ -16,6 +16,8 @@ from incident_commander.api.stored_text import has_unread_logs_gap
 
 CAUSE_GONE = "CauseGone"
 SERVICE_RESTORED = "ServiceRestored"
+ERRORS_LOGGED = "ErrorsLogged"
+"""The reason of a ServiceRestored check that fails on errors in the logs."""
 ONGOING_ERRORS = "ongoing_errors"
 """The analyser name of a follow-up hypothesis about errors that continue after the fix."""
 LOGS_UNREAD = "the workload's logs could not be read after the fix; check the kubelet and the pods/log permission"
@@ -77,14 +79,13 @@ def check_service_restored(before: Sequence[Hypothesis], after: Diagnosis) -> Ch
         for h in after.hypotheses
         if h.cause is Cause.CPU_THROTTLED and h.confidence >= _MIN_THROTTLING_CONFIDENCE and str(h.object) in subjects
     }
-    for hypothesis in after.hypotheses:
+    for hypothesis in sorted(after.hypotheses, key=lambda h: h.analyser != ONGOING_ERRORS):
         sources = {citation.kind for citation in hypothesis.evidence} - {CitationKind.ALERT}
         is_observed = bool(sources) and CitationKind.LOG not in sources and hypothesis.confidence >= MIN_CONFIDENCE
-        if hypothesis.analyser == ONGOING_ERRORS or (
-            is_observed and (hypothesis.cause, str(hypothesis.object)) in likely
-        ):
+        reason = ERRORS_LOGGED if hypothesis.analyser == ONGOING_ERRORS else None
+        if reason or (is_observed and (hypothesis.cause, str(hypothesis.object)) in likely):
             message = ". ".join(filter(None, (hypothesis.summary, hypothesis.facts.get("remedy"))))
-            return Check(name=SERVICE_RESTORED, result=CheckResult.FAIL, message=message[:1024])
+            return Check(name=SERVICE_RESTORED, result=CheckResult.FAIL, reason=reason, message=message[:1024])
     if after.logs_unread or has_unread_logs_gap(after):
         return Check(name=SERVICE_RESTORED, result=CheckResult.INCONCLUSIVE, message=LOGS_UNREAD)
     return Check(name=SERVICE_RESTORED, result=CheckResult.PASS, message="no new errors or other cause found")

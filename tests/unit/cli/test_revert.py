@@ -1,6 +1,7 @@
 """`kubectl incident revert` on a simulated cluster."""
 
 import json
+from datetime import timedelta
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -8,10 +9,14 @@ import pytest
 import typer
 
 from incident_commander.api import kinds
-from incident_commander.api._effect import RequestCounts, ServiceMeasure, WorkloadService
 from incident_commander.cli._revert import recovery
-from incident_commander.cli._revert.recovery import Baseline, Result, judge_recovery
+from incident_commander.cli._revert.recovery import Result, report_revert
+from incident_commander.evidence._service.history import ServiceHistory
+from incident_commander.verification._service.baseline import measure_usual
+from incident_commander.verification._service.harm import Change
+from incident_commander.verification._service.revert import observe_revert
 from tests.unit.cli.test_changes import Night
+from tests.unit.verification.test_service import WRITE, build_pods, serve, step
 
 GOOD, BAD = "pool:\n  size: 10\nlog: info", "pool:\n  size: 0\nlog: info"
 
@@ -173,24 +178,24 @@ def test_invalid_arguments(site, arguments):
     site.revert(*arguments, code=2)
 
 
-def measure(failures, requests=1000):
-    counts = RequestCounts(source="proxy", seconds=60, requests=requests, failures=failures)
-    return ServiceMeasure(target=WorkloadService(name="Deployment/web", requests=[counts]))
-
-
 @pytest.mark.parametrize(
-    ("now", "result"),
+    ("usual", "shape", "result"),
     [
-        (measure(0), Result.RECOVERED),
-        (measure(150), Result.NOT_RECOVERED),
-        (measure(1000), Result.WORSE),
-        (measure(0, requests=0), Result.INCONCLUSIVE),
+        (0, {"errors": step(0.5, 0)}, Result.RECOVERED),
+        (0.1, {"errors": step(0.5, 0.1)}, Result.RECOVERED),
+        (0, {"errors": step(0.5, 0.15)}, Result.NOT_RECOVERED),
+        (0.3, {"errors": step(1, 0.3)}, Result.NOT_RECOVERED),
+        (0, {"errors": step(0.5, 0), "latency": step(0.03, 0.5)}, Result.NOT_RECOVERED),
+        (0, {"errors": step(0.5, 1)}, Result.WORSE),
+        (0, {"errors": step(0.5, 0), "rate": step(10, 0)}, Result.NOT_RECOVERED),
+        (0, {}, Result.INCONCLUSIVE),
     ],
 )
-def test_requests_decide_while_the_alert_still_fires(now, result):
-    incident = {"metadata": {"name": "web-1"}, "spec": {"alerts": [{"status": "firing"}]}}
-    assert recovery.is_firing(incident)
-    assert judge_recovery([(Baseline(None, measure(0), measure(500)), now)], [incident])[0] is result
+def test_requests_decide_while_the_alert_still_fires(usual, shape, result):
+    change, now = Change(WRITE, WRITE + timedelta(seconds=30), build_pods()), WRITE + timedelta(minutes=5)
+    baseline = measure_usual(ServiceHistory(WRITE, serve(step(usual, usual))), WRITE)
+    observation = observe_revert(ServiceHistory(now, serve(**shape)), change, baseline, was_alerting=True)
+    assert report_revert([(change, observation)], ["web-1"], now).result is result
 
 
 def test_the_preview_warns_about_a_file_that_cannot_be_restored(site):

@@ -1,6 +1,5 @@
 """The effect of a fix, and which undos and replacements pass the gate."""
 
-from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -22,7 +21,9 @@ from incident_commander.planning.replacement._undo import (
     find_migration,
     predict_undo,
 )
-from incident_commander.verification._effect import assess_effect, describe_missing_data
+from incident_commander.verification._outage.assess import assess_effect
+from incident_commander.verification._outage.facts import Effect
+from incident_commander.verification._outage.signals import read_checks, read_pods
 from incident_commander.verification._service.baseline import choose_pods_before
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
@@ -68,6 +69,7 @@ SCALE, REVERT = build_step("ScaleWorkload", "/spec/replicas", "3"), build_step("
         (ROLLBACK, state(2, CRASH), state(0, CRASH), "Worse", "Unchanged"),
         (ROLLBACK, state(3), state(3), "Unchanged", "Unchanged"),
         (ROLLBACK, state(3), state(3), "Worse", "Worse"),
+        (ROLLBACK, state(3, CRASH, updated=0), state(3), "Unchanged", "Pods_only"),
         (ROLLBACK, state(3), state(2, CRASH), "Recovered", "Better"),
         (ROLLBACK, None, state(0, CRASH), "Worse", "Unchanged"),
         (RESIZE, state(3), state(3, CRASH, updated=0), None, "Worse"),
@@ -82,7 +84,7 @@ SCALE, REVERT = build_step("ScaleWorkload", "/spec/replicas", "3"), build_step("
 )
 def test_effect_compares_with_the_state_before_the_fix(step, before, after, course, effect):
     checks = [Check(name="SymptomRecovered", result="Fail", reason=course)] if course else []
-    assert assess_effect(Attempt.model_construct(steps=[step], before=before), after, checks) == effect
+    assert assess_effect(read_checks(checks) | read_pods(before, after, [step])) is Effect[effect.upper()]
 
 
 @pytest.mark.parametrize(("step", "restores"), [(ROLLBACK, True), (RESIZE, True), (REVERT, True), (RESTART, False)])
@@ -113,11 +115,6 @@ def test_undo_does_not_cost_serving_pods(step, strategy, after, refusal):
     assert bool(refusal) == bool(explain_unsafe_change(change))
 
 
-def test_harm_justifies_a_disruption_but_not_pods_that_cannot_start():
-    assert not explain_unsafe_change(StateChange(disruption="it stops pods", repairs_harm=True))
-    assert explain_unsafe_change(StateChange(missing=["ConfigMap/app"], repairs_harm=True))
-
-
 @pytest.mark.parametrize(
     ("strategy", "after", "is_refused"),
     [
@@ -129,7 +126,7 @@ def test_harm_justifies_a_disruption_but_not_pods_that_cannot_start():
 )
 def test_one_failing_pod_does_not_justify_stopping_the_others(strategy, after, is_refused):
     change = predict_undo(Plan.model_construct(steps=[RESIZE]), build_situation(strategy=strategy), after, None, NOW)
-    assert bool(explain_unsafe_change(replace(change, repairs_harm=True))) is is_refused
+    assert change.risks_outage is is_refused
 
 
 @pytest.mark.parametrize(("step", "restores"), [(ROLLBACK, True), (REVERT, True), (SCALE, False)])
@@ -146,13 +143,13 @@ def test_a_fix_whose_new_settings_ran_a_migration_stays(step, is_kept):
     situation = build_situation(pods=[{"spec": {"initContainers": [{"name": "migrate"}]}, "status": status}])
     plan = Plan.model_construct(steps=[step])
     downgrade = explain_undo_downgrade(plan, WEB, situation, find_migration(plan, situation, NOW))
-    assert bool(explain_unsafe_change(StateChange(downgrade=downgrade, repairs_harm=True))) is is_kept
+    assert bool(explain_unsafe_change(StateChange(downgrade=downgrade))) is is_kept
 
 
 @pytest.mark.parametrize(("health", "is_kept"), [("Pass", True), ("Fail", False)])
 def test_missing_data_keeps_a_fix_unless_its_pods_fail(health, is_kept):
     checks = [Check(name="WorkloadHealthy", result=health), Check(name="lag", result="Inconclusive", message="no data")]
-    assert bool(explain_unsafe_change(StateChange(missing_data=describe_missing_data(checks)))) is is_kept
+    assert (assess_effect(read_checks(checks)) is Effect.UNKNOWN) is is_kept
 
 
 def read_key(kind, key):

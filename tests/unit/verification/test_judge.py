@@ -109,9 +109,11 @@ class TestAnAlertThatLingers:
     def test_passes_as_soon_as_it_resolves_after_the_window(self) -> None:
         assert self.verdict(400, self.HEALTHY, alert_check(False, "resolved")) is CheckResult.PASS
 
-    def test_is_a_failure_at_once_when_the_workload_is_sick_or_was_not_measured(self) -> None:
+    def test_is_a_failure_at_once_when_the_workload_is_unhealthy(self) -> None:
         assert self.verdict(300, self.SICK, self.FIRING) is CheckResult.FAIL
-        assert self.verdict(300, self.FIRING) is CheckResult.FAIL
+
+    def test_is_no_failure_by_itself(self) -> None:
+        assert [self.verdict(seconds, self.FIRING) for seconds in (300, 600)] == [None, CheckResult.INCONCLUSIVE]
 
 
 class TestPromQL:

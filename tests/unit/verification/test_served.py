@@ -7,18 +7,18 @@ import pytest
 
 from incident_agents._proposed.warm_up import is_warming_up
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Alert, AlertStatus, Attempt, StepOutcome
+from incident_commander.api.incident import Alert, AlertStatus, Attempt, Check, StepOutcome
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
-from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.planning._verifiable import weakens_probes
 from incident_commander.verification._new_outage import is_page_due
-from incident_commander.verification._service.backends import Backend, check_backends
-from incident_commander.verification._service.baseline import UndonePeriods
+from incident_commander.verification._service.backends import Backend, describe_idle_backend
+from incident_commander.verification._service.baseline import UndonePeriods, measure_usual
 from incident_commander.verification._service.harm import Change
-from incident_commander.verification._service.served import Signals, check_served
+from incident_commander.verification._service.jobs import check_runs
+from incident_commander.verification._service.served import Signals, check_served, is_outage_lasting
 from incident_commander.verification._symptom import (
     FixTimes,
     discount_earlier_recoveries,
@@ -90,21 +90,67 @@ def test_a_caller_that_was_already_failing_does_not_fail_a_measured_fix():
     assert judge(serve(), broken, subjects={"Deployment/web"}) == "Fail NotServed"
 
 
-@pytest.mark.parametrize(("shape", "expected"), [(SOURCE.shape, "Fail Better"), (Shape.PROBE, "Fail NotServed")])
-def test_a_backends_status_codes_do_not_outweigh_the_front_ends_probe(shape, expected):
-    web = serve(step(1, 1), name="web")
-    web = replace(web, series=[replace(web.series[0], source=replace(SOURCE, shape=shape))])
-    assert judge(serve(step(1, 0)), web, subjects={"Deployment/web"}) == expected
+def test_a_backend_that_recovered_is_an_improvement_although_the_front_end_still_fails():
+    assert judge(serve(step(1, 0)), serve(step(1, 1), name="web"), subjects={"Deployment/web"}) == "Fail Better"
 
 
-def test_a_write_that_blinds_the_measurement_fails():
-    lost = {"was_alerting": True, "lost_series": "queue_length", "is_loss_caused": True}
-    assert judge(serve(), **lost) == "Fail NotServed"
+def test_a_write_that_blinds_the_measurement_is_a_doubt():
+    lost = {"was_alerting": True, "lost_series": "queue_length"}
+    assert judge(serve(), **lost) == "Inconclusive Unknown"
     assert judge(serve(step(1, 0)), **lost) == "Pass Better"
-    assert judge(serve(), **lost, is_scraping=False) == "Inconclusive Unknown"
-    weakened = {"pods": UNREADY, "readiness_doubt": "no probe", "weakens_probe": True}
-    assert judge(UNMEASURED, **weakened) == "Fail NotServed"
-    assert judge(serve(rate=step(None, 10)), **weakened) == "Pass Served"
+    assert judge(UNMEASURED, pods=UNREADY, readiness_doubt="no probe") == "Inconclusive Unknown"
+
+
+@pytest.mark.parametrize("rate", [1, 20])
+@pytest.mark.parametrize(
+    ("usual", "before", "after", "expected"),
+    [
+        (0.07, 0.07, 0.07, "Pass NothingFailed"),
+        (0.01, 0.01, 0.01, "Pass NothingFailed"),
+        (0.07, 0.6, 0.07, "Pass Better"),
+        (0.07, 0.4, 0.4, "Fail StillFailing"),
+        (0, 0.2, 0.2, "Fail StillFailing"),
+        (0.4, 0.4, 0.4, "Fail StillFailing"),
+    ],
+)
+def test_failures_count_above_the_services_own_level(usual, before, after, expected, rate):
+    def errors(at):
+        return after if at > 0 else before if at > -200 else usual
+
+    targets = [serve(errors, rate=lambda _: rate, seed=seed) for seed in range(20)]
+    verdicts = [judge(target, usual=measure_usual(ServiceHistory(WRITE, target), WRITE)) for target in targets]
+    assert verdicts.count(expected) >= (20 if rate > 1 else 18), verdicts
+
+
+@pytest.mark.parametrize(
+    ("errors", "seconds"),
+    [
+        (step(1, 1), 120),
+        (step(0.85, 0.85), 120),
+        (lambda at: float(not 0 < at <= 180), 270),
+        (lambda at: float(at <= 90), None),
+        (lambda at: max(0, min(1, 1 - at / 300)), None),
+        (step(0.3, 0.3), None),
+    ],
+    ids=["unchanged", "mostly failing", "relapse", "rollout's dip", "fading", "partial"],
+)
+def test_a_steady_outage_needs_no_more_waiting(errors, seconds):
+    change, target = Change(WRITE, WRITE + timedelta(seconds=30)), serve(errors, rate=lambda _: 100)
+    polls = (
+        at
+        for at in range(60, 601, 30)
+        if is_outage_lasting(ServiceHistory(WRITE + timedelta(seconds=at), target), change, ())
+    )
+    assert next(polls, None) == seconds
+
+
+@pytest.mark.parametrize(
+    ("reason", "expected"),
+    [("LastJobCompleted", "Pass"), ("NoFinishedJob", "Inconclusive"), ("Suspended", "Inconclusive")],
+)
+def test_only_a_completed_run_shows_that_a_patched_cron_job_works(reason, expected):
+    health = Check(name="WorkloadHealthy", result="Pass", reason=reason)
+    assert check_runs(health, "CronJob/export", was_alerting=True, may_stop_work=True).result == expected
 
 
 def test_an_alert_about_an_unmeasured_caller_rules_out_no_harm():
@@ -135,20 +181,19 @@ def test_after_a_long_outage_the_threshold_replaces_the_baseline(after, course):
 @pytest.mark.parametrize(
     ("change", "expected"),
     [
-        ({"httpGet": {"path": "/"}}, [True, False]),
-        ({"failureThreshold": 100}, [True, False]),
-        ({"timeoutSeconds": 30}, [True, False]),
-        ({"periodSeconds": 5, "failureThreshold": 3}, [False, False]),
-        (None, [True, True]),
+        ({"httpGet": {"path": "/"}}, False),
+        ({"httpGet": {"path": "/ready"}, "failureThreshold": 100}, False),
+        ({"tcpSocket": {"port": 80}}, True),
+        (None, True),
     ],
 )
-def test_a_probe_of_the_same_type_can_be_weaker_unless_the_old_one_was_wrong(change, expected):
+def test_only_a_weaker_type_of_probe_is_certainly_weaker(change, expected):
     probe = {"httpGet": {"path": "/ready"}}
     before, after = (
         {"spec": {"template": {"spec": {"containers": [{"name": "api", "readinessProbe": value}]}}}}
-        for value in (probe, change and probe | change)
+        for value in (probe, change)
     )
-    assert [weakens_probes(before, after, may_be_wrong=is_wrong) for is_wrong in (False, True)] == expected
+    assert weakens_probes(before, after) is expected
 
 
 @pytest.mark.parametrize(
@@ -200,22 +245,15 @@ def test_a_past_rise_in_request_metrics_is_no_remaining_cause(cause, result):
 
 
 @pytest.mark.parametrize(
-    ("backends", "result"),
+    ("backends", "is_idle"),
     [
-        ([Backend("api", 10, 0, 0), Backend("redis", 0, 0, None)], "Fail"),
-        ([Backend("api", 10, 10, 0), Backend("spare", 0, 0, 10)], None),
-        ([Backend("api", 0, 10, 0)], None),
-        ([Backend("api", 10, 10, None)], "Inconclusive"),
-        ([Backend("api", 0.05, 0.05, 0)], "Inconclusive"),
-        ([Backend("api", 10, 10, 0, is_called=False, is_named_by_fix=True)], "Inconclusive"),
-        ([Backend("api", 10, 10, 0), Backend("spare", 0, 0, None, is_named_by_fix=True)], "Inconclusive"),
-        ([Backend("api", 10, 10, 0), Backend("busy", 900, 900, 910)], "Inconclusive"),
+        ([Backend("api", 10, 0, 0), Backend("redis", 0, 0, None)], True),
+        ([Backend("api", 10, 10, 0), Backend("spare", 0, 0, 10)], False),
+        ([Backend("api", 0, 10, 0)], False),
+        ([Backend("api", 10, 10, None)], True),
+        ([Backend("api", 10, 10, 0), Backend("spare", 0, 0, 10, is_called=False)], True),
+        ([Backend("api", 10, 10, 0), Backend("busy", 900, 900, 910)], True),
     ],
 )
-def test_a_backends_usual_traffic_must_go_somewhere(backends, result):
-    check = check_backends(backends, 150)
-    assert (check and check.result) == result
-
-
-def test_a_backend_beyond_the_limit_may_have_taken_the_traffic():
-    assert check_backends([Backend("api", 10, 10, 0)], 150, is_partial=True).result == "Inconclusive"
+def test_a_backends_usual_traffic_must_go_somewhere(backends, is_idle):
+    assert describe_idle_backend(backends).startswith("api ") is is_idle

@@ -34,7 +34,7 @@ def judge(*symptoms, delivered_at=FIX):
         ([0] * 10, "Recovered", False, True),
         ([BAD] * 8 + [0] * 2, "Recovered", False, False),
         ([0.15] * 10, "Better", False, False),
-        ([0] * 5 + [1] * 5, "Better", False, False),
+        ([0] * 5 + [1] * 5, "Relapsed", True, False),
         ([BAD - 0.005 * n for n in range(10)], "Better", False, False),
         ([BAD] * 6, "Unchanged", False, False),
         ([BAD] * 8, "Unchanged", True, False),

@@ -7,8 +7,7 @@ from urllib.parse import quote
 import pytest
 
 from incident_commander.api.incident import Alert
-from incident_commander.coordinator._served import _is_lost_with_write
-from incident_commander.verification._service.harm import Change
+from incident_commander.evidence.scraping import find_vanished_input
 from tests.unit.verification.test_service import WRITE
 
 
@@ -30,17 +29,15 @@ CASES = {
     "the fix stops the scrape": (True, "calls_total", 30, ["kubelet"], False),
     "the fix disables a gauge": (True, "queue_length", 30, ["api"], False),
     "new pods have returned no 500": (False, "calls_total", 30, ["api"], True),
-    "a counter awaits its first event": (False, "errors_total", 30, ["api"], False),
-    "Prometheus scrapes nothing": (False, "queue_length", 30, [], False),
-    "the exporter fails later": (False, "queue_length", 250, ["kubelet"], False),
+    "the series continues": (False, "queue_length", 900, ["api"], False),
     "a state ends": (False, "kube_pod_container_status_waiting_reason", 30, ["api"], False),
 }
 
 
 @pytest.mark.parametrize("name", CASES)
-async def test_only_a_loss_that_the_write_explains_is_held_against_it(name):
-    expected, metric, *scrapes = CASES[name]
+async def test_only_an_input_that_should_still_exist_is_lost(name):
+    is_lost, metric, *scrapes = CASES[name]
     url = "/graph?g0.expr=" + quote(metric + '{code="500"} > 0')
     alert = Alert.model_construct(fingerprint="a", labels={"alertname": "Bad"}, starts_at=WRITE, generator_url=url)
-    incident, now = SimpleNamespace(spec=SimpleNamespace(target_ref=None)), WRITE + timedelta(minutes=5)
-    assert await _is_lost_with_write(Scrapes(*scrapes), incident, alert, Change(WRITE, WRITE), now) is expected
+    lost = await find_vanished_input(Scrapes(*scrapes), alert, None, WRITE, WRITE + timedelta(minutes=5))
+    assert lost == (metric if is_lost else "")

@@ -5,41 +5,63 @@ from __future__ import annotations
 import asyncio
 import enum
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
-from incident_commander.api._effect import ServiceMeasure
+from incident_commander.api._effect import ServiceMeasure, WorkloadState
 from incident_commander.api.incident import AlertStatus
 from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import VerificationPlan
+from incident_commander.api.stored_text import strip_check_names
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.session import CommandContext, create_console
 from incident_commander.errors import ClusterError, MetricsUnavailable
-from incident_commander.evidence._service.comparison import Aspect, Comparison, Trend, compare_service
 from incident_commander.evidence._service.gather import read_service
+from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Metrics, Object
+from incident_commander.verification._outage.assess import Fix, assess
+from incident_commander.verification._outage.facts import Basis, Effect, Evidence, Window
+from incident_commander.verification._outage.follow_up import Findings
+from incident_commander.verification._outage.table import find_row
+from incident_commander.verification._outage.verdict import VERDICT_TABLE, Decision
+from incident_commander.verification._outage.wording import explain_verdict
+from incident_commander.verification._service.baseline import measure_usual
+from incident_commander.verification._service.harm import LOOKBACK, Change
+from incident_commander.verification._service.revert import observe_revert
+from incident_commander.verification.observation import Observation, alert_check
 
 _POLL_SECONDS = 10
-_PERIOD, _USUAL_PERIOD, _MAX_LOOKBACK = timedelta(minutes=1), timedelta(minutes=10), timedelta(hours=6)
+_MIN_RECOVERY, _MAX_LOOKBACK = timedelta(minutes=1), timedelta(hours=6)
+_PLAN = VerificationPlan()
 
 
 class Result(enum.StrEnum):
-    """The state of the service after the revert."""
+    """The state of the service after the revert, worst first."""
 
-    RECOVERED = "Recovered"
-    NOT_RECOVERED = "Not recovered"
     WORSE = "Worse"
+    NOT_RECOVERED = "Not recovered"
     INCONCLUSIVE = "Inconclusive"
+    RECOVERED = "Recovered"
 
 
 @dataclass(frozen=True, slots=True)
 class Baseline:
-    """A workload's service before the reverted change and before the revert. None if it did not exist."""
+    """A workload's service before the outage, and its pods before the revert. None if it did not exist."""
 
     workload: TargetRef
     usual: ServiceMeasure | None = None
-    before: ServiceMeasure | None = None
+    pods: WorkloadState | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Report:
+    """The verdict if the wait ended now. ``is_final`` means that waiting cannot change it."""
+
+    result: Result
+    message: str
+    is_final: bool = False
 
 
 def is_firing(incident: Object) -> bool:
@@ -48,41 +70,43 @@ def is_firing(incident: Object) -> bool:
     return any(alert.get("status") == AlertStatus.FIRING for alert in alerts) and not problem.get("healthySince")
 
 
-def judge_recovery(
-    services: Sequence[tuple[Baseline, ServiceMeasure]], incidents: Sequence[Object]
-) -> tuple[Result, str]:
-    """Judge the present measures. Pods that were ready all along are no evidence of a recovery."""
-    effect = Comparison([d for b, now in services if b.before for d in compare_service(b.before, now).differences])
-    remainder = Comparison([d for b, now in services if b.usual for d in compare_service(b.usual, now).differences])
-    if effect.select(Trend.WORSE):
-        return Result.WORSE, effect.message
-    for _, now in services:
-        if (pods := now.target.pods) and (pods.failure or pods.updated_serving < pods.desired):
-            return Result.NOT_RECOVERED, f"{now.target.name} has {pods.updated_serving} of {pods.desired} pods serving"
-    if remainder.select(Trend.WORSE):
-        return Result.NOT_RECOVERED, remainder.message
-    if effect.select(Trend.UNKNOWN):
-        return Result.INCONCLUSIVE, effect.message
-    improved = {difference.aspect for difference in effect.select(Trend.BETTER)}
-    firing = [fields.name(incident) for incident in incidents if is_firing(incident)]
-    if firing and not (improved - {Aspect.PODS} and remainder.differences):
-        return Result.INCONCLUSIVE, f"no measured pod is failing, but an alert of Incident {firing[0]} still fires"
-    if improved or incidents:
-        return Result.RECOVERED, effect.message if improved else "the alerts ended, and no measured pod is failing"
-    if returned := [now.target.name for baseline, now in services if baseline.before is None]:
-        return Result.RECOVERED, f"{returned[0]} exists again, and its pods serve"
-    return Result.INCONCLUSIVE, "no measurement improved or became worse"
+def report_revert(polls: Sequence[tuple[Change, Observation]], firing: Sequence[str], now: datetime) -> Report:
+    """Look up each workload in the verdict table, and return the worst result. ``firing`` names Incidents."""
+    fixes = [Fix(_PLAN, change.began_at, change.pods_before, basis=Basis.UNDIAGNOSED) for change, _ in polls]
+    observations = [observation for _, observation in polls]
+    is_measured = any(
+        assess(o, fix, now).state.evidence is Evidence.MEASURED for o, fix in zip(observations, fixes, strict=True)
+    )
+    alerts = [alert_check(True, f"an alert of Incident {name} still fires") for name in firing[:1] if not is_measured]
+    reports = []
+    for fix, seen in zip(fixes, observations, strict=True):
+        observation = replace(seen, checks=(*seen.checks, *alerts))
+        state = assess(observation, fix, now).state
+        row, early = (find_row(VERDICT_TABLE, replace(state, window=window)) for window in (Window.OVER, Window.OPEN))
+        if row.decision is Decision.PASS:
+            reports += (
+                [] if state.evidence is Evidence.NOTHING_FAILED else [Report(Result.RECOVERED, seen.checks[0].message)]
+            )
+            continue
+        failure = Result.WORSE if state.effect is Effect.WORSE else Result.NOT_RECOVERED
+        message = strip_check_names(explain_verdict(row.rule, observation, Findings()), observation.checks)
+        result = failure if row.decision is Decision.FAIL else Result.INCONCLUSIVE
+        reports.append(Report(result, message, early.decision is not Decision.WAIT))
+    unmeasured = Report(Result.INCONCLUSIVE, "no measurement improved or became worse")
+    return min(reports, key=lambda report: list(Result).index(report.result), default=unmeasured)
 
 
 async def read_baseline(
-    ctx: CommandContext, metrics: Metrics | None, workload: TargetRef, changed_at: datetime
+    ctx: CommandContext, metrics: Metrics | None, workload: TargetRef, changed_at: datetime, incidents: Sequence[Object]
 ) -> Baseline:
     """Measure a workload before the write. Raises ``ClusterError`` or ``MetricsUnavailable``."""
-    now = ctx.now()
-    start = max(changed_at - _USUAL_PERIOD, now - _MAX_LOOKBACK)
-    if (history := await read_service(ctx.cluster, metrics, workload, start, now)) is None:
+    now, alerts = ctx.now(), (alert for incident in incidents for alert in fields.items(incident, "spec", "alerts"))
+    onset = min(changed_at, *(fields.moment(alert, "startsAt") or changed_at for alert in alerts), now)
+    if (
+        history := await read_service(ctx.cluster, metrics, workload, max(onset - LOOKBACK, now - _MAX_LOOKBACK), now)
+    ) is None:
         return Baseline(workload)
-    return Baseline(workload, history.measure(start, changed_at), history.measure(now - _PERIOD, now))
+    return Baseline(workload, measure_usual(history, onset), history.target.pods)
 
 
 async def wait_for_recovery(
@@ -92,26 +116,31 @@ async def wait_for_recovery(
     incidents: Sequence[Object],
     max_wait: timedelta,
 ) -> tuple[Result, str]:
-    """Poll until a recovery has lasted a minute, a deterioration has outlasted a rollout's dip, or time is up."""
+    """Poll until a recovery has lasted a minute, the verdict is final, or time is up."""
     written_at = since = ctx.now()
-    previous, progress = None, create_console(stderr=True)
+    previous, progress, rolled_out = None, create_console(stderr=True), dict[str, datetime]()
+
+    def observe(baseline: Baseline, history: ServiceHistory) -> tuple[Change, Observation]:
+        if 0 < history.target.pods.serving == history.target.pods.updated_serving:
+            rolled_out.setdefault(str(baseline.workload), history.now)
+        change = Change(written_at, rolled_out.get(str(baseline.workload)), baseline.pods)
+        return change, observe_revert(history, change, baseline.usual, was_alerting=bool(incidents))
+
     while True:
         await asyncio.sleep(min(_POLL_SECONDS, max_wait.total_seconds()))
-        now, services = ctx.now(), []
+        now, polls = ctx.now(), []
         try:
             for baseline in baselines:
-                start = now - 3 * _PERIOD
+                start = written_at - LOOKBACK
                 history = await read_service(ctx.cluster, metrics, baseline.workload, start, now, changed_at=written_at)
-                services += [(baseline, history.measure(max(written_at, now - _PERIOD), now))] if history else []
+                polls += [observe(baseline, history)] if history else []
             current = [await ctx.cluster.get(kinds.INCIDENT, fields.namespace(i), fields.name(i)) for i in incidents]
-            result, message = judge_recovery(services, current)
+            report = report_revert(polls, [fields.name(incident) for incident in current if is_firing(incident)], now)
         except (ClusterError, MetricsUnavailable) as error:
-            result, message = Result.INCONCLUSIVE, str(error)
-        if result is not previous:
-            previous, since = result, now
-            progress.print(styled(f"Waiting: {message}"), soft_wrap=True)
-        needed = {Result.RECOVERED: _PERIOD, Result.WORSE: 2 * _PERIOD}.get(result, max_wait)
-        if now - since >= needed:
-            return result, message
-        if now - written_at >= max_wait and result is not Result.RECOVERED:
-            return result, message
+            report = Report(Result.INCONCLUSIVE, str(error))
+        if report.result is not previous:
+            previous, since = report.result, now
+            progress.print(styled(f"Waiting: {report.message}"), soft_wrap=True)
+        is_recovered = report.result is Result.RECOVERED
+        if report.is_final or (now - since >= _MIN_RECOVERY if is_recovered else now - written_at >= max_wait):
+            return report.result, report.message

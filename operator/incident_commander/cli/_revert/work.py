@@ -85,7 +85,9 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
     async with open_prometheus(options.addresses) as metrics:
         workloads = _list_affected(restores, follow_ups, incidents, objects) if max_wait else []
         try:
-            baselines = [await recovery.read_baseline(ctx, metrics, workload, changed_at) for workload in workloads]
+            baselines = [
+                await recovery.read_baseline(ctx, metrics, workload, changed_at, incidents) for workload in workloads
+            ]
             unmeasured = "" if max_wait else "--timeout is 0"
         except (ClusterError, MetricsUnavailable) as error:  # Failed monitoring must not block the fix.
             baselines, unmeasured = [], str(error)

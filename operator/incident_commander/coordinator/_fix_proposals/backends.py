@@ -22,7 +22,7 @@ from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
 from incident_commander.evidence.situation import read_config_maps
 from incident_commander.ports import Cluster, Metrics, Object
-from incident_commander.verification._service.backends import Backend, check_backends, note_unmeasured
+from incident_commander.verification._service.backends import Backend, describe_idle_backend, note_unmeasured
 from incident_commander.verification._service.harm import LOOKBACK
 from incident_commander.verification._service.served import build_unknown_check
 
@@ -69,7 +69,7 @@ async def observe_backends(
         before = await read_rate(attempt.started_at, _MINUTE) or 0
         usual = await read_rate(onset, _MINUTE, LOOKBACK // _MINUTE)
         name, ref, after = build_target_ref(workload).short_ref, reference(workload), await read_rate(now, period)
-        return Backend(name, before if usual is None else usual, before, after, ref in called, ref in named)
+        return Backend(name, before if usual is None else usual, before, after, ref in called)
 
     try:
         backends = [await measure(workload) for workload in watched[:_MAX_BACKENDS]]
@@ -77,8 +77,8 @@ async def observe_backends(
         return build_unknown_check(f"the backends' requests cannot be counted: {error}")
     skipped = [build_target_ref(workload).short_ref for workload in watched[_MAX_BACKENDS:]]
     unmeasured = [] if all(map(is_low_risk, planned)) else [b.name for b in backends if b.after is None] + skipped
-    loss = check_backends(backends, period.total_seconds(), is_partial=bool(skipped))
-    return loss or note_unmeasured(served, unmeasured)
+    idle = describe_idle_backend(backends)
+    return build_unknown_check(idle) if idle else note_unmeasured(served, unmeasured)
 
 
 async def _read_topology(cluster: Cluster, namespace: str) -> Topology:

@@ -17,9 +17,10 @@ from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence import queries
 from incident_commander.evidence._incidents import iter_incidents
 from incident_commander.ports import Cluster, Metrics
-from incident_commander.verification._service.served import ServedReason, build_served_check
+from incident_commander.verification._service.jobs import is_earlier_job_failure
+from incident_commander.verification._service.served import ServedReason
 
-_MAX_ONSET_GAP, _MAX_UNDO_ONSET_GAP = timedelta(minutes=15), timedelta(minutes=2)
+_MAX_ONSET_GAP = timedelta(minutes=15)
 _UNEXPLAINED = (Cause.UNKNOWN, Cause.NETWORK_LATENCY)
 """NetworkLatency is also the guess for slow requests that nothing else explains."""
 
@@ -27,7 +28,7 @@ _UNEXPLAINED = (Cause.UNKNOWN, Cause.NETWORK_LATENCY)
 async def confirm_served(
     cluster: Cluster, metrics: Metrics | None, incident: Incident, attempt: Attempt, served: Check, now: datetime
 ) -> Check:
-    """Return the UsersServed check, revised for failing siblings and idle backends. Raises ``ClusterError``."""
+    """Lower a passing UsersServed check if a sibling fails or a backend is idle. Raises ``ClusterError``."""
     if served.result is not CheckResult.PASS or served.reason == ServedReason.NOTHING_FAILED:
         return served
     # Resolved Incidents are included, because an alert also resolves when requests stop.
@@ -39,15 +40,14 @@ async def confirm_served(
         served = await observe_backends(
             cluster, metrics, incident, attempt, served=served, sibling_targets=targets, onset=onset, now=now
         )
-        if served.result is CheckResult.FAIL:
+        if served.result is not CheckResult.PASS:
             return served
     others = list(filter(is_ongoing, incidents))
     if metrics and (message := await _find_unreported_failure(metrics, incident, others, now)):
         served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
     for other in (other for other in siblings if other.key != incident.key and is_ongoing(other)):
-        if _is_earlier_job_failure(other, attempt.started_at):
+        if _reports_earlier_job(other, attempt.started_at):
             continue
-        gap = abs(_get_onset(other, now) - onset)
         spec = incident.spec.model_copy(update={"alerts": other.spec.alerts, "target_ref": other.spec.target_ref})
         symptom, _ = await observe_symptoms(
             cluster, metrics, incident.model_copy(update={"spec": spec}), attempt, now, is_overtaken=False
@@ -58,17 +58,15 @@ async def confirm_served(
         if resolved.result is CheckResult.PASS:
             continue
         message = f"Incident {other.metadata.name} appears to be the same outage: {resolved.message}"
-        if symptom and symptom.is_decisive and gap <= _MAX_UNDO_ONSET_GAP:
-            return build_served_check(CheckResult.FAIL, ServedReason.NOT_SERVED, f"{message}; {symptom.check.message}")
         served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
     return served
 
 
-def _is_earlier_job_failure(incident: Incident, written_at: datetime) -> bool:
+def _reports_earlier_job(incident: Incident, written_at: datetime) -> bool:
     """Return True if the Incident only reports a Job that failed before the write, which no fix can resolve."""
     target, alerts = incident.spec.target_ref, incident.spec.alerts
     is_job = target is not None and target.kind == kinds.JOB.kind
-    return is_job and all(alert.name == "KubeJobFailed" and alert.starts_at < written_at for alert in alerts)
+    return is_job and all(is_earlier_job_failure(alert, written_at) for alert in alerts)
 
 
 async def _find_unreported_failure(metrics: Metrics, incident: Incident, others: list[Incident], now: datetime) -> str:

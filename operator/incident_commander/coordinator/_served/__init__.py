@@ -5,16 +5,17 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from contextlib import suppress
-from datetime import datetime, timedelta
+from datetime import datetime
 
-from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.api import kinds
-from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Alert, AlertStatus, Attempt, Check, CheckResult, Incident
-from incident_commander.api.plan import ACTION_TRAITS, ActionName, Plan, Step
+from incident_commander.api._effect import ServiceMeasure
+from incident_commander.api.incident import Alert, AlertStatus, Attempt, Incident
+from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.coordinator._served.routes import find_lost_route
 from incident_commander.errors import NotFound
 from incident_commander.evidence import queries
+from incident_commander.evidence._service.comparison import MIN_ERROR_INCREASE
+from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._symptoms.gather import measure_symptoms
@@ -23,26 +24,15 @@ from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import Tenant
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import list_revisions
-from incident_commander.evidence.scraping import find_vanished_input, is_scraping, may_await_increment
+from incident_commander.evidence.scraping import find_vanished_input, is_scraping
 from incident_commander.evidence.situation import read_situation
-from incident_commander.planning._verifiable import weakens_probes
-from incident_commander.planning.replacement._references import predict_workload
 from incident_commander.ports import Cluster, Metrics, Object
-from incident_commander.verification._service.baseline import UndonePeriods, is_left_by_undone_fix
-from incident_commander.verification._service.harm import Change
-from incident_commander.verification._service.served import (
-    ServedReason,
-    Signals,
-    build_served_check,
-    build_unknown_check,
-)
+from incident_commander.verification._service.baseline import UndonePeriods, is_left_by_undone_fix, measure_usual
+from incident_commander.verification._service.harm import LOOKBACK, Change, measure_latest
+from incident_commander.verification._service.served import Signals
 
 _ROUTING_KINDS = ("Service", "Ingress", "HTTPRoute", "NetworkPolicy")
-_MAY_STOP_WORK = {name for name, traits in ACTION_TRAITS.items() if traits.may_stop_work}
 _MAX_ALERTS = 4
-_MAX_LOSS_DELAY = timedelta(minutes=2)
-"""How long after a rollout the series of its old pods may last."""
-_WEAKER_PROBE = "the fix replaces, removes or weakens a readiness probe"
 
 
 async def read_undone_periods(cluster: Cluster, incident: Incident, attempt: Attempt) -> UndonePeriods:
@@ -65,7 +55,7 @@ async def _read_proposed_attempts(cluster: Cluster, incident: Incident, attempt:
 def _find_undone_periods(incident: Incident, attempt: Attempt, others: Sequence[Attempt]) -> UndonePeriods:
     if attempt.fix_proposal is None:
         return UndonePeriods()
-    alerts = _list_firing_alerts(incident, attempt)
+    alerts = list_firing_alerts(incident, attempt)
     written = {str(step.target) for step in attempt.steps}
     if onset := min((alert.starts_at for alert in alerts), default=None):  # The onset must stay in the history.
         related = [other for other in others if other.started_at >= onset]
@@ -85,69 +75,69 @@ async def read_signals(
 ) -> Signals:
     """Read what the alerts and the pods can still show. Raises ``ClusterError`` or ``MetricsUnavailable``."""
     attempt, now = incident.status.execution.attempts[-1], history.now
-    alerts, at = _list_firing_alerts(incident, attempt)[:_MAX_ALERTS], attempt.started_at
+    alerts, at = list_firing_alerts(incident, attempt)[:_MAX_ALERTS], attempt.started_at
     symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
     lost = [await find_vanished_input(metrics, alert, incident.spec.target_ref, at, now) for alert in alerts]
     others = await _read_proposed_attempts(cluster, incident, attempt)
     undone = _find_undone_periods(incident, attempt, others)
-    caused = [
-        await _is_lost_with_write(metrics, incident, alert, change, now)
-        for alert, name in zip(alerts, lost, strict=True)
-        if name and not all(map(is_low_risk, plan.steps))
-    ]
     doubts = [await _find_readiness_doubt(cluster, step, incident, at, bool(alerts)) for step in plan.steps]
-    unmeasured = "" if alerts else await _find_unmeasured_alert(metrics, tenant, history, now)
+    uncounted = [] if alerts else await _list_uncounted_alerts(metrics, tenant, history)
+    new_symptoms, _ = await measure_symptoms(metrics, uncounted, tenant, now, split=False)
     return Signals(
         subjects={plan.object.short_ref},
         was_alerting=any(
-            not is_left_by_undone_fix(alert, attempt, others) for alert in _list_firing_alerts(incident, attempt)
+            not is_left_by_undone_fix(alert, attempt, others) for alert in list_firing_alerts(incident, attempt)
         ),
         is_alert_improving=any(_is_draining(undone.cut_symptom(symptom), at) for symptom in symptoms),
         lost_series=next(filter(None, lost), ""),
         readiness_doubt=next(filter(None, doubts), ""),
-        weakens_probe=_WEAKER_PROBE in doubts,
-        is_loss_caused=any(caused),
-        unmeasured_alert=unmeasured,
-        is_alert_new=bool(unmeasured) and not await _find_unmeasured_alert(metrics, tenant, history, at),
+        unmeasured_alert=next(
+            (f"alert {a.name} is active for a workload whose requests are not counted" for a in uncounted), ""
+        ),
+        new_harm=_describe_new_harm(new_symptoms, at, now),
         reroutes=any(map(_is_rerouting, plan.steps)),
         is_scraping=await is_scraping(metrics, now),
         lost_route=await find_lost_route(cluster, plan, symptoms, change),
+        usual=await _read_usual(cluster, metrics, history, alerts, change.began_at),
     )
 
 
-async def _is_lost_with_write(
-    metrics: Metrics, incident: Incident, alert: Alert, change: Change, now: datetime
-) -> bool:
-    """Return True if the alert's series ended as the write took effect, while Prometheus scraped other targets."""
-    target, at = incident.spec.target_ref, min(now, (change.delivered_at or now) + _MAX_LOSS_DELAY)
-    name = await find_vanished_input(metrics, alert, target, change.began_at, at)
-    return (
-        bool(name)
-        and await is_scraping(metrics, at)
-        and not await may_await_increment(metrics, name, alert, target, now)
+async def _read_usual(
+    cluster: Cluster, metrics: Metrics, history: ServiceHistory, alerts: Sequence[Alert], written_at: datetime
+) -> ServiceMeasure | None:
+    """Measure the service before the first alert, or else before the write. Only errors make that read necessary."""
+    if not alerts:
+        return measure_usual(history, written_at)
+    if all(c.error_ratio < MIN_ERROR_INCREASE for w in measure_latest(history).workloads for c in w.requests):
+        return None
+    onset, (target, *callers) = (
+        min(a.starts_at for a in alerts),
+        (w.pods.workload for w in (history.target, *history.callers)),
     )
+    earlier = await read_service(cluster, metrics, target, onset - LOOKBACK, onset, dependants=callers)
+    return measure_usual(earlier, onset) if earlier else None
 
 
-async def _find_unmeasured_alert(metrics: Metrics, tenant: Tenant, history: ServiceHistory, at: datetime) -> str:
-    """Describe an active alert about a workload without request counts, for which it is the only sign of harm."""
+async def _list_uncounted_alerts(metrics: Metrics, tenant: Tenant, history: ServiceHistory) -> list[Alert]:
+    """List the active alerts about workloads without request counts, for which they are the only sign of harm."""
     names = {workload.pods.workload.name for workload in (history.target, *history.callers) if not workload.series}
     selector = f'ALERTS{{{queries.equals("namespace", tenant.namespace)},severity!~"info|none"}}'
-    for series in await metrics.query(queries.expression("active_alerts", selector), at) if names else ():
-        if named := names & {value for label, value in series.labels.items() if label != "namespace"}:
-            alert, state = series.labels.get("alertname"), series.labels.get("alertstate")
-            return f"alert {alert} is {state} for {min(named)}, whose requests are not counted"
-    return ""
+    active = await metrics.query(queries.expression("active_alerts", selector), history.now) if names else ()
+    labels = ({k: v for k, v in series.labels.items() if k not in ("__name__", "alertstate")} for series in active)
+    return [
+        Alert.model_construct(fingerprint="", status=AlertStatus.FIRING, labels=own, starts_at=history.now)
+        for own in labels
+        if names & {value for label, value in own.items() if label != "namespace"}
+    ][:_MAX_ALERTS]
 
 
-def check_without_workload(incident: Incident, plan: Plan, attempt: Attempt) -> Check:
-    """Build the check for an object that serves no requests, such as a Job."""
-    if any(step.action in _MAY_STOP_WORK for step in plan.steps):
-        return build_unknown_check(f"no measurement shows that {plan.object.short_ref} still does its work")
-    reason = ServedReason.SERVED if _list_firing_alerts(incident, attempt) else ServedReason.NOTHING_FAILED
-    return build_served_check(CheckResult.PASS, reason, f"{plan.object.short_ref} serves no requests")
+def _describe_new_harm(symptoms: Sequence[Symptom], written_at: datetime, now: datetime) -> str:
+    """Describe errors or latency that began after the write and still last."""
+    lasting = (s for s in symptoms if s.quantity.is_service_level and s.is_ongoing(now) and not s.is_refusal)
+    return next((s.describe() for s in lasting if s.step and s.step.first_bad_at > written_at.timestamp()), "")
 
 
-def _list_firing_alerts(incident: Incident, attempt: Attempt) -> list[Alert]:
+def list_firing_alerts(incident: Incident, attempt: Attempt) -> list[Alert]:
     """Return the alerts that were firing at the write."""
     at = attempt.started_at
     started = (alert for alert in incident.spec.alerts if alert.starts_at <= at)
@@ -185,10 +175,6 @@ async def _find_readiness_doubt(
                 is_earlier = created <= opened_at and created < written_at.replace(microsecond=0)
                 if is_earlier and _list_readiness_inputs(revision.template) == current:
                     return ""
-            undo = step.model_copy(update={"operations": step.undo.operations})
-            is_suspect = any(h.cause is Cause.PROBE_MISCONFIGURED for h in incident.status.hypotheses)
-            if weakens_probes(predict_workload([undo], situation.target), situation.target, may_be_wrong=is_suspect):
-                return _WEAKER_PROBE
         return f"the fix changes the probe or the process that makes the pods of {name} Ready"
     return ""
 

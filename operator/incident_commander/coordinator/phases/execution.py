@@ -302,7 +302,7 @@ def _verify_undo(view: View, draft: Draft, attempt: Attempt) -> Transition:
         incident.status.verification is not None and incident.status.verification.attempt_id == attempt.id
     )
     message = f"the plan {'did not help' if reached_verification else 'was only partly applied'}"
-    if is_reversible(incident):
+    if is_reversible(incident) and attempt.effective_outcome is StepOutcome.UNDONE:
         message += " and was undone"
     message = describe_external_revert(attempt) or message
     is_harmful = reached_verification and verification.effect is FixEffect.WORSE and is_reversible(incident)

@@ -13,7 +13,7 @@ from incident_commander.evidence._service.statistics import add_min_effect, meas
 MIN_EVIDENCE = 6.0
 """A log-likelihood ratio that chance exceeds in about one of 2,000 comparisons of independent requests."""
 MIN_TRAFFIC_RATIO = 0.3
-_MIN_ERROR_INCREASE, _MIN_SLOWDOWN_MILLISECONDS = 0.03, 100
+MIN_ERROR_INCREASE, _MIN_SLOWDOWN_MILLISECONDS = 0.03, 100
 _HALF_VALUE_MILLISECONDS = 2000
 """When errors are weighed against latency, a response that takes this long counts as half a failure."""
 _MIN_EXPECTED_REQUESTS = 20
@@ -99,7 +99,9 @@ def _compare_workload(before: WorkloadService, after: WorkloadService, min_evide
         if trend is Trend.WORSE and was_undercounted and new.success_rate > old.success_rate:
             aspect, trend = Aspect.TRAFFIC, Trend.BETTER
         is_about_errors = aspect is Aspect.ERRORS and trend is not Trend.UNCHANGED
-        cost = old.rate * (new.error_ratio - old.error_ratio if is_about_errors else _score(old) - _score(new))
+        cost = old.rate * (
+            new.error_ratio - old.error_ratio if is_about_errors else score_requests(old) - score_requests(new)
+        )
         yield Difference(name, aspect, trend, _describe(name, aspect, old, new), old.source, cost)
 
 
@@ -117,7 +119,7 @@ def _compare_requests(old: RequestCounts, new: RequestCounts, min_evidence: floa
     if _fails_more(new, old, min_evidence):
         return Aspect.ERRORS, Trend.WORSE
     # Failures are often fast, so latency can rise merely because requests succeed again.
-    if _is_slower(new, old, min_evidence) and _score(new) < _score(old):
+    if _is_slower(new, old, min_evidence) and score_requests(new) < score_requests(old):
         return Aspect.LATENCY, Trend.WORSE
     if _refuses_more(new, old, min_evidence):  # The clients may be at fault, so this never justifies a write.
         return Aspect.CLIENT_ERRORS, Trend.UNKNOWN
@@ -137,7 +139,7 @@ def _fails_more(high: RequestCounts, low: RequestCounts, min_evidence: float) ->
     """Return True if the odds of a failure are at least twice as high, by a binomial likelihood ratio test."""
     if high.failures is None or low.failures is None or not (high.requests and low.requests):
         return False
-    if high.error_ratio < add_min_effect(RequestSignal.ERRORS, low.error_ratio, _MIN_ERROR_INCREASE):
+    if high.error_ratio < add_min_effect(RequestSignal.ERRORS, low.error_ratio, MIN_ERROR_INCREASE):
         return False
     return (
         _weigh(RequestSignal.ERRORS, (high.error_ratio, high.requests), (low.error_ratio, low.requests)) >= min_evidence
@@ -173,7 +175,7 @@ def _weigh(signal: RequestSignal, *samples: tuple[float, int]) -> float:
     return sum(requests * measure_divergence(signal, level, pooled) for level, requests in samples)
 
 
-def _score(counts: RequestCounts) -> float:
+def score_requests(counts: RequestCounts) -> float:
     """Rate the mean request from 0 (failed) to 1 (succeeded instantly)."""
     return (1 - counts.error_ratio) * score_latency(counts.latency_milliseconds or 0)
 

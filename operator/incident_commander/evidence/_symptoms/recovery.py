@@ -24,6 +24,7 @@ class Course(enum.StrEnum):
 
     RECOVERED = "Recovered"
     BETTER = "Better"
+    RELAPSED = "Relapsed"
     UNCHANGED = "Unchanged"
     WORSE = "Worse"
     UNKNOWN = "Unknown"

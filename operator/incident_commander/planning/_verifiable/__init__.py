@@ -22,8 +22,6 @@ _MONITORING_IMAGE = re.compile(
 )
 _MONITORING_CONFIG = re.compile(r"^[ -]*(?:prober|scrape_configs|expr):", re.MULTILINE)
 _PROBE_STRENGTHS = {"tcpSocket": 1, "exec": 2, "httpGet": 3, "grpc": 3}
-_PROBE_TOLERANCES = {"failureThreshold": 3, "periodSeconds": 10, "timeoutSeconds": 1}
-"""The fields that make a probe more lenient when raised, with their defaults."""
 
 
 def require_verifiable(plan: Plan, situations: Mapping[str, Situation]) -> None:
@@ -47,27 +45,21 @@ def _unblocks_failing_rollout(step: Step, situation: Situation, now: datetime) -
     """Return True if the step gives a stalled rollout a weaker probe than both it and the serving pods have."""
     target = situation.target
     after = predict_workload([step], target)
-    if step.target.kind not in MEASURED_KINDS or not weakens_probes(target, after, may_be_wrong=True):
+    if step.target.kind not in MEASURED_KINDS or not weakens_probes(target, after):
         return False
     state, ready = measure_state(target, situation.related, now), filter(pods.is_ready, list_active_pods(situation))
     is_stalled = bool(state.failure) and state.serving > state.updated_serving
-    return is_stalled and all(weakens_probes({"spec": {"template": pod}}, after, may_be_wrong=True) for pod in ready)
+    return is_stalled and all(weakens_probes({"spec": {"template": pod}}, after) for pod in ready)
 
 
-def weakens_probes(before: Object, after: Object, *, may_be_wrong: bool) -> bool:
-    """Return True if a workload's readiness probe got a weaker type, another endpoint or more tolerance.
-
-    If the old probe ``may_be_wrong``, the last two can be a correction, whose undo would bring the outage back.
-    """
+def weakens_probes(before: Object, after: Object) -> bool:
+    """Return True if a workload's readiness probe was removed or got a weaker type."""
     probes = _map_probes(after)
-    for name, old in _map_probes(before).items():
-        new = probes.get(name, {})
-        old_strength, strength = (sum(_PROBE_STRENGTHS.get(key, 0) for key in probe) for probe in (old, new))
-        is_redirected = any(old.get(key) != new.get(key) for key in _PROBE_STRENGTHS)
-        is_lenient = any(new.get(key, usual) > old.get(key, usual) for key, usual in _PROBE_TOLERANCES.items())
-        if strength < old_strength or (strength == old_strength and not may_be_wrong and (is_redirected or is_lenient)):
-            return True
-    return False
+    return any(_rate_probe(probes.get(name, {})) < _rate_probe(old) for name, old in _map_probes(before).items())
+
+
+def _rate_probe(probe: Object) -> int:
+    return sum(_PROBE_STRENGTHS.get(key, 0) for key in probe)
 
 
 def _map_probes(workload: Object) -> dict[str, Object]:

@@ -1,4 +1,4 @@
-"""Cut undone fixes out of the history, so that the next fix gets no credit for their undo. Pure."""
+"""The baselines of a fix: the service before the outage, and before the write without undone fixes. Pure."""
 
 from __future__ import annotations
 
@@ -7,16 +7,29 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TypeVar
 
-from incident_commander.api._effect import WorkloadState
+from incident_commander.api._effect import ServiceMeasure, WorkloadService, WorkloadState
 from incident_commander.api.incident import Alert, Attempt, StepOutcome
+from incident_commander.evidence._service.comparison import score_requests
 from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
 from incident_commander.evidence._service.pods import NOT_STARTED
 from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.verification._service.harm import BASELINE, LOOKBACK
 
 _UNDO_SETTLE_TIME = timedelta(minutes=3)
 """How long an undo takes to roll out and to leave the series."""
 _MAX_AGE = timedelta(hours=2)
 _Sample = TypeVar("_Sample")
+
+
+def measure_usual(history: ServiceHistory, end: datetime) -> ServiceMeasure:
+    """Measure each source's best minutes before ``end``. An alert starts late, so the last ones may be the outage."""
+    periods = [history.measure(end - (n + 1) * BASELINE, end - n * BASELINE) for n in range(LOOKBACK // BASELINE)]
+    workloads = []
+    for earlier in zip(*(period.workloads for period in periods), strict=True):
+        ranked = sorted((counts for w in earlier for counts in w.requests if counts.requests), key=score_requests)
+        best = {counts.source: counts for counts in ranked}
+        workloads.append(WorkloadService(name=earlier[0].name, requests=list(best.values())))
+    return ServiceMeasure(target=workloads[0], callers=workloads[1:])
 
 
 def choose_pods_before(state: WorkloadState, attempts: Iterable[Attempt], now: datetime) -> WorkloadState:

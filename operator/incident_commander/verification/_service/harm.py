@@ -15,7 +15,7 @@ from incident_commander.evidence._service.history import ServiceHistory
 SERVICE_NOT_WORSE = "ServiceNotWorse"
 LOOKBACK = timedelta(minutes=10)
 """How much history from before the write the check needs."""
-_MINUTE, _STEP, _BASELINE = timedelta(minutes=1), timedelta(seconds=30), timedelta(minutes=3)
+_MINUTE, _STEP, BASELINE = timedelta(minutes=1), timedelta(seconds=30), timedelta(minutes=3)
 _MAX_DIP, _MAX_WARM_UP = timedelta(seconds=90), timedelta(minutes=4)
 """How long after a rollout errors, and latency or a lack of traffic, may still be caused by the restart."""
 _MAX_ONSET_DELAY = timedelta(minutes=3)
@@ -112,7 +112,7 @@ def _judge_suspect(history: ServiceHistory, change: Change, suspect: Difference)
     """Decide what a bad last minute means, or return None if chance or the service's usual variation explains it."""
     now, latest, is_lost = history.now, measure_latest(history), suspect.aspect is Aspect.TRAFFIC
     # The failure may have been intermittent or still spreading, and the traffic may have been a spike.
-    ends = (change.began_at - n * _MINUTE for n in range(1, (LOOKBACK if is_lost else _BASELINE) // _MINUTE))
+    ends = (change.began_at - n * _MINUTE for n in range(1, (LOOKBACK if is_lost else BASELINE) // _MINUTE))
     baselines = [measure_before(history, change, _STEP), *(history.measure(end - _MINUTE, end) for end in ends)]
     if any((other := _follow(suspect, old, latest)) and other.trend is not suspect.trend for old in baselines):
         return None
@@ -126,7 +126,7 @@ def _judge_suspect(history: ServiceHistory, change: Change, suspect: Difference)
     course = [_follow(suspect, before, history.measure(end - _MINUTE, end)) for end in ends]  # newest first
     steps = next((n for n, d in enumerate(course) if d is None or d.trend is not suspect.trend), len(course))
     onset = now - steps * _STEP
-    whole = _follow(suspect, measure_before(history, change, _BASELINE), history.measure(onset, now), is_exact=False)
+    whole = _follow(suspect, measure_before(history, change, BASELINE), history.measure(onset, now), is_exact=False)
     if whole is None or whole.trend is not suspect.trend:
         return None
     if not _is_lasting(history, change, suspect, onset):

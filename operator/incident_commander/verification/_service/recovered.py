@@ -9,12 +9,14 @@ from incident_commander.api._effect import WorkloadState
 from incident_commander.api.incident import CheckResult
 from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.verification._service.harm import SERVICE_NOT_WORSE, ServiceReason
-from incident_commander.verification._service.served import MAX_ERROR_RATIO, USERS_SERVED, ServedReason
+from incident_commander.verification._service.served import USERS_SERVED, ServedReason
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY
 from incident_commander.verification.observation import ALERT_RESOLVED, CHANGE_IN_PLACE, WORKLOAD_HEALTHY, Observation
 
 _MIN_HEALTHY_TIME = timedelta(minutes=1)
+_MAX_ERROR_RATIO = 0.05
+"""Delays the condition if no alert's series shows the usual level. It decides no verdict."""
 _PRECONDITIONS = (WORKLOAD_HEALTHY, BYSTANDERS_HEALTHY, SERVICE_NOT_WORSE, USERS_SERVED)
 """Checks that may have passed during the failure too."""
 _STARTING = (RolloutProgress.ADVANCING, RolloutProgress.WAITING)
@@ -59,7 +61,7 @@ def report_recovery(
     if observation.service is not None and not is_measured:
         target = observation.service.target
         for counts in target.requests:
-            if counts.error_ratio >= MAX_ERROR_RATIO and (counts.failures or 0) > 1:
+            if counts.error_ratio >= _MAX_ERROR_RATIO and (counts.failures or 0) > 1:
                 return RecoveryReport(False, f"{target.name} fails {counts.error_ratio:.0%} of requests")
     is_settled = WORKLOAD_HEALTHY not in checks or (healthy_for >= _MIN_HEALTHY_TIME and not observation.scaled_to_zero)
     is_passing = all(check.result is CheckResult.PASS for check in checks.values())

@@ -4,21 +4,33 @@ from __future__ import annotations
 
 import enum
 import math
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import timedelta
 
 from incident_commander.api._effect import ServiceMeasure, WorkloadService
 from incident_commander.api.incident import Check, CheckResult
-from incident_commander.evidence._requests.catalogue import Shape
-from incident_commander.evidence._service.comparison import Aspect, Difference, Trend, compare_service
+from incident_commander.evidence._requests.sources import RequestSignal
+from incident_commander.evidence._service.comparison import (
+    MIN_ERROR_INCREASE,
+    MIN_EVIDENCE,
+    Aspect,
+    Difference,
+    Trend,
+    compare_service,
+)
 from incident_commander.evidence._service.history import ServiceHistory
-from incident_commander.verification._service.harm import LOOKBACK, Change, measure_before, measure_latest
+from incident_commander.evidence._service.statistics import add_min_effect, measure_divergence
+from incident_commander.verification._service.harm import BASELINE, LOOKBACK, Change, measure_before, measure_latest
 
 USERS_SERVED = "UsersServed"
-MAX_ERROR_RATIO = 0.05
-_MAX_CALLER_ERROR_RATIO, _OUTAGE_ERROR_RATIO = 0.5, 0.9
-_MIN_RESTORED_REQUESTS = 20
+_MAJOR_ERROR_RATIO, _OUTAGE_ERROR_RATIO = 0.5, 0.9
+_MAX_USUAL_ERROR_RATIO = 0.25
+"""A higher level is an outage, however long it has lasted."""
+_MIN_CHANCE_ERROR_RATIO = 0.01
+"""Even a service without failures before the outage is allowed this many by chance."""
+_MIN_RESTORED_REQUESTS, _MIN_OUTAGE_FAILURES = 20, 10
+_MIN_DECLINE = 0.05
 _START_UP_MINUTES, _MIN_BASELINE_MINUTES = 2, 4
 _MINUTE, _SCRAPE_DELAY = timedelta(minutes=1), timedelta(seconds=30)
 
@@ -49,16 +61,49 @@ class Signals:
     """A metric behind an alert that had data at the write and has none now."""
     readiness_doubt: str = ""
     """Why Ready pods no longer show that users are served."""
-    weakens_probe: bool = False
-    is_loss_caused: bool = False
-    """Whether the write, rather than a recovery or a monitoring outage, ended ``lost_series``."""
     unmeasured_alert: str = ""
     """An active alert about a workload whose requests are not counted."""
-    is_alert_new: bool = False
+    new_harm: str = ""
+    """Errors or latency since the write in the series of such an alert."""
     reroutes: bool = False
     is_scraping: bool = True
     lost_route: str = ""
     """How the write cut the workload off from its clients, which request counts need not show."""
+    usual: ServiceMeasure | None = None
+    """The service before the outage."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Limits:
+    """The error ratios above which workloads fail. That of a subject follows from its own level before the outage."""
+
+    subjects: Collection[str]
+    usual: ServiceMeasure | None
+    judges_callers: bool
+
+    def describe_failures(self, measure: ServiceMeasure, longer: ServiceMeasure) -> str:
+        """Describe the failing workloads. A ``longer`` period can show that a few failures are not chance."""
+        errors = (
+            _describe_errors(w, self._find_limit(w, other))
+            for w, other in zip(measure.workloads, longer.workloads, strict=True)
+        )
+        return "; ".join(filter(None, errors))
+
+    def _find_limit(self, workload: WorkloadService, longer: WorkloadService) -> float:
+        if workload.name not in self.subjects:
+            return _MAJOR_ERROR_RATIO if self.judges_callers else math.inf
+        earlier = (
+            c for w in (self.usual.workloads if self.usual else ()) if w.name == workload.name for c in w.requests
+        )
+        usual = max((counts.error_ratio for counts in earlier), default=0.0)
+        usual = usual if usual <= _MAX_USUAL_ERROR_RATIO else 0.0
+        chance = max(usual, _MIN_CHANCE_ERROR_RATIO)
+        is_significant = any(
+            counts.requests * measure_divergence(RequestSignal.ERRORS, counts.error_ratio, chance) >= MIN_EVIDENCE
+            for counts in (*workload.requests, *longer.requests)
+            if counts.error_ratio > chance
+        )
+        return add_min_effect(RequestSignal.ERRORS, usual, MIN_ERROR_INCREASE) if is_significant else math.inf
 
 
 def build_served_check(result: CheckResult, reason: ServedReason, message: str) -> Check:
@@ -81,8 +126,7 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
     start, subjects = change.delivered_at + _SCRAPE_DELAY, {latest.target.name, *signals.subjects}
     whole, is_settled = history.measure(start, history.now), history.now >= start + _MINUTE
     # Callers have other reasons to fail. They speak for the subjects only if those show no successful requests.
-    caller_limit = math.inf if _describe_successes(whole, subjects) else _MAX_CALLER_ERROR_RATIO
-    limits = {w.name: MAX_ERROR_RATIO if w.name in subjects else caller_limit for w in latest.workloads}
+    limits = _Limits(subjects, signals.usual, judges_callers=not _describe_successes(whole, subjects))
     had_failing_pods = pods is not None and bool(pods.failure or not pods.serving)
     gains = [
         gain
@@ -97,7 +141,7 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
         was_unreachable
         or signals.was_alerting
         or had_failing_pods
-        or bool(repaired or _describe_failures(before, limits))
+        or bool(repaired or limits.describe_failures(before, measure_before(history, change, BASELINE)))
     )
     if loss := next(_iter_losses(history, change, latest, subjects), None):
         lasting = next(_iter_losses(history, change, whole, subjects), None)
@@ -105,41 +149,52 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
         if is_settled and lasting and not (gains and lasting.aspect is Aspect.TRAFFIC):
             return _build_not_served(loss.message, was_serving)
         return build_unknown_check(loss.message)
-    if failures := _describe_failures(latest, limits):
+    if failures := limits.describe_failures(latest, whole):
         if not is_settled:
             return build_unknown_check(failures)
-        if repaired and not _fails_every_probe(history, {*signals.subjects} - repaired, start):
+        if repaired:
             return build_served_check(CheckResult.FAIL, ServedReason.BETTER, failures)
         is_down = any(_describe_errors(w, _OUTAGE_ERROR_RATIO) for w in whole.workloads if w.name in subjects)
         if is_down or (signals.readiness_doubt and not _describe_successes(whole, subjects)):
             return _build_not_served(failures, not was_failing)
         return build_served_check(CheckResult.FAIL, ServedReason.STILL_FAILING, failures)
+    if signals.new_harm and is_settled and not was_failing:
+        return _build_not_served(f"with the fix, {signals.new_harm}", False)
     evidence = _describe_successes(whole, subjects | repaired)
-    if doubt := _check_blind_spots(signals, bool(gains), bool(evidence), was_failing):
-        return doubt if is_settled else build_unknown_check(doubt.message)
+    if doubt := _describe_blind_spot(signals, bool(gains), bool(evidence), was_failing):
+        return build_unknown_check(doubt)
     reason = ServedReason.BETTER if gains or signals.is_alert_improving else ServedReason.SERVED
     message = evidence or "no requests are counted, so the pods' readiness decides"
     return build_served_check(CheckResult.PASS, reason if was_failing else ServedReason.NOTHING_FAILED, message)
 
 
-def _fails_every_probe(history: ServiceHistory, names: Collection[str], since: datetime) -> bool:
-    """Return True if a named caller's synthetic probe never passed. Unlike a status code, it can check the content."""
-    series = (s for caller in history.callers if caller.pods.workload.short_ref in names for s in caller.series)
-    probes = (s.count(since, history.now) for s in series if s.source.shape is Shape.PROBE)
-    return any(counts and counts.failures == counts.requests > 1 for counts in probes)
+def is_outage_lasting(history: ServiceHistory, change: Change, subjects: Collection[str]) -> bool:
+    """Return True if a subject's healthy pods have failed most requests for longer than a rollout's dip, steadily."""
+    now, start = history.now, history.now - _MINUTE - _SCRAPE_DELAY
+    if change.delivered_at is None or start < change.delivered_at or not history.target.pods.is_healthy:
+        return False
+    named = (w for w in history.callers if w.pods.workload.short_ref in subjects and w.pods.is_healthy)
+    periods = (
+        (s.count(start, now - _SCRAPE_DELAY), s.count(now - _MINUTE, now))
+        for w in (history.target, *named)
+        for s in w.series
+    )
+    return any(
+        (old.failures or 0) >= _MIN_OUTAGE_FAILURES
+        and new.error_ratio >= max(_MAJOR_ERROR_RATIO, old.error_ratio - _MIN_DECLINE)
+        and old.error_ratio >= _MAJOR_ERROR_RATIO
+        for old, new in periods
+        if old and new
+    )
 
 
-def _check_blind_spots(signals: Signals, has_gains: bool, has_successes: bool, was_failing: bool) -> Check | None:
-    """Fail a write that removed the means to judge it. Any other lack of evidence is Inconclusive."""
+def _describe_blind_spot(signals: Signals, has_gains: bool, has_successes: bool, was_failing: bool) -> str:
+    """Describe how the means to judge the write are missing, or return an empty string."""
     if signals.lost_series and not has_gains:
-        message = f"{signals.lost_series} has had no data since the fix, and nothing else shows a recovery"
-        return _build_not_served(message, False) if signals.is_loss_caused else build_unknown_check(message)
+        return f"{signals.lost_series} has had no data since the fix, and nothing else shows a recovery"
     if signals.readiness_doubt and not has_successes:
-        message = f"{signals.readiness_doubt}, and no metric shows a successful request"
-        return _build_not_served(message, False) if signals.weakens_probe else build_unknown_check(message)
-    if was_failing or not (alert := signals.unmeasured_alert):
-        return None
-    return _build_not_served(f"since the fix, {alert}", False) if signals.is_alert_new else build_unknown_check(alert)
+        return f"{signals.readiness_doubt}, and no metric shows a successful request"
+    return "" if was_failing else signals.unmeasured_alert
 
 
 def _build_not_served(message: str, was_serving: bool) -> Check:
@@ -155,7 +210,7 @@ def _iter_losses(
     baselines = [history.measure(end - _MINUTE, end) for end in ends]
     for index, workload in enumerate(after.workloads):
         before = baselines[0].workloads[index]
-        if workload.name in subjects or _describe_errors(before, _MAX_CALLER_ERROR_RATIO):
+        if workload.name in subjects or _describe_errors(before, _MAJOR_ERROR_RATIO):
             for source in (counts.source for counts in before.requests):
                 earlier = (_select_source(baseline.workloads[index], source) for baseline in baselines)
                 later = _select_source(workload, source)
@@ -168,11 +223,6 @@ def _iter_losses(
 def _select_source(workload: WorkloadService, source: str) -> ServiceMeasure:
     requests = [counts for counts in workload.requests if counts.source == source]
     return ServiceMeasure(target=WorkloadService(name=workload.name, requests=requests))
-
-
-def _describe_failures(measure: ServiceMeasure, limits: Mapping[str, float]) -> str:
-    errors = (_describe_errors(w, limits[w.name]) for w in measure.workloads)
-    return "; ".join(filter(None, errors))
 
 
 def _describe_errors(workload: WorkloadService, min_ratio: float) -> str:

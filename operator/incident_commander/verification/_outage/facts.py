@@ -1,0 +1,206 @@
+"""The only facts that the verdict and undo tables may read. Each has its own type and exactly one value."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Flag, auto
+
+
+class Window(Flag):
+    """How much of the verification window has passed."""
+
+    SETTLING = auto()
+    """The Runbook's `settleSeconds` have not passed."""
+    OPEN = auto()
+    """Its `windowSeconds` have not passed, or healthy pods may only be between two crashes."""
+    EXTENDED = auto()
+    """The window has ended, but a starting pod, a lagging alert or missing data gets more time."""
+    OVER = auto()
+
+
+class Service(Flag):
+    """How users are served now."""
+
+    HEALTHY = auto()
+    """Every check passes."""
+    UNKNOWN = auto()
+    """Nothing is seen to fail, but data is missing or a check has a doubt."""
+    ALERTING = auto()
+    """Nothing is seen to fail, but an alert still fires."""
+    UNSETTLED = auto()
+    """Requests are served worse, but that is recent or fading."""
+    DEGRADED = auto()
+    """Requests are served worse, and the timing does not prove that the fix did it."""
+    RECOVERING = auto()
+    """Pods are unhealthy, but more time may cure them."""
+    FAILING = auto()
+    """Requests, pods, Jobs or the plan's queries fail."""
+    FAILED = auto()
+    """They have failed for long enough that waiting cannot change the result."""
+
+
+class Effect(Flag):
+    """How the service compares with its state before the fix."""
+
+    BETTER = auto()
+    """Requests, an alert's series, a query or the pods have improved."""
+    PODS_ONLY = auto()
+    """The pods have improved, but the series that showed the failure has not."""
+    TEMPORARY = auto()
+    """The series that showed the failure recovered, and is as bad as before again."""
+    UNCHANGED = auto()
+    WORSE = auto()
+    """Requests, dependants or pods fail that did not before, or the symptom has grown."""
+    UNKNOWN = auto()
+    """Data is missing, and neither pods nor requests are seen to fail."""
+
+
+class Attribution(Flag):
+    """What accounts for the present state of the service."""
+
+    THIS_FIX = auto()
+    """Nothing else does, or the original cause is diagnosed again."""
+    UNCLEAR = auto()
+    """The service recovered in between, or the fix only added capacity under a growing load."""
+    OTHER = auto()
+    """Another client has since released the workload, or scaled it to zero."""
+
+
+class Change(Flag):
+    """Whether the workload runs with the fix."""
+
+    IN_EFFECT = auto()
+    ARRIVING = auto()
+    """Its rollout advances, or the failing pods have yet to start with it."""
+    BLOCKED = auto()
+    """Failing old pods keep a StatefulSet from rolling it out."""
+    UNLOADED = auto()
+    """A reader of the changed ConfigMap has started no pod with it."""
+    IDLE = auto()
+    """The workload has no pods."""
+    REVERTED = auto()
+    """Another client has restored the previous values, or the write had no effect."""
+    PARTLY_REVERTED = auto()
+    """Another client has reverted a plan that patched several objects, so some patches may remain."""
+    OVERWRITTEN = auto()
+    """Another client has set a field of the fix to a third value."""
+
+
+class Evidence(Flag):
+    """What shows that the fix ended a failure."""
+
+    MEASURED = auto()
+    """Requests or the alerts' own series have improved."""
+    INDIRECT = auto()
+    """Only pods, alerts and the plan's queries can show it."""
+    NOTHING_FAILED = auto()
+    """No alert, pod or request showed a failure before the fix."""
+    INCOMPLETE = auto()
+    """A measurement is missing."""
+
+
+class Basis(Flag):
+    """Why the fix was chosen."""
+
+    DIAGNOSED = auto()
+    UNDIAGNOSED = auto()
+    """A FixProposal or a standing Runbook, which no diagnosis supports."""
+    CONTAINMENT = auto()
+    """The plan only limits the damage, and escalates even if it passes."""
+
+
+class FollowUp(Flag):
+    """What a new diagnosis found after the fix."""
+
+    PENDING = auto()
+    """There is none yet."""
+    CLEAR = auto()
+    UNCONFIRMED = auto()
+    """The agent did not respond, or could not read the logs."""
+    CAUSE_REMAINS = auto()
+    """The plan's own cause is still there, or the next pod may be unable to start."""
+    ERRORS_LOGGED = auto()
+    """Pods keep logging errors that they did not log before the outage."""
+    SIDE_FINDING = auto()
+    """Another likely cause still holds."""
+
+
+@dataclass(frozen=True, slots=True)
+class OutageState:
+    """The inputs of the verdict table."""
+
+    window: Window
+    service: Service
+    effect: Effect
+    attribution: Attribution
+    change: Change
+    evidence: Evidence
+    basis: Basis
+    follow_up: FollowUp
+
+
+class Reversal(Flag):
+    """How the fix can be taken back."""
+
+    AUTOMATIC = auto()
+    NOTHING = auto()
+    """It has left nothing to restore, as when it deleted a pod or its restart has completed."""
+    REVERTED = auto()
+    """Another client has already reverted it."""
+    IMPOSSIBLE = auto()
+    """It is a custom fix without an undo."""
+    MANUAL = auto()
+    """Its Runbook sets `undo: Manual`."""
+    GIT = auto()
+    """Git has the fix or a newer change."""
+
+
+class Hold(Flag):
+    """Whether a user's claim or an emergency stop covers the Incident."""
+
+    NONE = auto()
+    HELD = auto()
+
+
+class Destination(Flag):
+    """The state to which an undo returns."""
+
+    SAFE = auto()
+    UNCHECKED = auto()
+    """The fix patched an image whose logs have yet to be searched for a migration."""
+    FAILED = auto()
+    """It had an invalid value or failing pods, or did measured harm."""
+    UNSAFE = auto()
+    """Its pods could not start, or may be unable to read the data that the fix has left."""
+
+
+class Disruption(Flag):
+    """What an undo costs in serving pods."""
+
+    NONE = auto()
+    ALLOWED = auto()
+    """It stops only pods that the fix added or that serve nothing, or as many as the fix's approver accepted."""
+    EXCESSIVE = auto()
+    """It removes serving pods, or goes below `minHealthyPercent` or a PodDisruptionBudget."""
+    OUTAGE = auto()
+    """It stops pods that still carry the service, while their peers fail for an unknown reason."""
+
+
+class Support(Flag):
+    """Whether anything but its effect speaks for keeping the fix."""
+
+    POSSIBLE = auto()
+    NONE = auto()
+    """No diagnosis supports it, and verification found it useless or unneeded."""
+
+
+@dataclass(frozen=True, slots=True)
+class UndoState:
+    """The inputs of the undo table. The coordinator leaves the defaults to the executor, which reads live objects."""
+
+    effect: Effect
+    reversal: Reversal
+    hold: Hold
+    destination: Destination = Destination.SAFE
+    disruption: Disruption = Disruption.NONE
+    support: Support = Support.POSSIBLE

@@ -1,0 +1,27 @@
+"""A decision table over typed facts, in which the first matching row wins."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import fields
+from enum import Flag
+from typing import Generic, TypeVar
+
+from incident_commander.verification._outage.facts import OutageState, UndoState
+
+_Rule = TypeVar("_Rule")
+_Decision = TypeVar("_Decision")
+
+
+class Row(Generic[_Rule, _Decision]):
+    """A row matches if each fact that it names has one of the named values."""
+
+    def __init__(self, rule: _Rule, decision: _Decision, *conditions: Flag) -> None:
+        self.rule, self.decision, self.conditions = rule, decision, conditions
+
+
+def find_row(table: Sequence[Row[_Rule, _Decision]], state: OutageState | UndoState) -> Row[_Rule, _Decision]:
+    """Return the first row that matches. The last row of a table has no conditions."""
+    values = (getattr(state, field.name) for field in fields(state))
+    facts = {type(value): value for value in values}
+    return next(row for row in table if all(facts[type(allowed)] in allowed for allowed in row.conditions))

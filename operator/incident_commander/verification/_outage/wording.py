@@ -1,0 +1,88 @@
+"""Explain a row of the verdict table with the measurements that it rests on."""
+
+from __future__ import annotations
+
+from incident_commander.api.incident import CheckResult
+from incident_commander.api.stored_text import format_checks
+from incident_commander.evidence.health.course import RolloutProgress
+from incident_commander.evidence.health.custom import CANARY_RETAINED
+from incident_commander.verification._outage.follow_up import Findings
+from incident_commander.verification._outage.signals import Signal, read_checks
+from incident_commander.verification._outage.verdict import Rule
+from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY, Observation
+
+IDLE = "the workload was scaled to zero, so its health is unknown until a pod starts"
+_TEMPLATES = {
+    Rule.REVERTED_PART: "{failed}; the running pods are healthy, but new pods may fail",
+    Rule.REPLACED: "{overwritten}",
+    Rule.OVERWRITTEN: "{overwritten}",
+    Rule.IDLE: IDLE,
+    Rule.OVERTAKEN: "{overtaken} ({problem})",
+    Rule.NO_CREDIT: "{overtaken}",
+    Rule.ARRIVING: "{arriving}: {failed}",
+    Rule.RELAPSED: "the workload recovered after the change, then failed again ({failed}); {relapse}",
+    Rule.DOUBT: "{doubt}",
+    Rule.UNLOADED: "{unloaded}",
+    Rule.SIDE_FINDING: "{passed:.600}. However, the diagnosis notes: {finding}",
+    Rule.FINDING: "requests show no failure, but {finding}",
+    Rule.UNCONFIRMED: "{objection}",
+    Rule.CAUSE_REMAINS: "{objection}",
+    Rule.VERIFIED: "{passed}",
+}
+
+
+def explain_verdict(rule: Rule, observation: Observation, findings: Findings) -> str:
+    """Return the verdict's message."""
+    failed, objection = _format(observation, CheckResult.FAIL), findings.objection
+    is_untested = observation.progress is RolloutProgress.UNTESTED
+    return _TEMPLATES.get(rule, "{problem}").format(
+        failed=failed,
+        passed=_format(observation, CheckResult.PASS),
+        problem=failed or _describe_doubt(observation),
+        doubt=_describe_doubt(observation),
+        overwritten=observation.changed_since,
+        overtaken=IDLE
+        if observation.scaled_to_zero
+        else f"{observation.released_by} has since changed its pod template",
+        arriving="the failing pods have not started with the change"
+        if is_untested
+        else "the rollout is still in progress",
+        unloaded=observation.untested_readers,
+        relapse=_describe_relapse(findings),
+        finding=objection and objection.message,
+        objection=format_checks([objection] if objection else []),
+    )
+
+
+def _format(observation: Observation, result: CheckResult) -> str:
+    return format_checks(check for check in observation.checks if check.result is result)
+
+
+def _describe_doubt(observation: Observation) -> str:
+    """Describe the most serious doubt. A measured gain comes first, because an undo would lose it."""
+
+    def describe(signals: Signal) -> str:
+        return format_checks(check for check in observation.checks if read_checks([check]) & signals)
+
+    failure = observation.new_failure
+    if harm := describe(Signal.DEGRADED | Signal.UNSETTLED) or (failure and failure.is_overdue and failure.message):
+        return harm
+    unknown = _format(observation, CheckResult.INCONCLUSIVE)
+    if ALERT_RESOLVED in observation.failing and not describe(Signal.SYMPTOM_UNKNOWN):
+        is_healthy = observation.result(WORKLOAD_HEALTHY) is CheckResult.PASS
+        state = "the workload is healthy" if is_healthy else "the workload has not failed since the fix"
+        alert = next(check.message for check in observation.checks if check.name == ALERT_RESOLVED)
+        note = "".join(f" ({check.message})" for check in observation.checks if check.reason == CANARY_RETAINED)
+        return "; ".join(filter(None, [f"{state}, but {alert}{note}", "" if note else unknown]))
+    gains = (
+        c.message for c in observation.checks if read_checks([c]) & (Signal.SYMPTOM_RECOVERED | Signal.REQUESTS_BETTER)
+    )
+    if unknown and (gain := next(gains, "")):
+        return f"{gain}, but {unknown}"
+    return unknown or "no checks were available to verify the fix"
+
+
+def _describe_relapse(findings: Findings) -> str:
+    causes = findings.checks[:1]
+    is_gone = all(check.result is CheckResult.PASS for check in causes)
+    return "; ".join(filter(None, [*(check.message for check in causes), findings.new_cause if is_gone else ""]))
