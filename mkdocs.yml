@@ -91,6 +91,7 @@ nav:
           - reference/guards.md
           - reference/blast-radius.md
           - reference/consensus.md
+          - reference/verdicts.md
           - reference/verification.md
           - reference/circuit-breaker.md
           - reference/scorecard.md

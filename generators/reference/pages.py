@@ -19,6 +19,7 @@ from generators.reference import (
     request_metrics,
     resources,
     settings,
+    verdicts,
 )
 from incident_commander.adapters.telemetry.instruments import reference as metrics
 
@@ -39,6 +40,7 @@ _PAGES = {
     "request-metrics": request_metrics.page,
     "settings": settings.page,
     "sinks": destinations.sinks,
+    "verdicts": verdicts.page,
 }
 
 
