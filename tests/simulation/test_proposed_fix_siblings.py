@@ -21,14 +21,12 @@ from incident_commander.coordinator._fix_proposals.siblings import (
     _may_share_outage,
 )
 from incident_commander.coordinator._verification import fix
-from incident_commander.verification._outage import facts
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.demo.applications import Application
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import build_policy
 from tests.simulation.test_fix_proposals import ThrottledShop, set_mode
-from tests.simulation.test_gitops_delivery import force_assessment
 from tests.simulation.test_standing_runbooks import Worker
 from tests.unit.coordinator.board import Board, later
 
@@ -118,10 +116,9 @@ async def test_a_fix_is_verified_after_an_undone_one_had_resolved_the_alert(appr
     await shop.escalate()
     await shop.propose_colour("blank")
     shop.decide("Approve")
-    await shop.wait(150)
     with monkeypatch.context() as patch:
-        force_assessment(patch, facts.Service.FAILED, facts.Effect.UNCHANGED)
-        patch.setattr("incident_commander.executor.undo.explain_kept_fix", AsyncMock(return_value=""))
+        failure = Check(name="UsersServed", result="Fail", reason="NotServed")
+        patch.setattr("incident_commander.coordinator.measurement.confirm_served", AsyncMock(return_value=failure))
         assert (await shop.finish("blank")).verdict is FixVerdict.UNDONE
 
     await shop.propose_colour("blue")

@@ -50,6 +50,7 @@ from incident_commander.verification._service.jobs import has_completed_run, is_
 from incident_commander.verification._service.served import USERS_SERVED, ServedReason
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
+from incident_commander.verification.cause import is_cause_check_requested
 from incident_commander.verification.delivery import (
     describe_untested_readers,
     is_awaiting_first_pod,
@@ -116,7 +117,8 @@ async def observe(
         failed = observation.failed_permanently or bystanders.result is CheckResult.FAIL
         observation = replace(observation, checks=(*observation.checks, bystanders), failed_permanently=failed)
     alerts = incident.spec.alerts
-    is_due = since is not None and (observation.failed_permanently or is_measurement_due(plan, clock.now() - since))
+    is_concluding = observation.failed_permanently or is_cause_check_requested(incident.status.verification)
+    is_due = since is not None and (is_concluding or is_measurement_due(plan, clock.now() - since))
     if attempt is not None and is_due:
         observation, alerts = await _add_measurements(cluster, metrics, incident, attempt, observation, clock.now())
     if since is None or clock.now() >= since + window:
