@@ -89,11 +89,11 @@ def find_ongoing_errors(
         for workload in filter(None, map(case.by_ref.get, [*sorted(subjects), *sorted(dependants - subjects)])):
             # A database also logs the mistakes of its clients and probes.
             suspected = quoted if workload.ref in subjects and not detect_datastore(workload) else {}
-            is_counted = _are_failures_counted(incident, workload.short_ref)
+            are_usual = _has_usual_failures(incident, workload.short_ref)
             for pod, log in ((member, log) for member in workload.active_pods for log in case.logs(member)):
                 parsed = IndexedLog(log)
                 timeline = _build_timeline(parsed, pod, incident, now)
-                if timeline is None or not (lines := list(_iter_errors(parsed, timeline, set(suspected), is_counted))):
+                if timeline is None or not (lines := list(_iter_errors(parsed, timeline, set(suspected), are_usual))):
                     continue
                 line = next((line for line in lines if _mask_variables(line) in quoted), lines[0])
                 explanation = quoted.get(_mask_variables(line))
@@ -113,13 +113,13 @@ def find_ongoing_errors(
     return None
 
 
-def _are_failures_counted(incident: Incident, name: str) -> bool:
-    """Return True if request metrics show the workload at its usual error ratio, which a new pod's log cannot know."""
+def _has_usual_failures(incident: Incident, name: str) -> bool:
+    """Return True if metrics show that the workload fails some requests, but no more than before the outage."""
     verification = incident.status.verification or Verification()
-    if not verification.before or Observation((*verification.checks,)).result(USERS_SERVED) is not CheckResult.PASS:
+    if not verification.after or Observation((*verification.checks,)).result(USERS_SERVED) is not CheckResult.PASS:
         return False
-    target = verification.before.target
-    return target.name == name and any(counts.failures is not None for counts in target.requests)
+    target = verification.after.target
+    return target.name == name and any(counts.failures for counts in target.requests)
 
 
 def _build_timeline(parsed: IndexedLog, pod: Object, incident: Incident, now: datetime) -> _Timeline | None:
@@ -164,12 +164,15 @@ def _build_timeline(parsed: IndexedLog, pod: Object, incident: Incident, now: da
     return _Timeline(positions, recent_from.timestamp(), now.timestamp(), baseline_until.timestamp(), is_healthy)
 
 
-def _iter_errors(parsed: IndexedLog, timeline: _Timeline, suspected: set[str], is_counted: bool) -> Iterator[str]:
-    """Yield the latest line of each ongoing error that is not routine, then that of failing requests."""
+def _iter_errors(parsed: IndexedLog, timeline: _Timeline, suspected: set[str], are_usual: bool) -> Iterator[str]:
+    """Yield the latest line of each ongoing error that is not routine, then that of failing requests.
+
+    ``are_usual`` supplies the baseline that a new pod's log lacks: the workload has always had some failures.
+    """
     groups = [(group, parse_http_status(group.line)) for group in parsed.remarks]
     requests = sum(len(timeline.list_recent(group.indexes)) for group, status in groups if status)
     failed = sorted(index for group, status in groups if status.startswith("5") for index in group.indexes)
-    are_requests_failing = not is_counted and (
+    are_requests_failing = not are_usual and (
         timeline.is_ongoing(failed)
         and len(timeline.list_recent(failed)) >= _MIN_FAILED_REQUEST_RATIO * requests
         and timeline.is_new(failed) is not False
@@ -178,7 +181,7 @@ def _iter_errors(parsed: IndexedLog, timeline: _Timeline, suspected: set[str], i
         if not status and is_error(group.line) and timeline.is_ongoing(group.indexes):
             is_new = timeline.is_new(group.indexes)
             is_suspected = are_requests_failing or (not requests and _mask_variables(group.line) in suspected)
-            if is_new or (is_new is None and is_suspected):
+            if is_new or (is_new is None and is_suspected and not are_usual):
                 yield group.line
     if are_requests_failing:
         yield parsed.log.lines[failed[-1]]

@@ -7,7 +7,11 @@ from datetime import timedelta
 import pytest
 
 from incident_agents.diagnosis.ongoing_errors import find_ongoing_errors
-from incident_commander.api.incident import Alert, AlertStatus, IncidentStatus, Verification
+from incident_commander.api._effect import RequestCounts, ServiceMeasure, WorkloadService
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Alert, AlertStatus, Check, IncidentStatus, Verification
+from incident_commander.api.statement import Hypothesis
+from incident_commander.evidence.citing import cite_log
 from incident_commander.evidence.evidence import Log, build_target_ref
 from tests.unit.agents.board import a_plan
 from tests.unit.diagnosis.builders import NOW, ago, deployment, evidence, incident, pod, replica_set
@@ -32,8 +36,31 @@ CASES = {
 @pytest.mark.parametrize("zone_hours", [0, 2, -6])
 @pytest.mark.parametrize("name", CASES)
 def test_only_new_and_continuing_errors_are_reported(name: str, zone_hours: int) -> None:
-    span, text, ages, is_reported = CASES[name]
-    records = sorted([*((age, OK) for age in range(span, 0, -10)), *((age, text) for age in ages)], reverse=True)
+    *log, is_reported = CASES[name]
+    assert (find_errors(*log, zone_hours=zone_hours) is not None) is is_reported
+
+
+@pytest.mark.parametrize("text", [FAILED, SCHEMA])
+@pytest.mark.parametrize(
+    ("result", "failures", "is_reported"), [("Pass", 30, False), ("Pass", 0, True), ("Fail", 30, True)]
+)
+def test_a_new_pod_may_log_the_failures_that_metrics_show_to_be_usual(text, result, failures, is_reported):
+    counts = RequestCounts(source="http", seconds=60, requests=600, failures=failures)
+    after = ServiceMeasure(target=WorkloadService(name=build_target_ref(deployment()).short_ref, requests=[counts]))
+    checks = [Check(name="UsersServed", result=result)]
+    errors = find_errors(200, text, range(200, 0, -10), has_access_log=text == FAILED, checks=checks, after=after)
+    assert (errors is not None) is is_reported
+
+
+def find_errors(span, text, ages, *, zone_hours=0, has_access_log=True, **measured):
+    """Without an access log, a hypothesis quotes the error."""
+    records = sorted(
+        [
+            *((age, OK if has_access_log else "INFO done") for age in range(span, 0, -10)),
+            *((age, text) for age in ages),
+        ],
+        reverse=True,
+    )
     lines = tuple(f"{NOW + timedelta(hours=zone_hours, seconds=-age):%F %T} {line}" for age, line in records)
     web = deployment()
     revision = replica_set(web, "6d4b75cb6d", revision=1)
@@ -49,10 +76,12 @@ def test_only_new_and_continuing_errors_are_reported(name: str, zone_hours: int)
         tuple(range(1, len(lines) + 1)),
     )
     alert = Alert(fingerprint="f", status=AlertStatus.FIRING, labels={}, starts_at=NOW - timedelta(seconds=ALERT))
-    verification = Verification(started_at=NOW - timedelta(seconds=FIX))
+    verification = Verification(started_at=NOW - timedelta(seconds=FIX), **measured)
     status = IncidentStatus(plan=a_plan(object=build_target_ref(web)), verification=verification)
     fixed = incident().model_copy(
         update={"status": status, "spec": incident().spec.model_copy(update={"alerts": [alert]})}
     )
-    hypothesis = find_ongoing_errors(evidence(web, revision, member, logs=[log]), fixed, [], NOW)
-    assert (hypothesis is not None) is is_reported
+    quote = cite_log(log, next(line for line in lines if text in line))
+    suspect = Hypothesis(cause=Cause.APPLICATION_ERROR, confidence=70, summary="errors", evidence=[quote])
+    follow_up = [] if has_access_log else [suspect]
+    return find_ongoing_errors(evidence(web, revision, member, logs=[log]), fixed, follow_up, NOW)
