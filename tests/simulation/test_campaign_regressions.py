@@ -289,6 +289,7 @@ def test_a_generated_proposed_fix_leaves_no_change(seed, result):
         pytest.param(950236, ["Unverified"], id="stuck-job-from-just-before-the-fix"),
         pytest.param(960089, ["NoHarm"], id="usual-errors"),
         pytest.param(960090, ["Undone"], id="harm-above-usual-errors"),
+        pytest.param(9300100, ["Unverified", "Undone"], id="harm-in-an-alert-without-an-incident"),
         pytest.param(960106, ["Remediated"], id="recovery-to-usual-errors"),
     ],
 )

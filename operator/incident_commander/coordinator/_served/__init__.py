@@ -28,7 +28,7 @@ from incident_commander.evidence.scraping import find_vanished_input, is_scrapin
 from incident_commander.evidence.situation import read_situation
 from incident_commander.ports import Cluster, Metrics, Object
 from incident_commander.verification._service.baseline import UndonePeriods, is_left_by_undone_fix, measure_usual
-from incident_commander.verification._service.harm import LOOKBACK, Change, measure_latest
+from incident_commander.verification._service.harm import LOOKBACK, Change, describe_new_harm, measure_latest
 from incident_commander.verification._service.served import Signals
 
 _ROUTING_KINDS = ("Service", "Ingress", "HTTPRoute", "NetworkPolicy")
@@ -81,20 +81,21 @@ async def read_signals(
     others = await _read_proposed_attempts(cluster, incident, attempt)
     undone = _find_undone_periods(incident, attempt, others)
     doubts = [await _find_readiness_doubt(cluster, step, incident, at, bool(alerts)) for step in plan.steps]
-    uncounted = [] if alerts else await _list_uncounted_alerts(metrics, tenant, history)
+    was_alerting = any(
+        not is_left_by_undone_fix(alert, attempt, others) for alert in list_firing_alerts(incident, attempt)
+    )
+    uncounted = [] if was_alerting else await _list_uncounted_alerts(metrics, tenant, history)
     new_symptoms, _ = await measure_symptoms(metrics, uncounted, tenant, now, split=False)
     return Signals(
         subjects={plan.object.short_ref},
-        was_alerting=any(
-            not is_left_by_undone_fix(alert, attempt, others) for alert in list_firing_alerts(incident, attempt)
-        ),
+        was_alerting=was_alerting,
         is_alert_improving=any(_is_draining(undone.cut_symptom(symptom), at) for symptom in symptoms),
         lost_series=next(filter(None, lost), ""),
         readiness_doubt=next(filter(None, doubts), ""),
         unmeasured_alert=next(
             (f"alert {a.name} is active for a workload whose requests are not counted" for a in uncounted), ""
         ),
-        new_harm=_describe_new_harm(new_symptoms, at, now),
+        new_harm=describe_new_harm(new_symptoms, change, now),
         reroutes=any(map(_is_rerouting, plan.steps)),
         is_scraping=await is_scraping(metrics, now),
         lost_route=await find_lost_route(cluster, plan, symptoms, change),
@@ -129,12 +130,6 @@ async def _list_uncounted_alerts(metrics: Metrics, tenant: Tenant, history: Serv
         for own in labels
         if names & {value for label, value in own.items() if label != "namespace"}
     ][:_MAX_ALERTS]
-
-
-def _describe_new_harm(symptoms: Sequence[Symptom], written_at: datetime, now: datetime) -> str:
-    """Describe errors or latency that began after the write and still last."""
-    lasting = (s for s in symptoms if s.quantity.is_service_level and s.is_ongoing(now) and not s.is_refusal)
-    return next((s.describe() for s in lasting if s.step and s.step.first_bad_at > written_at.timestamp()), "")
 
 
 def list_firing_alerts(incident: Incident, attempt: Attempt) -> list[Alert]:

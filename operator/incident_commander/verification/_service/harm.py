@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
@@ -11,6 +11,8 @@ from incident_commander.api._effect import ServiceMeasure, WorkloadState
 from incident_commander.api.incident import Check, CheckResult
 from incident_commander.evidence._service.comparison import Aspect, Difference, Trend, compare_service
 from incident_commander.evidence._service.history import ServiceHistory
+from incident_commander.evidence._symptoms.recovery import Course, assess_recovery
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 
 SERVICE_NOT_WORSE = "ServiceNotWorse"
 LOOKBACK = timedelta(minutes=10)
@@ -92,6 +94,22 @@ def check_service(history: ServiceHistory, change: Change) -> Check | None:
     if gain := next((difference for difference in differences if difference.trend is Trend.BETTER), None):
         return build_service_check(ServiceReason.BETTER, gain.message)
     return build_service_check(ServiceReason.UNCHANGED, differences[0].message) if differences else None
+
+
+def describe_new_harm(symptoms: Iterable[Symptom], change: Change, now: datetime) -> str:
+    """Describe errors or latency in alerts' series that began or grew with the write, and outlast a restart's dip."""
+    if (delivered_at := change.delivered_at) is None:
+        return ""
+    for symptom in (s for s in symptoms if s.quantity.is_service_level and s.is_ongoing(now) and not s.is_refusal):
+        grace = _MAX_DIP if symptom.quantity is Quantity.ERROR_RATIO else _MAX_WARM_UP
+        if symptom.step is None or now < delivered_at + grace + timedelta(seconds=symptom.window_seconds):
+            continue
+        if recovery := assess_recovery(symptom, change.began_at, delivered_at, now):
+            if recovery.course is Course.WORSE:
+                return recovery.message
+        elif change.began_at.timestamp() < symptom.step.first_bad_at <= (delivered_at + _MAX_ONSET_DELAY).timestamp():
+            return f"with the fix, {symptom.describe()}"
+    return ""
 
 
 def _compare_requests(before: ServiceMeasure, after: ServiceMeasure, *, is_exact: bool = False) -> list[Difference]:

@@ -158,8 +158,8 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
         if is_down or (signals.readiness_doubt and not _describe_successes(whole, subjects)):
             return _build_not_served(failures, not was_failing)
         return build_served_check(CheckResult.FAIL, ServedReason.STILL_FAILING, failures)
-    if signals.new_harm and is_settled and not was_failing:
-        return _build_not_served(f"with the fix, {signals.new_harm}", False)
+    if signals.new_harm and not was_failing:
+        return _build_not_served(signals.new_harm, True)
     evidence = _describe_successes(whole, subjects | repaired)
     if doubt := _describe_blind_spot(signals, bool(gains), bool(evidence), was_failing):
         return build_unknown_check(doubt)
