@@ -11,7 +11,7 @@ import typer
 from incident_commander.api import kinds
 from incident_commander.cli._revert import recovery
 from incident_commander.cli._revert.recovery import Result, report_revert
-from incident_commander.evidence._service.history import ServiceHistory
+from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
 from incident_commander.verification._service.baseline import measure_usual
 from incident_commander.verification._service.harm import Change
 from incident_commander.verification._service.revert import observe_revert
@@ -195,7 +195,15 @@ def test_requests_decide_while_the_alert_still_fires(usual, shape, result):
     change, now = Change(WRITE, WRITE + timedelta(seconds=30), build_pods()), WRITE + timedelta(minutes=5)
     baseline = measure_usual(ServiceHistory(WRITE, serve(step(usual, usual))), WRITE)
     observation = observe_revert(ServiceHistory(now, serve(**shape)), change, baseline, was_alerting=True)
-    assert report_revert([(change, observation)], ["web-1"], now).result is result
+    assert report_revert([(change, observation)], {"api-1": "Deployment/api"}, now).result is result
+
+
+def test_one_workloads_recovery_does_not_excuse_the_alert_of_another():
+    change, now = Change(WRITE, WRITE + timedelta(seconds=30), build_pods()), WRITE + timedelta(minutes=5)
+    histories = (ServiceHistory(now, w) for w in (serve(step(0.5, 0)), WorkloadHistory(build_pods("worker"))))
+    polls = [(change, observe_revert(history, change, None, was_alerting=True)) for history in histories]
+    results = [report_revert(polls, {"a": target}, now).result for target in ("Deployment/worker", "Service/api")]
+    assert results == [Result.INCONCLUSIVE, Result.RECOVERED]
 
 
 def test_the_preview_warns_about_a_file_that_cannot_be_restored(site):

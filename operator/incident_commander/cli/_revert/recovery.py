@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import enum
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
@@ -70,23 +70,25 @@ def is_firing(incident: Object) -> bool:
     return any(alert.get("status") == AlertStatus.FIRING for alert in alerts) and not problem.get("healthySince")
 
 
-def report_revert(polls: Sequence[tuple[Change, Observation]], firing: Sequence[str], now: datetime) -> Report:
-    """Look up each workload in the verdict table, and return the worst result. ``firing`` names Incidents."""
-    fixes = [Fix(_PLAN, change.began_at, change.pods_before, basis=Basis.UNDIAGNOSED) for change, _ in polls]
-    observations = [observation for _, observation in polls]
-    is_measured = any(
-        assess(o, fix, now).state.evidence is Evidence.MEASURED for o, fix in zip(observations, fixes, strict=True)
-    )
-    alerts = [alert_check(True, f"an alert of Incident {name} still fires") for name in firing[:1] if not is_measured]
+def report_revert(polls: Sequence[tuple[Change, Observation]], firing: Mapping[str, str], now: datetime) -> Report:
+    """Look up each workload in the verdict table, and return the worst result. ``firing`` has Incidents' targets."""
+    fixes = [(Fix(_PLAN, change.began_at, change.pods_before, basis=Basis.UNDIAGNOSED), seen) for change, seen in polls]
+    recovered = {
+        seen.service.target.name: assess(seen, fix, now).state.evidence is Evidence.MEASURED
+        for fix, seen in fixes
+        if seen.service
+    }
+    # An alert lags behind its target's requests. Any workload may speak for a target such as a Service.
+    unexplained = [name for name, target in firing.items() if not recovered.get(target, any(recovered.values()))]
+    alerts = [alert_check(True, f"an alert of Incident {name} still fires") for name in unexplained[:1]]
     reports = []
-    for fix, seen in zip(fixes, observations, strict=True):
+    for fix, seen in fixes:
         observation = replace(seen, checks=(*seen.checks, *alerts))
         state = assess(observation, fix, now).state
         row, early = (find_row(VERDICT_TABLE, replace(state, window=window)) for window in (Window.OVER, Window.OPEN))
         if row.decision is Decision.PASS:
-            reports += (
-                [] if state.evidence is Evidence.NOTHING_FAILED else [Report(Result.RECOVERED, seen.checks[0].message)]
-            )
+            if state.evidence is not Evidence.NOTHING_FAILED:
+                reports.append(Report(Result.RECOVERED, seen.checks[0].message))
             continue
         failure = Result.WORSE if state.effect is Effect.WORSE else Result.NOT_RECOVERED
         message = strip_check_names(explain_verdict(row.rule, observation, Findings()), observation.checks)
@@ -135,7 +137,9 @@ async def wait_for_recovery(
                 history = await read_service(ctx.cluster, metrics, baseline.workload, start, now, changed_at=written_at)
                 polls += [observe(baseline, history)] if history else []
             current = [await ctx.cluster.get(kinds.INCIDENT, fields.namespace(i), fields.name(i)) for i in incidents]
-            report = report_revert(polls, [fields.name(incident) for incident in current if is_firing(incident)], now)
+            report = report_revert(
+                polls, {fields.name(i): fields.text(i, "status", "target") for i in filter(is_firing, current)}, now
+            )
         except (ClusterError, MetricsUnavailable) as error:
             report = Report(Result.INCONCLUSIVE, str(error))
         if report.result is not previous:
