@@ -47,7 +47,7 @@ from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification._new_outage import has_lasting_outage, is_page_due
 from incident_commander.verification._service.jobs import has_completed_run, is_earlier_job_failure
-from incident_commander.verification._service.served import USERS_SERVED, ServedReason
+from incident_commander.verification._service.served import USERS_SERVED, ServedReason, check_residual_errors
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
 from incident_commander.verification.cause import is_cause_check_requested
@@ -170,9 +170,12 @@ async def _add_measurements(
         outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
         alerts = [alert for alert in alerts if alert.name not in outdated]
     served = next((check for check in checks if check.name == USERS_SERVED), None)
-    if served and not (observation.failing or Observation(checks).failing):
+    is_passing = not (observation.failing or Observation(checks).failing)
+    if served and is_passing:
         confirmed = await confirm_served(cluster, metrics, incident, attempt, served, now)
         checks = tuple(confirmed if check is served else check for check in checks)
+    elif is_passing and service.service and (doubt := check_residual_errors(service.service)):
+        checks = (*checks, doubt)
     measured = replace(observation, service_before=service.service_before, service=service.service, is_complete=True)
     return replace(measured, checks=(*checks, *observation.checks), failed_permanently=has_failed), alerts
 

@@ -87,6 +87,11 @@ def test_effect_compares_with_the_state_before_the_fix(step, before, after, cour
     assert assess_effect(read_checks(checks) | read_pods(before, after, [step])) is Effect[effect.upper()]
 
 
+def test_one_failing_pod_does_not_outweigh_recovered_requests():
+    signals = read_checks([Check(name="ServiceNotWorse", result="Pass", reason="Better")])
+    assert assess_effect(signals | read_pods(state(3), state(2, CRASH), [RESIZE])) is Effect.BETTER
+
+
 @pytest.mark.parametrize(("step", "restores"), [(ROLLBACK, True), (RESIZE, True), (REVERT, True), (RESTART, False)])
 def test_undo_restores_a_failed_state_only_if_the_fix_changed_failing_pods(step, restores):
     plan = Plan.model_construct(steps=[step], cause=Cause.CRASH_AFTER_ROLLOUT)

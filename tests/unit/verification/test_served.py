@@ -16,9 +16,14 @@ from incident_commander.planning._verifiable import weakens_probes
 from incident_commander.verification._new_outage import is_page_due
 from incident_commander.verification._service.backends import Backend, describe_idle_backend
 from incident_commander.verification._service.baseline import UndonePeriods, measure_usual
-from incident_commander.verification._service.harm import Change
+from incident_commander.verification._service.harm import Change, measure_latest
 from incident_commander.verification._service.jobs import check_runs
-from incident_commander.verification._service.served import Signals, check_served, is_outage_lasting
+from incident_commander.verification._service.served import (
+    Signals,
+    check_residual_errors,
+    check_served,
+    is_outage_lasting,
+)
 from incident_commander.verification._symptom import (
     FixTimes,
     discount_earlier_recoveries,
@@ -42,6 +47,8 @@ CASES = {
     "a batch ends": ("Pass NothingFailed", {"rate": lambda t: 10 * (-300 < t <= 0)}),
     "a long outage ends": ("Pass Better", {"errors": step(1, 0)}),
     "fewer errors": ("Fail Better", {"errors": step(1, 0.3)}),
+    "somewhat fewer errors": ("Fail Better", {"errors": step(0.6, 0.45)}),
+    "errors that returned": ("Fail StillFailing", {"errors": lambda t: 0.6 * (not 0 < t <= 180)}),
     "the same errors": ("Fail StillFailing", {"errors": step(0.3, 0.3)}),
     "failing traffic is dropped": ("Fail NotServed", {"errors": step(1, 0), "rate": step(10, 0)}),
     "a new service's traffic is dropped": (
@@ -58,6 +65,12 @@ CASES = {
 def test_requests_of_one_workload(name):
     expected, shape = CASES[name]
     assert judge(serve(**shape)) == expected
+
+
+@pytest.mark.parametrize(("errors", "result"), [(0.4, "Inconclusive"), (0.07, None)])
+def test_a_diagnosed_fix_is_doubtful_while_many_requests_fail(errors, result):
+    check = check_residual_errors(measure_latest(ServiceHistory(WRITE, serve(step(errors, errors)))))
+    assert (check and check.result) == result
 
 
 def test_client_errors_are_no_recovery():

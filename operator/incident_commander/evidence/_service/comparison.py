@@ -115,6 +115,17 @@ def compare_pods(before: WorkloadState, after: WorkloadState) -> Trend:
     return Trend.BETTER if has_stopped_failing or has_more_pods else Trend.UNCHANGED
 
 
+def has_fewer_errors(before: WorkloadService, after: WorkloadService) -> bool:
+    """Return True if a source's error ratio fell by more than chance, even if that is too little to count as Better."""
+    later = {counts.source: counts for counts in after.requests}
+    pairs = ((old, new) for old in before.requests if (new := later.get(old.source)) and old.requests and new.requests)
+    return any(
+        old.error_ratio - new.error_ratio >= MIN_ERROR_INCREASE
+        and _weigh(RequestSignal.ERRORS, *((c.error_ratio, c.requests) for c in (old, new))) >= MIN_EVIDENCE
+        for old, new in pairs
+    )
+
+
 def _compare_requests(old: RequestCounts, new: RequestCounts, min_evidence: float) -> tuple[Aspect, Trend]:
     if _fails_more(new, old, min_evidence):
         return Aspect.ERRORS, Trend.WORSE

@@ -18,6 +18,7 @@ from incident_commander.evidence._service.comparison import (
     Difference,
     Trend,
     compare_service,
+    has_fewer_errors,
 )
 from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence._service.statistics import add_min_effect, measure_divergence
@@ -127,6 +128,7 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
     whole, is_settled = history.measure(start, history.now), history.now >= start + _MINUTE
     # Callers have other reasons to fail. They speak for the subjects only if those show no successful requests.
     limits = _Limits(subjects, signals.usual, judges_callers=not _describe_successes(whole, subjects))
+    baseline = measure_before(history, change, BASELINE)
     had_failing_pods = pods is not None and bool(pods.failure or not pods.serving)
     gains = [
         gain
@@ -141,7 +143,7 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
         was_unreachable
         or signals.was_alerting
         or had_failing_pods
-        or bool(repaired or limits.describe_failures(before, measure_before(history, change, BASELINE)))
+        or bool(repaired or limits.describe_failures(before, baseline))
     )
     if loss := next(_iter_losses(history, change, latest, subjects), None):
         lasting = next(_iter_losses(history, change, whole, subjects), None)
@@ -152,7 +154,9 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
     if failures := limits.describe_failures(latest, whole):
         if not is_settled:
             return build_unknown_check(failures)
-        if repaired:
+        recent = history.measure(max(start, history.now - 2 * _MINUTE), history.now)
+        pairs = zip(baseline.workloads, recent.workloads, strict=True)
+        if repaired or any(has_fewer_errors(old, new) for old, new in pairs if old.name in subjects):
             return build_served_check(CheckResult.FAIL, ServedReason.BETTER, failures)
         is_down = any(_describe_errors(w, _OUTAGE_ERROR_RATIO) for w in whole.workloads if w.name in subjects)
         if is_down or (signals.readiness_doubt and not _describe_successes(whole, subjects)):
@@ -166,6 +170,12 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
     reason = ServedReason.BETTER if gains or signals.is_alert_improving else ServedReason.SERVED
     message = evidence or "no requests are counted, so the pods' readiness decides"
     return build_served_check(CheckResult.PASS, reason if was_failing else ServedReason.NOTHING_FAILED, message)
+
+
+def check_residual_errors(latest: ServiceMeasure) -> Check | None:
+    """Doubt a diagnosed fix whose workload fails more requests than any usual level, although no check fails."""
+    failures = _describe_errors(latest.target, _MAX_USUAL_ERROR_RATIO)
+    return build_unknown_check(failures) if failures else None
 
 
 def is_outage_lasting(history: ServiceHistory, change: Change, subjects: Collection[str]) -> bool:
