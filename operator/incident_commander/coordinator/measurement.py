@@ -46,8 +46,9 @@ from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification._new_outage import has_lasting_outage, is_page_due
+from incident_commander.verification._outage.signals import Signal, read_checks
 from incident_commander.verification._service.jobs import has_completed_run, is_earlier_job_failure
-from incident_commander.verification._service.served import USERS_SERVED, ServedReason, check_residual_errors
+from incident_commander.verification._service.served import USERS_SERVED, check_residual_errors
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
 from incident_commander.verification.cause import is_cause_check_requested
@@ -156,11 +157,8 @@ async def _add_measurements(
         alerts = [alert for alert in alerts if not is_earlier_job_failure(alert, attempt.started_at)]
     if not (is_overtaken or observation.scaled_to_zero or CHANGE_IN_PLACE in observation.failing):
         service = await observe_service(cluster, metrics, incident, attempt, health, now)
-    is_harmful = service.failing - {USERS_SERVED} or service.reason(USERS_SERVED) == ServedReason.NO_LONGER_SERVED
-    checks, has_failed = (
-        service.checks,
-        observation.failed_permanently or service.failed_permanently or bool(is_harmful),
-    )
+    checks = service.checks
+    has_failed = observation.failed_permanently or service.failed_permanently or Signal.HARM in read_checks(checks)
     symptom = None
     if plan is not None and plan.verification.alert_resolved:
         symptom, failure = await observe_symptoms(cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken)

@@ -107,7 +107,7 @@ class View:
     has_symptom_runbook: bool = False
     """True if a Runbook without causes names one of the alerts; read only once a proposal is overdue."""
     partial_reverts: str = ""
-    """What remains of the edits that the fix partly reverted; read only when the Incident is about to finish."""
+    """The fields that remain changed after a partial revert; read only when the Incident is about to finish."""
 
     @property
     def mode(self) -> Mode:

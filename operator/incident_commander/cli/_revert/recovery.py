@@ -104,9 +104,8 @@ async def read_baseline(
     """Measure a workload before the write. Raises ``ClusterError`` or ``MetricsUnavailable``."""
     now, alerts = ctx.now(), (alert for incident in incidents for alert in fields.items(incident, "spec", "alerts"))
     onset = min(changed_at, *(fields.moment(alert, "startsAt") or changed_at for alert in alerts), now)
-    if (
-        history := await read_service(ctx.cluster, metrics, workload, max(onset - LOOKBACK, now - _MAX_LOOKBACK), now)
-    ) is None:
+    start = max(onset - LOOKBACK, now - _MAX_LOOKBACK)
+    if (history := await read_service(ctx.cluster, metrics, workload, start, now)) is None:
         return Baseline(workload)
     return Baseline(workload, measure_usual(history, onset), history.target.pods)
 

@@ -111,10 +111,8 @@ async def _read_usual(
         return measure_usual(history, written_at)
     if all(c.error_ratio < MIN_ERROR_INCREASE for w in measure_latest(history).workloads for c in w.requests):
         return None
-    onset, (target, *callers) = (
-        min(a.starts_at for a in alerts),
-        (w.pods.workload for w in (history.target, *history.callers)),
-    )
+    onset = min(alert.starts_at for alert in alerts)
+    target, callers = history.target.pods.workload, [caller.pods.workload for caller in history.callers]
     earlier = await read_service(cluster, metrics, target, onset - LOOKBACK, onset, dependants=callers)
     return measure_usual(earlier, onset) if earlier else None
 

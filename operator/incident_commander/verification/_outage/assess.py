@@ -86,7 +86,7 @@ _MAY_RECOVER = (RolloutProgress.ADVANCING, RolloutProgress.UNTESTED, RolloutProg
 
 @dataclass(frozen=True, slots=True)
 class Fix:
-    """What is known about a fix besides the latest poll."""
+    """A fix's plan and history, which the assessment needs besides the latest poll."""
 
     plan: VerificationPlan
     started_at: datetime

@@ -56,7 +56,7 @@ class Effect(Flag):
 
 
 class Attribution(Flag):
-    """What accounts for the present state of the service."""
+    """The change to which the present state of the service is attributed."""
 
     THIS_FIX = auto()
     """Nothing else does, or the original cause is diagnosed again."""
@@ -87,7 +87,7 @@ class Change(Flag):
 
 
 class Evidence(Flag):
-    """What shows that the fix ended a failure."""
+    """The kind of evidence that the fix ended a failure."""
 
     MEASURED = auto()
     """Requests or the alerts' own series have improved."""
@@ -110,7 +110,7 @@ class Basis(Flag):
 
 
 class FollowUp(Flag):
-    """What a new diagnosis found after the fix."""
+    """The result of a new diagnosis after the fix."""
 
     PENDING = auto()
     """There is none yet."""
@@ -140,7 +140,7 @@ class OutageState:
 
 
 class Reversal(Flag):
-    """How the fix can be taken back."""
+    """The way in which the fix can be undone."""
 
     AUTOMATIC = auto()
     NOTHING = auto()
@@ -175,7 +175,7 @@ class Destination(Flag):
 
 
 class Disruption(Flag):
-    """What an undo costs in serving pods."""
+    """The cost of an undo in serving pods."""
 
     NONE = auto()
     ALLOWED = auto()

@@ -11,7 +11,7 @@ from incident_commander.verification._outage.table import Row
 
 
 class UndoDecision(Enum):
-    """What happens to a fix that failed or was withdrawn."""
+    """The action for a fix that failed or was withdrawn."""
 
     DIAGNOSE = "diagnose again"
     UNDO = "undo"
@@ -60,7 +60,7 @@ UNDO_TABLE = (
 
 
 def assess_reversal(plan: Plan, attempt: Attempt | None, *, is_applied: bool) -> Reversal:
-    """Return how the attempt can be taken back. ``is_applied`` is False if another client has reverted it."""
+    """Return how the attempt can be undone. ``is_applied`` is False if another client has reverted it."""
     if attempt is not None and attempt.is_in_git:
         return Reversal.GIT
     if not is_applied:

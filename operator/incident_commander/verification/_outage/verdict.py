@@ -19,7 +19,7 @@ from incident_commander.verification._outage.table import Row
 
 
 class Decision(Enum):
-    """What the coordinator does next."""
+    """The coordinator's next action."""
 
     WAIT = "wait"
     DIAGNOSE = "diagnose again"

@@ -34,12 +34,13 @@ _TEMPLATES = {
 def explain_verdict(rule: Rule, observation: Observation, findings: Findings) -> str:
     """Return the verdict's message."""
     failed, objection = _format(observation, CheckResult.FAIL), findings.objection
+    doubt = _describe_doubt(observation)
     is_untested = observation.progress is RolloutProgress.UNTESTED
     return _TEMPLATES.get(rule, "{problem}").format(
         failed=failed,
         passed=_format(observation, CheckResult.PASS),
-        problem=failed or _describe_doubt(observation),
-        doubt=_describe_doubt(observation),
+        problem=failed or doubt,
+        doubt=doubt,
         overwritten=observation.changed_since,
         overtaken=IDLE
         if observation.scaled_to_zero
