@@ -11,8 +11,8 @@ from itertools import pairwise
 from typing import Any, get_type_hints
 
 from generators.reference.markdown import cell, prose
+from incident_commander.api._decision_table import Row
 from incident_commander.verification._outage.facts import OutageState, UndoState
-from incident_commander.verification._outage.table import Row
 from incident_commander.verification._outage.undo import UNDO_TABLE
 from incident_commander.verification._outage.verdict import VERDICT_TABLE
 

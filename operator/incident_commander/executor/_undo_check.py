@@ -9,6 +9,7 @@ from datetime import datetime
 from incident_commander.actions.json_patch import is_untouched
 from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import is_done, written_address
+from incident_commander.api._decision_table import find_row
 from incident_commander.api._effect import WorkloadState
 from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord, Verification
 from incident_commander.api.meta import TargetRef
@@ -40,7 +41,6 @@ from incident_commander.verification._outage.facts import (
     UndoState,
 )
 from incident_commander.verification._outage.signals import Signal, read_checks, read_pods
-from incident_commander.verification._outage.table import find_row
 from incident_commander.verification._outage.undo import UNDO_TABLE, UndoDecision, UndoRule, assess_reversal
 
 _JUDGED = (CheckResult.PASS, CheckResult.FAIL)

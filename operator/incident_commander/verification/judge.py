@@ -9,11 +9,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
+from incident_commander.api._decision_table import find_row
 from incident_commander.api.incident import CheckResult
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.verification._outage.assess import INCONCLUSIVE_GRACE_PERIOD, Fix, assess
 from incident_commander.verification._outage.follow_up import Findings
-from incident_commander.verification._outage.table import find_row
 from incident_commander.verification._outage.verdict import VERDICT_TABLE, Decision
 from incident_commander.verification._outage.wording import explain_verdict
 from incident_commander.verification.observation import Observation

@@ -7,6 +7,7 @@ from typing import get_type_hints
 
 import pytest
 
+from incident_commander.api._decision_table import find_row
 from incident_commander.verification._outage.facts import (
     Attribution,
     Basis,
@@ -24,7 +25,6 @@ from incident_commander.verification._outage.facts import (
     UndoState,
     Window,
 )
-from incident_commander.verification._outage.table import find_row
 from incident_commander.verification._outage.undo import UNDO_TABLE, UndoDecision, UndoRule
 from incident_commander.verification._outage.verdict import VERDICT_TABLE, Decision, Rule
 

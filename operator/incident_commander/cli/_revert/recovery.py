@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
+from incident_commander.api._decision_table import find_row
 from incident_commander.api._effect import ServiceMeasure, WorkloadState
 from incident_commander.api.incident import AlertStatus
 from incident_commander.api.meta import TargetRef
@@ -24,7 +25,6 @@ from incident_commander.ports import Metrics, Object
 from incident_commander.verification._outage.assess import Fix, assess
 from incident_commander.verification._outage.facts import Basis, Effect, Evidence, Window
 from incident_commander.verification._outage.follow_up import Findings
-from incident_commander.verification._outage.table import find_row
 from incident_commander.verification._outage.verdict import VERDICT_TABLE, Decision
 from incident_commander.verification._outage.wording import explain_verdict
 from incident_commander.verification._service.baseline import measure_usual

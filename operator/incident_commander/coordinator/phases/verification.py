@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander.api._decision_table import find_row
 from incident_commander.api._effect import FixEffect
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Check, CheckResult, Incident, Outcome, Phase, Verification
@@ -33,7 +34,6 @@ from incident_commander.verification._outage.facts import (
     UndoState,
 )
 from incident_commander.verification._outage.follow_up import Findings
-from incident_commander.verification._outage.table import find_row
 from incident_commander.verification._outage.undo import UNDO_TABLE, UndoDecision, UndoRule, assess_reversal
 from incident_commander.verification._outage.verdict import VERDICT_TABLE, Decision, Rule
 from incident_commander.verification._outage.wording import explain_verdict

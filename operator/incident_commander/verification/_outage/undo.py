@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from enum import Enum
 
+from incident_commander.api._decision_table import Row
 from incident_commander.api.incident import Attempt
 from incident_commander.api.plan import Plan
 from incident_commander.verification._outage.facts import Destination, Disruption, Effect, Hold, Reversal, Support
-from incident_commander.verification._outage.table import Row
 
 
 class UndoDecision(Enum):

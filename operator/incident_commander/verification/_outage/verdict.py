@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from enum import Enum
 
+from incident_commander.api._decision_table import Row
 from incident_commander.api.incident import CheckResult
 from incident_commander.verification._outage.facts import (
     Attribution,
@@ -15,7 +16,6 @@ from incident_commander.verification._outage.facts import (
     Service,
     Window,
 )
-from incident_commander.verification._outage.table import Row
 
 
 class Decision(Enum):

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import fields
 from enum import Flag
-from typing import Generic, TypeVar
+from typing import TYPE_CHECKING, Generic, TypeVar
 
-from incident_commander.verification._outage.facts import OutageState, UndoState
+if TYPE_CHECKING:
+    from _typeshed import DataclassInstance
 
 _Rule = TypeVar("_Rule")
 _Decision = TypeVar("_Decision")
@@ -20,8 +21,11 @@ class Row(Generic[_Rule, _Decision]):
         self.rule, self.decision, self.conditions = rule, decision, conditions
 
 
-def find_row(table: Sequence[Row[_Rule, _Decision]], state: OutageState | UndoState) -> Row[_Rule, _Decision]:
-    """Return the first row that matches. The last row of a table has no conditions."""
+def find_row(table: Sequence[Row[_Rule, _Decision]], state: DataclassInstance) -> Row[_Rule, _Decision]:
+    """Return the first row that matches. The last row of a table has no conditions.
+
+    Each field of ``state`` is a fact with its own ``Flag`` type and exactly one value.
+    """
     values = (getattr(state, field.name) for field in fields(state))
     facts = {type(value): value for value in values}
     return next(row for row in table if all(facts[type(allowed)] in allowed for allowed in row.conditions))
