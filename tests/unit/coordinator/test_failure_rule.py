@@ -69,7 +69,6 @@ def fire(board, name, at=590, **spec):
         (ALERT_ONLY, ALERT_ONLY, {}, SAME, False),
         (ALERT_ONLY, ALERT_ONLY, {}, None, False),
         (ALERT_ONLY, ALERT_ONLY, CRITICAL, SAME, False),
-        (ALERT_ONLY, ALERT_ONLY, CRITICAL, None, True),
         (ALERT_ONLY, ALERT_ONLY, CLAIM, SAME, True),
         (DEGRADED, DEGRADED, CLAIM, SAME, False),
         (DEGRADED, DOWN, {}, SAME, False),
@@ -83,6 +82,22 @@ def test_another_alert(phase, before, after, spec, cause, expected):
     assert is_new(board, after, cause) is expected
     if expected:
         assert (board.status.plan, board.incident.current_claim, board.incident.current_snooze) == (None, None, None)
+
+
+@pytest.mark.parametrize("phase", WAITING)
+@pytest.mark.parametrize("cause", [None, Cause.UNKNOWN], ids=["timeout", "unknown"])
+def test_a_critical_alert_without_another_cause_keeps_only_a_request_for_approval(phase, cause):
+    board = wait_in(phase, ALERT_ONLY)
+    fire(board, "Errors", **CRITICAL)
+    assert is_new(board, ALERT_ONLY, cause) is (phase is not Phase.AWAITING_APPROVAL)
+
+
+@pytest.mark.parametrize(("spec", "expected"), [(CRITICAL, False), (CRITICAL | CLAIM, True)])
+def test_a_first_cause_for_an_undiagnosed_failure_keeps_its_request_for_approval(spec, expected):
+    board = wait_in(Phase.AWAITING_APPROVAL, ALERT_ONLY)
+    board.status = board.status.model_copy(update={"hypotheses": board.diagnosed(cause=Cause.UNKNOWN).body.hypotheses})
+    fire(board, "Errors", **spec)
+    assert is_new(board, ALERT_ONLY, OTHER) is expected
 
 
 @pytest.mark.parametrize("phase", [*WAITING, Phase.VERIFYING])

@@ -219,14 +219,15 @@ def _describe_diagnosed_change(
     status = view.incident.status
     is_same_cause = top is not None and any(_is_same_cause(top, earlier) for earlier in status.hypotheses[:1])
     is_same_cause = is_same_cause or (top is not None and blames_own_undo(view, top))
+    is_same_cause = is_same_cause or _keeps_request(view, known, suspected, top)
     is_verifying = status.phase is Phase.VERIFYING
-    if top is not None and not is_same_cause and top.cause is not Cause.UNKNOWN and top.confidence >= MIN_CONFIDENCE:
+    if top is not None and not is_same_cause and _names_cause(top):
         # Verification waits for a dependency to return.
         is_external = top.cause is Cause.DEPENDENCY_DOWN or str(top.object) != str(view.incident.spec.target_ref)
         return "" if is_verifying and (is_external or _may_be_unfixed(view, top)) else "new symptoms have another cause"
     if is_verifying:
         return ""
-    if is_same_cause and status.hypotheses[0].cause is Cause.HARMFUL_CHANGE and _has_alert_outlasted_release(view):
+    if is_same_cause and status.cause == Cause.HARMFUL_CHANGE and _has_alert_outlasted_release(view):
         return _FAILING_RELEASE
     is_acknowledged = _is_acknowledged(view)
     # A rejection acknowledges the page too, and only a higher severity would trigger it again.
@@ -243,6 +244,23 @@ def _describe_diagnosed_change(
     )
     is_declined = status.outcome is Outcome.REJECTED and not is_same_cause
     return "another alert is firing" if has_other_alert and (is_acknowledged or is_declined) else ""
+
+
+def _keeps_request(view: View, known: FailureIdentity, suspected: FailureIdentity, top: Hypothesis | None) -> bool:
+    """Return True if a plan awaits approval, no more pods fail, and no diagnosis contradicts an earlier one.
+
+    A higher severity pages again by itself.
+    """
+    status = view.incident.status
+    if status.phase is not Phase.AWAITING_APPROVAL or suspected.mode.rank > known.mode.rank:
+        return False
+    if top is None or not _names_cause(top) or not any(map(_names_cause, status.hypotheses)):
+        return True
+    return any(_is_same_cause(top, h) for h in status.hypotheses if status.plan and h.cause is status.plan.cause)
+
+
+def _names_cause(hypothesis: Hypothesis) -> bool:
+    return hypothesis.cause is not Cause.UNKNOWN and hypothesis.confidence >= MIN_CONFIDENCE
 
 
 def _may_be_unfixed(view: View, top: Hypothesis) -> bool:
