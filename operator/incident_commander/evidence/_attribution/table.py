@@ -1,0 +1,120 @@
+"""The attribution table. To change which change is suspected, correct a row here or the fact that it reads."""
+
+from __future__ import annotations
+
+from enum import Enum
+
+from incident_commander.api._decision_table import Row, find_row
+from incident_commander.evidence._attribution.facts import (
+    Alternative,
+    ChangeFacts,
+    Content,
+    Harm,
+    Link,
+    Reach,
+    Revert,
+    Timing,
+)
+
+
+class Decision(Enum):
+    """How a change is treated."""
+
+    IGNORE = "ignore"
+    LIST = "list"
+    """It is shown with its command, but not as the cause."""
+    NAME = "name"
+    """It is the suspected cause, but there is nothing to revert."""
+    OFFER = "offer"
+    APPLY = "apply"
+    """The approval rules and the policy's opt-ins still apply."""
+
+    @property
+    def is_suspected(self) -> bool:
+        """Whether the change is reported as the cause."""
+        return self not in (Decision.IGNORE, Decision.LIST)
+
+
+class Rule(Enum):
+    """Each row's reason."""
+
+    NEEDLESS = "There is nothing for this team to revert."
+    WRONG_TIME = "The failure began before the change took effect, or the service is known to work with it."
+    JOB = "A Job that used the same service or volume began with the failure."
+    RESTART = "A restart began the failure, and may have loaded an input that the timeline does not show."
+    NO_WAY_BACK = "A restart or a Job that only roughly fits gives on-call nothing to revert."
+    PROVEN = "The harm began with the change, and the failure itself identifies it."
+    MEASURED = "The harm began with the change, nothing else fits, and the way back is the previous state."
+    MEASURED_AND_LINKED = "The harm began with the change, nothing else fits, and the failure points to it."
+    LINKED = "The failure points to the change, but the harm is not proven."
+    MISFIT = "The change cannot cause a failure of this kind or breadth."
+    EXPLAINED = "The failure has another cause."
+    NO_FAILURE = "Nothing is left for the change to explain."
+    DORMANT = "Nothing links an old change to the failure."
+    MINOR = "An addition that fits badly is a coincidence."
+    STOPPED = "A workload stopped just before the failure, and its users may find it in ways that no setting shows."
+    UNLINKED = "The change came with the failure, but is not known to be on its path."
+    UNRELATED = "Neither the timing nor the path links the change to the failure."
+    RIVALLED = "Something that the change did not touch explains the failure better."
+    AT_ONSET = "The failure began with the change, but another fault at that moment would look the same."
+    PRECEDES = "The change precedes the failure, and nothing else explains it."
+    WEAK = "A healthy period or another explanation weakens the change, but does not clear it."
+
+
+_UNRIVALLED = Alternative.NONE | Alternative.EFFECT
+_SOLE = (Timing.AT_ONSET, Reach.FITS, _UNRIVALLED)
+_POINTS = Link.PROOF | Link.SYMPTOM
+_PLAUSIBLE = Timing.AT_ONSET | Timing.DELAYED | Timing.UNDATED
+
+ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
+    Row(Rule.NEEDLESS, Decision.IGNORE, Revert.NEEDLESS),
+    Row(Rule.WRONG_TIME, Decision.IGNORE, Timing.LATER | Timing.OUTLIVED),
+    Row(Rule.JOB, Decision.NAME, Content.JOB, Timing.AT_ONSET, ~Link.NONE, ~(Alternative.LIKELY | Alternative.CERTAIN)),
+    Row(
+        Rule.RESTART,
+        Decision.NAME,
+        Content.RESTART,
+        Timing.AT_ONSET,
+        Link.PROOF | Link.PATH,
+        Reach.FITS,
+        Alternative.NONE,
+        Harm.REQUESTS,
+    ),
+    Row(Rule.NO_WAY_BACK, Decision.IGNORE, Content.JOB | Content.RESTART),
+    Row(Rule.PROVEN, Decision.APPLY, *_SOLE, Link.PROOF, Harm.REQUESTS | Harm.PODS),
+    Row(Rule.MEASURED, Decision.APPLY, *_SOLE, Link.SYMPTOM | Link.PATH, Harm.REQUESTS, Revert.DIRECT),
+    Row(Rule.MEASURED_AND_LINKED, Decision.APPLY, *_SOLE, Link.SYMPTOM, Harm.REQUESTS, ~Content.ADDITION),
+    Row(Rule.LINKED, Decision.OFFER, _POINTS),
+    Row(Rule.MISFIT, Decision.IGNORE, Reach.MISFITS),
+    Row(Rule.EXPLAINED, Decision.IGNORE, Alternative.CERTAIN),
+    Row(Rule.NO_FAILURE, Decision.IGNORE, Harm.NONE),
+    Row(Rule.DORMANT, Decision.IGNORE, Timing.DORMANT),
+    Row(Rule.MINOR, Decision.IGNORE, Content.ADDITION, Timing.EARLIER),
+    Row(Rule.STOPPED, Decision.OFFER, Content.STOP, Timing.AT_ONSET | Timing.UNDATED, Reach.FITS, _UNRIVALLED),
+    Row(Rule.UNLINKED, Decision.LIST, Link.NONE, Timing.AT_ONSET, ~Content.CREATION),
+    Row(Rule.UNRELATED, Decision.IGNORE, Link.NONE),
+    Row(Rule.RIVALLED, Decision.LIST, Alternative.LIKELY),
+    Row(Rule.AT_ONSET, Decision.OFFER, Timing.AT_ONSET, ~Harm.INDIRECT),
+    Row(Rule.PRECEDES, Decision.OFFER, _PLAUSIBLE, Alternative.NONE, ~Content.CREATION),
+    Row(Rule.WEAK, Decision.LIST),
+)
+
+
+def attribute_change(facts: ChangeFacts) -> Row[Rule, Decision]:
+    """Return the row that decides how the change is treated."""
+    return find_row(ATTRIBUTION_TABLE, facts)
+
+
+def rank_change(facts: ChangeFacts) -> tuple[bool, ...]:
+    """Return a key that is higher for the change that fits a step better."""
+    decision = attribute_change(facts).decision
+    return (
+        decision is Decision.APPLY,
+        decision.is_suspected,
+        decision is Decision.LIST,
+        facts.link in _POINTS,
+        facts.timing is Timing.AT_ONSET,
+        facts.link is Link.PATH,
+        facts.content is not Content.ADDITION,
+        facts.reach is Reach.FITS,
+    )
