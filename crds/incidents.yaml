@@ -5809,6 +5809,53 @@ spec:
                       description: spec.snooze.until of a snooze for an earlier failure. It delays no reminder.
                       type: string
                       format: date-time
+                attention:
+                  description: Whether a person is needed, why, and by when. Notifications follow it.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  required: [reason, state]
+                  properties:
+                    state:
+                      description: Whether a person is needed. NotYet opens no page, and leaves an open one as it is.
+                      type: string
+                      enum: [NotYet, Needed, Acknowledged, Ended]
+                    reason:
+                      description: The row of the page table that decided, in CamelCase.
+                      type: string
+                      maxLength: 256
+                    dueAt:
+                      description: In state NotYet, the time from which an outage without a fix pages.
+                      type: string
+                      format: date-time
+                    serial:
+                      description: Serial number of the timeline entry that pages and reminders refer to.
+                      type: integer
+                      minimum: 1
+                    observedSerial:
+                      description: Serial number of the last timeline entry that changed the phase before this decision.
+                      type: integer
+                      minimum: 0
+                finalCheck:
+                  description: >-
+                    A check just before an escalation that found the unchanged target better than its diagnosis suggests.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  required: [alerts, pods, result]
+                  properties:
+                    result:
+                      description: >-
+                        Ready: the pods are ready, but an alert still fires. Healthy: nothing fails, so the target may have
+                        recovered.
+                      type: string
+                      enum: [Ready, Healthy]
+                    pods:
+                      description: The state of the pods.
+                      type: string
+                      maxLength: 1024
+                    alerts:
+                      description: The state of the alerts.
+                      type: string
+                      maxLength: 1024
                 delivered:
                   description: Per notification destination, the timeline serial number up to which delivery is complete.
                   type: object

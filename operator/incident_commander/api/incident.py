@@ -13,6 +13,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from incident_commander.api._attention import Attention, FinalCheck
 from incident_commander.api._effect import FixEffect, ServiceMeasure, WorkloadState
 from incident_commander.api._failure import CurrentFailure
 from incident_commander.api._fix_proposal import FixVerdict
@@ -902,6 +903,8 @@ class IncidentStatus(Model):
     memory: MemorySearch | None = None
     problem: Problem | None = None
     failure: CurrentFailure | None = None
+    attention: Attention | None = None
+    final_check: FinalCheck | None = None
     delivered: Annotated[dict[str, int], Field(max_length=16)] = {}
     """Per notification destination, the timeline serial number up to which delivery is complete."""
     told: Annotated[dict[str, DestinationStatus], Field(max_length=16)] = {}
