@@ -9,6 +9,7 @@ from itertools import pairwise
 
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
+from incident_commander.evidence._attribution.facts import Content
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit, list_changes
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.health import assess_workload_health
@@ -24,6 +25,7 @@ MAX_ANALYSIS = timedelta(minutes=30)
 _MAX_GENERATED_PREFIX_LENGTH = 58
 _MAX_APPLY_DURATION = timedelta(seconds=30)
 _DRAIN = timedelta(seconds=30)
+_CONTENTS = {ChangeKind.RESTART: Content.RESTART}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -44,6 +46,16 @@ class Release:
     superseded_at: datetime | None = None
     excluded: tuple[Interval, ...] = ()
     """Periods that are no baseline, because they ran a release that was rolled back."""
+
+    @property
+    def content(self) -> Content:
+        """The kind of difference that it made, as far as the attribution of a measured degradation depends on that."""
+        return _CONTENTS.get(self.change.kind, Content.EDIT) if self.change else Content.EDIT
+
+    @property
+    def warm_up(self) -> timedelta:
+        """How long the workload declares that a ready pod may still need."""
+        return timedelta(seconds=fields.integer(self.workload, "spec", "minReadySeconds") or 0)
 
     @property
     def key(self) -> str:

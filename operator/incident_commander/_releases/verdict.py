@@ -9,6 +9,7 @@ from datetime import datetime
 from incident_commander.evidence._requests.sources import RequestSignal
 
 Signal = RequestSignal
+SIGNAL_NAMES = {Signal.ERRORS: "the error ratio", Signal.LATENCY: "mean latency"}
 
 
 class Verdict(enum.StrEnum):
