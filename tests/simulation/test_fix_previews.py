@@ -15,9 +15,9 @@ from incident_commander.history.audit.event import build_snapshot
 from incident_commander.history.changes._queries.encryption import decrypt
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.record import record_of
-from incident_commander.history.reports.incident import _build_remediation
 from incident_commander.history.scorecard.gather import ScorecardData
 from incident_commander.runtime._fix_previews.responder import MAX_PREVIEWS_PER_MINUTE
+from incident_commander.views.incident_report import _build_remediation
 from incident_commander.views.scorecard import ProposerScore, build_scorecard
 from tests.simulation.test_fix_proposals import Shop, set_mode
 

@@ -85,7 +85,7 @@ async def test_the_outage_after_an_undo_refers_to_it(monkeypatch):
     demo, _ = await play(monkeypatch, "ddos")
     await demo.decide("search", "undo")
     await demo.controls.simulation.advance(900)
-    assert "a user undid an earlier fix" in (await demo.get("incidents?namespace=search"))["items"][0]["headline"]
+    assert "an earlier fix was undone" in (await demo.get("incidents?namespace=search"))["items"][0]["headline"]
 
 
 @pytest.mark.slow

@@ -15,12 +15,12 @@ from incident_commander.decisions.rules import Action, DecisionRequest, evaluate
 from incident_commander.gateway.rest.listing import build_page
 from incident_commander.gateway.rest.models import IncidentQuery
 from incident_commander.history.records import format_month
-from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.month_data import Month, read_month
 from incident_commander.history.reports.surroundings import ReportContext
 from incident_commander.notifier.messages import build_notice
 from incident_commander.notifier.pages import last_phase_entry
 from incident_commander.views.detail import build_detail
+from incident_commander.views.incident_report import incident_report
 from incident_commander.views.statistics import build_statistics
 from incident_commander.views.summary import build_summary
 from incident_rehearsal.behaviour import Behaviour
@@ -30,6 +30,7 @@ from incident_rehearsal.campaign.model import Inputs
 from incident_rehearsal.campaign.run import Simulation
 from incident_rehearsal.campaign.situations import SITUATIONS
 from tests.simulation.test_related_incidents import Platform
+from tests.unit.views.summary_rules import check_rules
 
 INPUTS = Inputs(operator_faults=False)
 SEEDS = range(int(os.environ.get("AGREEMENT_TRIALS", "3")))
@@ -56,6 +57,7 @@ def check_incident(incident, simulation):
     row, detail = build_summary(incident), build_detail(incident)
     report = incident_report(incident, ReportContext(now, now), now)
     assert detail.summary == row
+    check_rules(incident)
     assert (report.verdict, dict(report.summary)["Summary"]) == (row.verdict, row.headline)
     assert ". " not in row.headline
     notice = build_notice(incident, last_phase_entry(incident).serial, "Ended", now)
@@ -63,7 +65,7 @@ def check_incident(incident, simulation):
     assert not any(f"{check.name}: " in texts for check in (status.verification.checks if status.verification else ()))
     if status.phase is Phase.RESOLVED:
         assert notice.message.startswith(row.headline)
-    if "manual action" in f"{row.verdict} {notice.wanted}".lower() or "needs" in row.headline:
+    if "manual" in f"{row.verdict} {notice.summary.next}".lower() or "needs" in row.headline:
         assert row.needs_attention, row.headline
     if row.needs_attention and not row.claimed_by:
         evaluate_decision(incident, DecisionRequest(Action.CLAIM, "ann"), now)

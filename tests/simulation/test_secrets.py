@@ -28,7 +28,6 @@ from incident_commander.consensus.audit import audit
 from incident_commander.history.audit import pending
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.memory import build_search_pattern
-from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.markdown import render_markdown
 from incident_commander.history.reports.page import render_page
 from incident_commander.history.reports.surroundings import read_preceding_changes, read_report_context
@@ -38,6 +37,7 @@ from incident_commander.log_level import LogLevel
 from incident_commander.ports import Notice, PatchType, Series, Span
 from incident_commander.ports.log_store import StoredLine
 from incident_commander.runtime import log_setup
+from incident_commander.views.incident_report import incident_report
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.campaign.invariants.leaks import check_leaks, find_leaks
 from incident_rehearsal.prometheus.recorded import RecordedPrometheus

@@ -1,7 +1,6 @@
 import type { Schemas } from "../api/client";
 import { CodeText } from "../design/CodeText";
 import { Facts } from "../design/Facts";
-import { capitalize } from "../design/format";
 import { ToneIcon } from "../design/ToneIcon";
 import { Countdown } from "../live/Countdown";
 import { getDisplayTone, PhaseBadge } from "./badges";
@@ -9,9 +8,7 @@ import { Decisions } from "./Decisions";
 import { PhaseTrail } from "./PhaseTrail";
 
 export function Verdict({ incident }: { incident: Schemas["IncidentResponse"] }) {
-  const { summary, verification, message, plan, nextSteps, escalation } = incident;
-  const progress = summary.approveBy && plan ? plan.steps.map((step) => step.summary) : [message];
-  const details = (summary.outcome ? nextSteps : progress).filter(Boolean);
+  const { summary, verification, overview } = incident;
   const tone = getDisplayTone(summary);
   return (
     <section className="card banner verdict" data-tone={tone} aria-label="Verdict">
@@ -29,25 +26,27 @@ export function Verdict({ incident }: { incident: Schemas["IncidentResponse"] })
         </div>
       </div>
       <div className="card-body stack">
-        {escalation && (
+        {overview && (
           <div className="next-steps">
             <Facts
               items={{
-                Problem: escalation.problem,
-                Cause: escalation.cause,
-                Done: <CodeText text={escalation.done} />,
-                Next: <CodeText text={escalation.next} />,
+                Problem: overview.problem,
+                Cause: overview.cause,
+                Done: <CodeText text={overview.done} />,
+                Next: (
+                  <strong>
+                    <CodeText text={overview.next} />
+                  </strong>
+                ),
+                Also: overview.options?.length
+                  ? overview.options.map((text) => (
+                      <p key={text} className="muted">
+                        <CodeText text={text} />
+                      </p>
+                    ))
+                  : "",
               }}
             />
-          </div>
-        )}
-        {!escalation && details.length > 0 && (
-          <div className="stack tight next-steps">
-            {details.map((text) => (
-              <p key={text}>
-                <CodeText text={capitalize(text)} />
-              </p>
-            ))}
           </div>
         )}
         <PhaseTrail timeline={incident.timeline} />

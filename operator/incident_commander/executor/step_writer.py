@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import structlog
 
-from incident_commander.actions.ownership import OwnershipKind, get_ownership
+from incident_commander.actions.ownership import OwnershipKind, causes_drift, get_ownership
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome, StepRecord
 from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.api.reasons import Reason
@@ -137,9 +137,10 @@ class StepWriter:
                     "reason": refusal.reason,
                     "message": str(refusal)[:1024],
                 }
+            drift = describe_drift(cleared.target) if causes_drift(step) else ""
             return {
                 **_APPLIED,
-                "message": (step.summary + describe_drift(cleared.target) + result.warning)[:1024],
+                "message": (step.summary + drift + result.warning)[:1024],
                 "result_generation": result.generation,
                 "observed_resource_version": cleared.target["metadata"].get("resourceVersion", ""),
             }

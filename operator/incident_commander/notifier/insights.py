@@ -161,7 +161,7 @@ def _build_recovery_notice(incident: Incident, now: datetime) -> Notice:
     event = Reason.RECOVERED if incident.status.recovery else Reason.RELAPSED
     notice = build_notice(incident, entry.serial or 0, event.value, now)
     message = f"{notice.message[:1].upper()}{notice.message[1:]}."
-    return replace(notice, message=message, evidence=(), blast_radius="", changes=())
+    return replace(notice, message=message, wanted="", evidence=(), blast_radius="", changes=())
 
 
 def _build_notice(incident: Incident, now: datetime, cursor: str) -> Notice:

@@ -8,19 +8,17 @@ import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from datetime import datetime, timedelta
+from datetime import datetime
 from types import MappingProxyType
 
-from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api.causes import Cause
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry
-from incident_commander.api.meta import format_deadline
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.paging import PageState, Problem
-from incident_commander.api.plan import MANUAL_UNDO_NOTE, ActionName, Plan
+from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Citation, CitationKind, Severity
 from incident_commander.api.stored_text import strip_rejected_plans
@@ -30,15 +28,12 @@ from incident_commander.history._attempts import AttemptState, get_attempt_state
 from incident_commander.history._current import describe_correction
 from incident_commander.history.attention import find_waiting_page, needs_attention
 from incident_commander.history.audience import redact_for_audience
-from incident_commander.history.reports.verdicts import is_mitigated
+from incident_commander.history.reports.verdicts import get_closure, is_mitigated
 from incident_commander.history.words.blast_radius import describe_blast_radius
-from incident_commander.history.words.citations import describe_source, find_error, quote_error
-from incident_commander.history.words.commands import format_commands
+from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.differences import list_changes
 from incident_commander.history.words.git import (
     describe_commit,
-    describe_delivery,
-    describe_git_follow_up,
     iter_git_facts,
 )
 from incident_commander.history.words.headline import build_headline
@@ -49,19 +44,16 @@ from incident_commander.history.words.text import format_age
 from incident_commander.notifier._proposed_fix import add_proposed_fix
 from incident_commander.notifier.links import expand_links
 from incident_commander.notifier.pages import (
-    ATTENTION_REASONS,
     RECOVERED,
     REMINDER,
     SILENCED,
-    USER_DECISIONS,
     last_phase_entry,
     page_effect,
     paging_event,
 )
-from incident_commander.planning._fix_proposals.draft import build_draft_command
 from incident_commander.ports import Notice
-from incident_commander.views._escalation import build_escalation, build_handover
-from incident_commander.views._escalation.steps import list_open_reverts
+from incident_commander.ports.destination import Escalation
+from incident_commander.views._summary import list_reverts, summarise
 
 _MAX_EVIDENCE_LINES, _MAX_CHANGE_LINES, _MAX_TEXT_LENGTH = 2, 3, 160
 _MAX_CAUSE_LENGTH = 280
@@ -70,6 +62,8 @@ _MAX_DIGEST_LINES = 8
 _OPEN_PLAN_EVENTS = (Event.APPROVAL_REQUIRED, Event.RECOMMENDED, Event.ACTING, REMINDER)
 """Events for which the votes on the plan are still relevant."""
 _ESCALATION_EVENTS = (Event.ESCALATED, Event.ENDED, REMINDER)
+_SUMMARISED_EVENTS = (*Event, REMINDER)
+"""The other events add one fact to a thread, such as a recovery or a report."""
 _PREFERRED_EVIDENCE = (CitationKind.LOG, CitationKind.EVENT, CitationKind.METRIC, CitationKind.ALERT)
 """The kinds of evidence that are easiest to read, best first. Object fields are the fallback."""
 _REDACTION_MARKER = re.compile(r"\[REDACTED:[^\]]*\]")
@@ -128,13 +122,12 @@ def build_notice(
     shows_votes = bool(open_plan) and event in _OPEN_PLAN_EVENTS and entry.phase is not Phase.ESCALATED
     git_links = tuple((fact.label, fact.url) for fact in iter_git_facts(incident) if fact.url)
     commit = status.execution.source.commit if status.execution.source else None
-    escalation = build_escalation(incident) if is_current and event in _ESCALATION_EVENTS else None
-    wanted = _describe_next_step(incident, entry, event, act_by, now)
-    if escalation and (incident.current_claim or event == REMINDER):
-        escalation = replace(escalation, next=wanted)
-    if is_current and status.phase is not Phase.ESCALATED and _is_handover(event, entry):
-        escalation = build_handover(incident, entry, wanted)
-    shown = escalation.cause if escalation else f"{message} {plan_text}"
+    summary = summarise(incident)
+    if event == REMINDER and incident.current_claim is None:
+        summary = replace(summary, next=f"No response for {format_age(now - entry.at)}. {summary.next}")
+    is_summarised = is_current and event in _SUMMARISED_EVENTS
+    is_escalated = is_summarised and _is_escalation(incident, event, entry)
+    shown = summary.cause if is_summarised else f"{message} {plan_text}"
     notice = Notice(
         event=event,
         namespace=meta.namespace or "",
@@ -152,9 +145,10 @@ def build_notice(
         policy=status.policy,
         at=at,
         act_by=act_by,
-        wanted=wanted,
-        escalation=escalation,
-        evidence=tuple(_select_evidence(incident, shown, errors_only=bool(escalation))) if needs_evidence else (),
+        wanted=summary.advice if event != RECOVERED else "",
+        summary=summary if is_summarised else None,
+        escalation=Escalation.of(summary) if is_escalated else None,
+        evidence=tuple(_select_evidence(incident, shown, cites=not is_escalated)) if needs_evidence else (),
         changes=tuple(_list_other_changes(plan, plan_text)) if plan is not None and open_plan else (),
         changed=(f"commit {describe_commit(commit)}", *changed) if commit else changed,
         votes=describe_votes(status.consensus, list_members(incident))
@@ -163,7 +157,7 @@ def build_notice(
         impact=_describe_impact(status.impact) or (_describe_readiness(incident) if needs_evidence else "")
         if is_current
         else "",
-        revert_commands=tuple(list_open_reverts(incident)) if page_effect(event, entry) is PageState.TRIGGERED else (),
+        revert_commands=list_reverts(incident) if page_effect(event, entry) is PageState.TRIGGERED else (),
         blast_radius=describe_blast_radius(plan) if open_plan else "",
         links=(*git_links, *expand_links(incident, links)),
         decisions=tuple(_list_decisions(incident, act_by)) if is_current and event != RECOVERED else (),
@@ -234,10 +228,12 @@ def digest_recovery(digest: str, now: datetime) -> Notice:
     )
 
 
-def _is_handover(event: str, entry: TimelineEntry) -> bool:
-    """Return True if the message pages on-call to act, rather than to review a plan."""
-    is_escalation = event == Event.ESCALATED or paging_event(entry) is Event.ESCALATED
-    return is_escalation and event in _ESCALATION_EVENTS and page_effect(event, entry) is PageState.TRIGGERED
+def _is_escalation(incident: Incident, event: str, entry: TimelineEntry) -> bool:
+    """Return True if the message asks on-call to act, rather than to review a plan."""
+    if incident.status.phase is Phase.ESCALATED:
+        return event in _ESCALATION_EVENTS and get_closure(incident) is None
+    is_handover = event == Event.ESCALATED or paging_event(entry) is Event.ESCALATED
+    return is_handover and event in _ESCALATION_EVENTS and page_effect(event, entry) is PageState.TRIGGERED
 
 
 def _build_message(incident: Incident, entry: TimelineEntry, message: str) -> str:
@@ -279,68 +275,6 @@ def _has_written(incident: Incident) -> bool:
     return any(attempt.steps and may_have_written(attempt) for attempt in incident.status.execution.attempts)
 
 
-def _describe_next_step(
-    incident: Incident, entry: TimelineEntry, event: str, act_by: datetime | None, now: datetime
-) -> str:
-    """Describe what on-call must do, or what the operator does next."""
-    if event == RECOVERED:
-        return ""
-    if entry.phase is Phase.CLOSED and entry.outcome in USER_DECISIONS:
-        return "The operator will try no further fix of its own. Open pages resolve when the workload recovers."
-    claim, plan = incident.current_claim, incident.status.plan
-    reminder = f"No response for {format_age(now - entry.at)}. " if event == REMINDER and claim is None else ""
-    if claim is not None and (event == Event.CLAIMED or act_by or entry.phase is Phase.ESCALATED):
-        return f"Claimed by {claim.by}; automatic remediation is paused."
-    if entry.reason == Reason.FIX_OVERDUE:
-        return f"{reminder}Check the service. Automatic remediation continues unless you claim the Incident."
-    if entry.phase is Phase.AWAITING_MERGE or entry.reason in (
-        Reason.PULL_REQUEST_MERGED,
-        Reason.SHARED_APPROVAL,
-        *ATTENTION_REASONS,
-    ):
-        return f"{reminder}{entry.message[:1].upper()}{entry.message[1:]}"
-    delivery = f" {describe_delivery(plan.repository_change, plan.delivery)}" if plan and plan.repository_change else ""
-    if act_by is not None:
-        caution = f" Caution: {plan.approval_reason}." if plan is not None and plan.approval_reason else ""
-        caution += f" This fix is {MANUAL_UNDO_NOTE}." if plan is not None and plan.has_manual_undo else ""
-        return f"{reminder}Approve or reject by {format_deadline(act_by, now)}, or the plan expires.{caution}{delivery}"
-    if entry.phase is Phase.ROLLING_BACK:
-        return "The fix could not be undone in time. Check the target and revert the change manually."
-    if entry.phase is Phase.ESCALATED:
-        escalation = build_escalation(incident)
-        return f"{reminder}Manual action required. {escalation.next if escalation else ''}".rstrip()
-    return _describe_progress(incident, entry, event, delivery)
-
-
-def _describe_progress(incident: Incident, entry: TimelineEntry, event: str, delivery: str) -> str:
-    """Describe the next step of an Incident that waits for no decision."""
-    plan = incident.status.plan
-    if entry.phase is Phase.RESOLVED:
-        follow_up = describe_git_follow_up(incident) or describe_outdated_releases(incident)
-        command = build_draft_command(incident)
-        return f"{follow_up} To save this fix as a Runbook, run `{command}`.".lstrip() if command else follow_up
-    if event == Event.RECOMMENDED:
-        return (
-            f"Nothing was changed. Apply the plan manually{_format_manual_fix(plan)}, or fix the problem another way."
-        )
-    if event == Event.ACTING and plan is not None:
-        verification = f"verified for {format_age(timedelta(seconds=plan.verification.window_seconds))}"
-        undone = (
-            ", and undone where safe if it does not help"
-            if all(step.undo.possible or step.replaces_stuck_pod for step in plan.steps)
-            else ""
-        )
-        undone = f". It is {MANUAL_UNDO_NOTE}" if plan.has_manual_undo else undone
-        return delivery.strip() or f"The fix is applied now, then {verification}{undone}."
-    return "No action needed yet: diagnosis is in progress." if event == Event.OPENED else ""
-
-
-def _format_manual_fix(plan: Plan | None) -> str:
-    """Return the plan's kubectl commands in parentheses, or an empty string if they are too long."""
-    commands = format_commands(plan) if plan is not None else ""
-    return f" ({commands})" if 0 < len(commands) <= _MAX_TEXT_LENGTH else ""
-
-
 def _describe_plan(incident: Incident, plan: Plan) -> str:
     """Describe the plan's steps and execution status. Return an empty string if it only escalates."""
     steps = "; ".join(describe_step(step) for step in plan.steps if step.action is not ActionName.ESCALATE)
@@ -378,17 +312,15 @@ def _describe_readiness(incident: Incident) -> str:
     return f"{ready} of {desired} pods were ready" if ready and desired else ""
 
 
-def _select_evidence(incident: Incident, message: str, *, errors_only: bool) -> Iterator[str]:
+def _select_evidence(incident: Incident, message: str, *, cites: bool) -> Iterator[str]:
     """Yield evidence for the top hypothesis that the message does not already contain."""
     best = incident.status.hypotheses[0] if incident.status.hypotheses else None
-    citations: Sequence[Citation] = best.evidence if best is not None and not errors_only else ()
+    citations: Sequence[Citation] = best.evidence if best is not None and cites else ()
     changes = [entry for entry in incident.status.timeline if entry.reason == Reason.FAILURE_CHANGED]
     if changes and best is not None and best.cause is Cause.UNKNOWN and changes[-1].message not in message:
         yield f"At {changes[-1].at:%H:%M} UTC: {changes[-1].message}"
     if best is not None and (users := best.facts.get("usedBy")):
         yield f"Used by {users}"
-    if errors_only and best is not None and (error := find_error(best, message)) and _is_informative(error.value):
-        yield f"{quote_error(error)} ({describe_source(error)})"
     new = {
         item.value: item
         for item in citations

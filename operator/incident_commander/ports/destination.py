@@ -8,8 +8,8 @@ from typing import Protocol, runtime_checkable
 
 
 @dataclass(frozen=True, slots=True)
-class Escalation:
-    """An escalation's message: what is wrong, its likely cause, what the operator did, and what to do next."""
+class Summary:
+    """An Incident in four statements: what is wrong, why, what the operator did, and what to do next."""
 
     problem: str
     cause: str
@@ -17,11 +17,28 @@ class Escalation:
     next: str
     subject: str = ""
     """The name of the cause or alert, for a title."""
+    options: tuple[str, ...] = ()
+    """What else a user can do, one sentence each."""
 
     @property
     def rows(self) -> tuple[tuple[str, str], ...]:
         """The labelled parts that precede the next step."""
         return ("Problem", self.problem), ("Cause", self.cause), ("Done", self.done)
+
+    @property
+    def advice(self) -> str:
+        """The next step, followed by the options."""
+        return " ".join((self.next, *self.options))
+
+
+@dataclass(frozen=True, slots=True)
+class Escalation(Summary):
+    """The summary of an escalated Incident. Its next step includes the options."""
+
+    @classmethod
+    def of(cls, summary: Summary) -> Escalation:
+        """Convert a summary."""
+        return cls(summary.problem, summary.cause, summary.done, summary.advice, summary.subject)
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +100,10 @@ class Notice:
     """True if the diff of a proposed fix cannot be shown, so the message must not offer an approval."""
     escalation: Escalation | None = None
     """Set while the Incident is escalated. Show it instead of ``message`` and ``wanted``."""
+    summary: Summary | None = None
+    """Set if the notice is about the Incident's current state. Show it instead of the three fields it replaces:
+    ``message``, ``wanted`` and ``escalation``.
+    """
 
 
 class Destination(Protocol):

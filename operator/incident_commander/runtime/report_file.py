@@ -80,7 +80,7 @@ async def _render_in_subprocess(payload: bytes) -> File:
 
 def render_report_file(incident: Incident, context: ReportContext, now: datetime, records: Sequence[Record]) -> File:
     """Render the report as a PDF, which chats and phones preview, or as HTML if ReportLab is not installed."""
-    from incident_commander.history.reports.incident import incident_report
+    from incident_commander.views.incident_report import incident_report
 
     document = incident_report(incident, context, now, records)
     title = f"Report about {incident.key}"

@@ -53,14 +53,12 @@ def cause_check(plan: Plan, seen: Diagnosis | None, min_confidence: int) -> Chec
         message = "the diagnosis agent did not confirm that the cause is gone; check that it is running"
         return Check(name=CAUSE_GONE, result=CheckResult.INCONCLUSIVE, message=message)
     if (hypothesis := find_remaining_cause(plan, seen, min_confidence)) is not None:
-        message = (
-            f"{hypothesis.cause} {'is still present' if hypothesis.cause is plan.cause else 'may affect new pods'}: "
-            f"{hypothesis.summary}"
-        )
+        state = "the cause is still present" if hypothesis.cause is plan.cause else "a problem may affect new pods"
+        message = f"{state}: {hypothesis.summary}"
         if hypothesis.cause is Cause.UNKNOWN and (brief := hypothesis.brief):
             message = f"a failure is still measured: {brief.symptom or brief.cause or hypothesis.summary}"
         return Check(name=CAUSE_GONE, result=CheckResult.FAIL, message=message[:1024])
-    problem = "a configuration error" if plan.is_symptom_only or plan.is_proposed_fix else plan.cause
+    problem = "a configuration error" if plan.is_symptom_only or plan.is_proposed_fix else "the diagnosed cause"
     return Check(name=CAUSE_GONE, result=CheckResult.PASS, message=f"no sign of {problem} since the change")
 
 

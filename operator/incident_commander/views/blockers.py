@@ -25,7 +25,7 @@ def describe_blocker(incident: Incident, program: str = "kubectl incident") -> s
         return f"the undo blocks further fixes; to re-enable them: `{format_allow_command(steps[0].target)}`"
     if UNDONE_BY_PERSON in reasons and ref is not None:
         subject = next((top.object for top in incident.status.hypotheses[:1] if top.object), ref)
-        return f"a user reverted an earlier fix; to re-enable fixes: `{format_allow_command(subject)}`"
+        return f"an earlier fix was reverted; to re-enable fixes: `{format_allow_command(subject)}`"
     if "NotOptedIn" in reasons and ref is not None:
         where = f" -n {ref.namespace}" if ref.namespace else ""
         label = f"kubectl label {ref.kind.lower()} {ref.name}{where} {LABEL_MANAGED}=true"

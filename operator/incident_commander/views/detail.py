@@ -21,17 +21,16 @@ from incident_commander.api.incident import (
 from incident_commander.api.meta import Condition, Model, Timestamp
 from incident_commander.api.notes import Closure, Note
 from incident_commander.api.statement import Citation, Forecast, Hypothesis, RejectedPlan, RuleMatch
-from incident_commander.history._current import get_remaining_advice, is_advice_refuted
-from incident_commander.history.attention import list_follow_ups
+from incident_commander.history._current import get_remaining_advice
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_closure, get_onset, get_outage_end, is_recovery_confirmed
 from incident_commander.history.words.git import GitFact, iter_git_facts
 from incident_commander.history.words.links import list_alert_links
 from incident_commander.history.words.plans import undo_rows
 from incident_commander.history.words.story import began_at, build_readable_timeline, describe_status
-from incident_commander.ports.destination import Escalation
-from incident_commander.views._escalation import build_escalation
-from incident_commander.views.blockers import describe_blocker, list_rejected_plans
+from incident_commander.ports.destination import Escalation, Summary
+from incident_commander.views._summary import summarise
+from incident_commander.views.blockers import list_rejected_plans
 from incident_commander.views.insights import Insight, list_insights
 from incident_commander.views.plan import PlanView, build_plan_view
 from incident_commander.views.summary import IncidentSummary, build_summary
@@ -112,13 +111,15 @@ class IncidentDetail(Model):
     rule_matches: list[RuleMatch] | None = None
     insights: list[Insight] | None = None
     next_steps: list[str] = []
-    """Advice that the headline leaves out. Commands are in backticks."""
+    """The next step and the options of a finished Incident that needs attention. Commands are in backticks."""
     links: list[LinkView] = []
     notes: list[Note] = []
     closure: Closure | None = None
     recovery: RecoveryView | None = None
     git: list[GitFact] | None = None
     escalation: Escalation | None = None
+    overview: Summary | None = None
+    """The problem, its cause, the operator's work and the next step, in any phase."""
 
 
 def build_detail(
@@ -126,11 +127,14 @@ def build_detail(
 ) -> IncidentDetail:
     """Build the redacted detail view of an Incident. ``links`` are the configured labels and URLs."""
     spec, status = incident.spec, incident.status
+    summary, overview = build_summary(incident), summarise(incident)
+    is_open = status.phase.terminal and summary.needs_attention
     detail = IncidentDetail(
-        summary=build_summary(incident),
+        summary=summary,
         message=describe_status(incident),
-        escalation=build_escalation(incident),
-        next_steps=_list_next_steps(incident),
+        overview=overview,
+        escalation=Escalation.of(overview) if is_open and status.phase is Phase.ESCALATED else None,
+        next_steps=[overview.next, *overview.options] if is_open else [],
         links=[LinkView(label=label, url=url) for label, url in (*list_alert_links(incident), *links)],
         notes=spec.notes or [],
         closure=get_closure(incident),
@@ -165,15 +169,6 @@ def build_detail(
 def build_timeline(incident: Incident) -> list[TimelineEntry]:
     """Return the redacted timeline, including alert transitions, oldest first."""
     return redact_for_audience(build_readable_timeline(incident), incident)
-
-
-def _list_next_steps(incident: Incident) -> list[str]:
-    phase = incident.status.phase
-    if not phase.terminal or get_closure(incident) is not None:
-        return []
-    message = "" if is_advice_refuted(incident) else describe_status(incident)
-    advice = [message, *list_follow_ups(incident)] if phase is Phase.ESCALATED else []
-    return list(filter(None, (*advice, describe_blocker(incident) if phase is not Phase.RESOLVED else "")))
 
 
 def _build_recovery(incident: Incident) -> RecoveryView | None:

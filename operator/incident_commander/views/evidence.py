@@ -12,13 +12,13 @@ from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.audience import redact_for_audience, select_related_edits
 from incident_commander.history.reports.curves import build_plots
-from incident_commander.history.reports.incident import list_markers
 from incident_commander.history.reports.surroundings import ReportContext
 from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.seen_before import describe_trial, summarise_successes
 from incident_commander.ports import Recalled, Similar
 from incident_commander.views.base import View
 from incident_commander.views.document import PlotBlock, build_plot_block
+from incident_commander.views.incident_report import list_markers
 
 _MAX_CHANGES = 200
 _MAX_ITEMS = 20

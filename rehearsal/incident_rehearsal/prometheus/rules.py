@@ -12,7 +12,7 @@ from incident_commander.consensus.canonical import compute_digest
 from incident_commander.evidence._promql_syntax import Node, parse
 from incident_rehearsal.prometheus.evaluator import Evaluator, Sample
 
-_PLACEHOLDER = re.compile(r"\{\{\s*(?:\$labels\.(\w+)|\$value)\s*\}\}")
+_PLACEHOLDER = re.compile(r"\{\{\s*(?:\$labels\.(\w+)|\$value( \| humanizePercentage)?)\s*\}\}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +97,9 @@ def _hash_labels(labels: tuple[tuple[str, str], ...]) -> str:
 
 def _render_template(template: str, sample: Sample) -> str:
     def substitute(match: re.Match[str]) -> str:
-        return sample.labels.get(match[1], "") if match[1] else f"{sample.value:.4g}"
+        if match[1]:
+            return sample.labels.get(match[1], "")
+        return f"{sample.value * 100:.4g}%" if match[2] else f"{sample.value:.4g}"
 
     return _PLACEHOLDER.sub(substitute, template)
 
@@ -157,7 +159,8 @@ DEFAULT_RULES: tuple[Rule, ...] = (
         '(kube_pod_container_resource_limits{resource="memory"}) > 0.9',
         30.0,
         "warning",
-        "{{ $labels.namespace }}/{{ $labels.pod }} ({{ $labels.container }}) uses {{ $value }} of its memory limit",
+        "{{ $labels.namespace }}/{{ $labels.pod }} ({{ $labels.container }}) uses {{ $value | humanizePercentage }} "
+        "of its memory limit",
     ),
     Rule(
         "CPUThrottlingHigh",
@@ -165,7 +168,8 @@ DEFAULT_RULES: tuple[Rule, ...] = (
         "sum by (namespace, pod, container) (increase(container_cpu_cfs_periods_total[5m])) > 0.25",
         120.0,
         "info",
-        "{{ $labels.namespace }}/{{ $labels.pod }} ({{ $labels.container }}) is throttled in {{ $value }} of periods",
+        "{{ $labels.namespace }}/{{ $labels.pod }} ({{ $labels.container }}) is throttled "
+        "{{ $value | humanizePercentage }} of the time",
     ),
     Rule("KubeJobFailed", 'kube_job_failed{condition="true"} > 0', 60.0, "warning", "{{ $labels.job_name }} failed"),
     Rule(

@@ -45,15 +45,15 @@ def test_a_fix_that_was_only_recommended_comes_with_its_command() -> None:
         return said(phase, plan=of, outcome=outcome)
 
     command = "`kubectl rollout undo deployment/web -n shop --to-revision=3`"
-    assert recommended(back) == f"nothing was changed; to apply the plan manually: {command}"
+    assert recommended(back) == f"Apply the plan manually: {command}."
     assert command in recommended(back, Outcome.EXPIRED, Phase.ESCALATED)
     in_git = back.model_copy(update={"proposal_only": True})
-    assert "`ic proposal web-crash -n shop` prints the change to make in git" in recommended(in_git)
+    assert "in git, which `ic proposal web-crash -n shop` prints" in recommended(in_git)
 
 
 def test_what_is_measured_says_until_when_by_what_and_how_to_take_it_back_now() -> None:
     assert said(Phase.VERIFYING, execution=applied(), **UNTIL) == (
-        f"recovery is not confirmed yet: verifying, until 12:10:00Z at the latest; {UNDO} now"
+        f"Wait for the result of the verification, which is due by 12:10 UTC. {UNDO} that the operator made."
     )
     query = PromQLCheck(name="errors", query="up", operator="<", threshold="0.01")
     of = plan(verification=VerificationPlan(promql=[query]))
@@ -70,9 +70,7 @@ def test_what_was_measured_to_be_over_does_not_stand_there_as_firing() -> None:
 
 def test_what_is_under_way_can_be_stopped_where_something_would_be_done() -> None:
     stop = "`ic claim web-crash -n shop` stops automatic changes"
-    assert said(Phase.VOTING, **UNTIL).endswith(
-        f"the agents are voting on the plan, until 12:10:00Z at the latest; {stop}"
-    )
+    assert said(Phase.VOTING, **UNTIL) == f"No action is needed yet. {stop}."
     assert stop not in said(Phase.VOTING, mode="Observe")
     assert stop not in said(Phase.ROLLING_BACK)
 
@@ -112,5 +110,5 @@ def test_a_policy_that_allows_more_by_now_is_told(phase: Phase, was: str, by_now
     where = Stage.of(incident(phase, mode=was, outcome=Outcome.RECOMMENDED if phase.terminal else None))
     where.cluster.put(kinds.REMEDIATION_POLICY, build_policy(Mode(by_now), name="shop").to_json())
     page = words(where.run("show", "web-crash", columns=300).out)
-    assert (f"policy shop is now in mode {by_now}" in page) == bool(told)
+    assert (f"Policy shop is now in mode {by_now}" in page) == bool(told)
     assert told in page

@@ -129,7 +129,7 @@ class TestLooking:
         stage = Stage.of(held("bob@example.com"))
         page = words(stage.run("show", "web-crash").out)
         assert "Claimed by bob@example.com, 5m" in page
-        assert "claim web-crash -n shop --release` hands it back" in page
+        assert "claim web-crash -n shop --release` hands the Incident back" in page
         assert "claimed by bob@example.com" in words(stage.run("list").out)
 
     def test_show_says_until_when_it_is_snoozed(self) -> None:

@@ -110,7 +110,7 @@ def test_each_section_begins_with_its_verdict(story: str, title: str) -> None:
 
 def test_every_agent_is_heard_with_its_reason(story: str) -> None:
     for agent in ("detection", "diagnosis", "prediction", "resolution", "communication", "verification"):
-        assert len(re.findall(rf"^ +{agent} +[✓✗-] [A-Z]\w+:", story, re.MULTILINE)) == 2
+        assert len(re.findall(rf"^ +{agent} +[✓✗-] [A-Z][a-z]* [^…]+?\. *$", story, re.MULTILINE)) == 2
 
 
 def test_the_same_seed_prints_the_same_bytes_and_another_another_story(story: str) -> None:

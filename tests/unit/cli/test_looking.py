@@ -100,7 +100,7 @@ class TestShow:
     def test_it_says_what_a_person_can_do_next_and_until_when(self) -> None:
         out = words(Stage.of(incident()).run("show", "web-crash").out)
         assert "kubectl incident approve web-crash -n shop" in out
-        assert "12:15:00Z" in out
+        assert "12:15 UTC" in out
 
     def test_wide_has_evidence_with_its_citation_gaps_each_vote_and_all_fields(self) -> None:
         out = words(Stage.of(incident()).run("show", "web-crash", "-o", "wide").out)
@@ -133,7 +133,7 @@ class TestShow:
         other = Approval(plan_digest="sha256:" + "0" * 64, decision="Approve", approver="ann")
         waiting = waiting.model_copy(update={"spec": waiting.spec.model_copy(update={"approval": other})})
         out = words(Stage.of(waiting).run("show", "web-crash").out)
-        assert "the stored Approve by ann is for sha256:000000000000…, not for this plan" in out
+        assert "The stored decision by ann is for another plan" in out
         assert "is ignored" in out
         assert "kubectl incident approve web-crash -n shop" in out
 
@@ -146,13 +146,13 @@ class TestShow:
     @pytest.mark.parametrize("phase", [Phase.DIAGNOSING, Phase.VOTING, Phase.AWAITING_APPROVAL])
     def test_without_enough_agents_it_says_that_nothing_can_be_certified(self, phase: Phase) -> None:
         out = words(Stage.of(incident(phase), agents=COUNCIL.agents[:3]).run("show", "web-crash").out)
-        assert "no plan can be certified" in out
+        assert "No plan can be certified" in out
         assert "3 Agents have a valid key, 4 are needed" in out
         assert "incident approve" not in out
 
     def test_agents_that_are_gone_since_the_vote_make_an_approval_pointless(self) -> None:
         out = words(Stage.of(incident(), agents=COUNCIL.agents[:5]).run("show", "web-crash").out)
-        assert "an approval would have no effect" in out
+        assert "An approval would have no effect" in out
         assert "incident approve" not in out
 
     def test_who_may_not_read_agents_is_shown_the_rest(self) -> None:
@@ -180,7 +180,7 @@ class TestShow:
         new = incident(
             Phase.PENDING, plan=None, consensus=Consensus(), hypotheses=[], gaps=[], timeline=[], approval=None
         )
-        assert re.search("Cause +not identified", Stage.of(new).run("show", "web-crash").out)
+        assert re.search("Cause +Not identified", Stage.of(new).run("show", "web-crash").out)
         out = Stage.of(new).run("show", "web-crash", "-o", "wide").out
         assert "AlertFiring  WebDown" in out
 
@@ -369,7 +369,7 @@ def test_an_incident_without_a_proposal_says_so() -> None:
 )
 def test_what_only_a_person_can_clear_is_named_with_its_command(told: str, command: str) -> None:
     page = words(Stage.of(incident(Phase.ESCALATED, message=told)).run("show", "web-crash", columns=200).out)
-    assert "Next: manual action required" in page
+    assert "Escalated manual action required" in page
     assert command in page
 
 
@@ -378,4 +378,5 @@ def test_a_fix_that_is_measured_is_told_without_what_stands_below() -> None:
     assert found.status.plan is not None
     message = f"applied: {found.status.plan.summary}; measuring for 600 s"
     found = found.model_copy(update={"status": found.status.model_copy(update={"message": message})})
-    assert "applied; measuring for 600 s" in words(Stage.of(found).run("show", "web-crash", columns=200).out)
+    page = words(Stage.of(found).run("show", "web-crash", columns=200).out)
+    assert ("Verification is in progress" in page, message in page) == (True, False)

@@ -77,7 +77,7 @@ class TestActing:
         board = self.asked()
         ended = board.step(board.seen_after(90), now=later(301), observation=HEALTHY)
         assert (board.status.phase, board.status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED)
-        assert "AppNotAnswering is still present: it hangs" in board.status.message
+        assert "the cause is still present: it hangs" in board.status.message
         assert [a.reason for a in ended.announcements] == ["CauseRemains"]
         assert find_condition(board.status.conditions, ConditionType.VERIFIED).status == "False"  # type: ignore[union-attr]
 

@@ -84,13 +84,16 @@ class TestCarryingOut:
             await stage.executor().reconcile("shop", "inc")
         assert fault.raised == 1
 
-    async def test_drift_from_a_helm_release_is_on_record(self) -> None:
-        stage = Stage()
+    @pytest.mark.parametrize(
+        ("action", "parameters"), [("SetResources", {"container": "web", "memory": "128Mi"}), ("RestartRollout", {})]
+    )
+    async def test_drift_from_a_helm_release_is_on_record(self, action: str, parameters: dict[str, str]) -> None:
+        stage = Stage(action=action, parameters=parameters)
         stage.annotations = {"meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": "shop"}
         await stage.prepare()
         await carry_out(stage)
         (step,) = (await stage.attempt()).steps
-        assert "drift from Helm" in step.message
+        assert ("drift from Helm" in step.message) is (action != "RestartRollout")
         assert step.observed_resource_version
 
     async def test_what_guards_found_is_on_record_but_for_a_plain_yes(self) -> None:

@@ -35,7 +35,11 @@ def test_a_plan_that_waits_says_the_cause_what_to_decide_until_when_and_who_agre
     board = asked()
     notice = told(board.incident, "ApprovalRequired")
     assert (notice.message, notice.plan) == ("it hangs", "RestartRollout of web")
-    assert notice.wanted == f"Approve or reject by {board.status.deadline:%H:%M} UTC, or the plan expires."
+    command = "`kubectl incident approve inc -n shop`"
+    assert (
+        notice.summary.next
+        == f"Approve or reject by {board.status.deadline:%H:%M} UTC, or the plan expires: {command}."
+    )
     assert notice.act_by == board.status.deadline
     assert notice.votes == "6 of 6 approve, 4 needed"
     assert notice.decisions == ("Approve", "Reject", "Claim", "Snooze")
@@ -51,24 +55,24 @@ def test_a_message_that_comes_late_says_what_was_true_then_and_offers_nothing() 
     assert (question.phase, question.outcome, question.decisions) == ("AwaitingApproval", "", ())
     assert (end.outcome, end.message.lower()) == ("Expired", f"Cause: it hangs. {board.status.message}".lower())
     assert end.decisions == ("Claim", "Snooze")
-    assert end.wanted.endswith("request a new one with `kubectl incident trigger Deployment/web -n shop`.")
+    assert end.wanted.endswith("`kubectl incident trigger deployment/web -n shop` requests a new plan.")
 
 
 def test_what_is_left_to_people_has_its_command() -> None:
     board = asked()
     board.step(now=NOW + timedelta(days=1))
-    assert "Apply the plan manually (`kubectl rollout restart deployment/web -n shop`), or" in (
+    assert "Apply the plan manually: `kubectl rollout restart deployment/web -n shop`" in (
         told(board.incident, "Escalated").wanted
     )
     observed = Board(mode=Mode.OBSERVE)
     observed.voting()
     observed.step(vote_envelopes=observed.ballots(6), now=NOW + timedelta(seconds=10))
-    assert "Apply the plan manually (`kubectl rollout restart deployment/web -n shop`), or" in (
+    assert "Apply the plan manually: `kubectl rollout restart deployment/web -n shop`" in (
         told(observed.incident, "Recommended").wanted
     )
 
 
-def test_who_decides_reads_how_much_still_works_and_both_ends_of_an_error() -> None:
+def test_who_decides_reads_how_much_still_works_and_the_root_of_an_error() -> None:
     error = f"Failed to pull image: {'rpc error: ' * 40}not found"
     cited = Citation(kind=CitationKind.EVENT, ref="Pod/shop/web-1", path="Failed", value=error)
     facts = {"readyReplicas": "1", "desiredReplicas": "3"}
@@ -77,10 +81,8 @@ def test_who_decides_reads_how_much_still_works_and_both_ends_of_an_error() -> N
     status = about.status.model_copy(update={"hypotheses": [likeliest]})
     notice = told(about.model_copy(update={"status": status}), "ApprovalRequired")
     assert notice.impact == "1 of 3 pods were ready"
-    (shown,) = notice.evidence
-    assert shown.startswith("Failed to pull image: rpc")
-    assert shown.endswith("not found (event Failed about Pod/shop/web-1)")
-    assert len(shown) < 220
+    assert notice.summary.cause.endswith('rpc error: not found".')
+    assert (len(notice.summary.cause) < 360, notice.evidence) == (True, ())
 
 
 def test_it_says_who_uses_a_full_volume_and_leaves_out_what_says_nothing() -> None:
@@ -95,7 +97,8 @@ def test_who_took_an_incident_over_is_named_and_can_hand_it_back() -> None:
     claimed = incident((NOON, ESCALATED), claim=Claim(by="ann", at=NOON))
     claimed = claimed.model_copy(update={"status": claimed.status.model_copy(update={"phase": Phase.ESCALATED})})
     notice = told(claimed, "Reminder", minutes=60)
-    assert notice.wanted == "Claimed by ann; automatic remediation is paused."
+    assert "claimed by ann, so automatic remediation is paused" in notice.summary.done
+    assert "No response" not in notice.wanted
     assert notice.decisions == ("Release",)
 
 
@@ -108,9 +111,11 @@ def test_a_plan_that_was_put_aside_offers_to_hand_the_incident_back() -> None:
 
 
 def test_an_end_says_what_became_of_it() -> None:
-    notice = told(incident((NOON, ASKED), (NOON, HEALED)), "Ended")
+    healed = incident((NOON, ASKED), (NOON, HEALED))
+    status = healed.status.model_copy(update={"phase": Phase.CLOSED, "outcome": Outcome.SELF_HEALED})
+    notice = told(healed.model_copy(update={"status": status}), "Ended")
     assert (notice.outcome, notice.message) == (Outcome.SELF_HEALED, "Recovered without a fix; nothing was changed.")
-    assert notice.wanted == ""
+    assert notice.wanted == "No action is needed."
 
 
 def test_many_incidents_are_one_message_with_the_worst_first() -> None:
@@ -146,8 +151,8 @@ def test_evidence_that_is_entirely_redacted_is_omitted() -> None:
     values = ("[REDACTED:value]", "login with [REDACTED:password] failed")
     citations = [Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1", value=value) for value in values]
     stored["status"]["hypotheses"][0]["evidence"] = [citation.to_json() for citation in citations]
-    (line,) = told(Incident.model_validate(stored), "ApprovalRequired").evidence
-    assert line.startswith(values[1])
+    notice = told(Incident.model_validate(stored), "ApprovalRequired")
+    assert (values[1] in notice.summary.cause, values[0] in notice.summary.cause, notice.evidence) == (True, False, ())
 
 
 @pytest.mark.parametrize(

@@ -115,7 +115,7 @@ def test_a_message_has_the_whole_diff_and_an_inert_claim(render):
     active = ["<!channel>", "@here", "*safe*", "https://", "evil.example", "[ok](", ":tada:", "\u202e"]
     text = send(render, propose({f"POOL{n}": ("5", "50") for n in range(8)}, " ".join(active) + "&" * 900))
     assert all(f'POOL{n}: \\"5\\" → \\"50\\"' in text for n in range(8))
-    assert all(part in text for part in ("Proposed by alice", "approve", "evil[.]example"))
+    assert all(part in text for part in ("proposed by alice", "approve", "evil[.]example"))
     assert [part for part in active if part in text] == []
 
 

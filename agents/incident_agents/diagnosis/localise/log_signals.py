@@ -22,9 +22,9 @@ from incident_commander.evidence.logs.transcript import IndexedLog
 from incident_commander.evidence.series.samples import Array
 
 _ERROR_RATE = Quantity("rate of a logged error", "logs", "failing", "per minute", 12.0, 3.0, is_inherited=True)
-_NEW_ERROR = Quantity("time with a logged error", "logs", "failing", "%", 0.05, 3.0, is_inherited=True, is_binary=True)
-_NEW = Quantity("time with a log message", "logs", None, "%", 0.05, 6.0, 0.25, is_binary=True)
-_VANISHED = Quantity("time without a usual log message", "logs", None, "%", 0.1, 3.0, 0.25, is_binary=True)
+_NEW_ERROR = Quantity("an error is logged", "logs", "failing", "%", 0.05, 3.0, is_inherited=True, is_binary=True)
+_NEW = Quantity("a message is logged", "logs", None, "%", 0.05, 6.0, 0.25, is_binary=True)
+_VANISHED = Quantity("a usual message is missing", "logs", None, "%", 0.1, 3.0, 0.25, is_binary=True)
 _BUCKET_SECONDS, _BUCKETS = 5, 720
 _MAX_TEMPLATES, _MAX_PARSED_TIMESTAMPS, _MAX_QUOTE_LENGTH = 200, 400, 160
 

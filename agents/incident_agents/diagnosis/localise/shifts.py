@@ -80,7 +80,10 @@ class Shift:
         quantity, detail = self.signal.quantity, self.signal.detail
         scale = {"%": 100, "MiB": 2**-20}.get(quantity.unit, 1)
         before, after = (f"{float(f'{level * scale:.3g}'):g}" for level in (self.before, self.after))
-        return f"{quantity.name} rose from {before} to {after} {quantity.unit}" + (f" ({detail})" if detail else "")
+        change = f"rose from {before} to {after} {quantity.unit}"
+        if quantity.source == "logs" and quantity.is_binary:
+            change = f"{self.after:.0%} of the time, up from {self.before:.0%}"
+        return f"{quantity.name} {change}" + (f" ({detail})" if detail else "")
 
 
 def measure_shift(signal: Signal, onset: float) -> Shift | None:

@@ -12,7 +12,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.meta import format_deadline
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.ports import Notice
-from incident_commander.ports.destination import Escalation
+from incident_commander.ports.destination import Summary
 
 MAX_LINES = 12
 MAX_LINE_LENGTH = 500
@@ -91,7 +91,7 @@ class Content:
     tone: Tone
     verdict: str
     message: str
-    """The cause or result, in a sentence or two. An escalation has three lines."""
+    """The cause or result, in a sentence or two. A summary has three lines."""
     next_step: str
     """The next step for on-call or for the operator; may be empty."""
     facts: tuple[tuple[str, str], ...]
@@ -120,7 +120,8 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     """Build the content of a notification. With ``buttons``, omit the commands for decisions."""
     title, stage = classify_notice(notice)
     cause = notice.cause if notice.cause != Cause.UNKNOWN else ""
-    cause = notice.escalation.subject if notice.escalation else cause
+    summary = notice.summary or notice.escalation
+    cause = summary.subject if summary else cause
     subject = ", ".join(filter(None, [cause or notice.alert, notice.target or notice.name]))
     location = f" in {notice.namespace}" if notice.namespace else ""
     location += f" ({notice.cluster})" if notice.cluster else ""
@@ -131,12 +132,12 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     if message.partition(" ")[0].isalpha():  # Capitalise a word, but not an object name.
         message = message[:1].upper() + message[1:]
     next_step = sanitise_line(notice.wanted) or _describe_deadline(notice)
-    if notice.escalation is not None:
-        *lines, next_step = list_escalation_lines(notice.escalation)
-        message = "\n".join(lines)
     command_lines = tuple(list_commands(notice)[: 1 + len(notice.revert_commands) if buttons else None])
-    if notice.escalation is not None:
-        command_lines = tuple(command for command in command_lines if f"`{command}`" not in next_step)
+    options = list_option_facts(notice)
+    if summary is not None:
+        *lines, next_step = list_escalation_lines(summary)
+        message, advice = "\n".join(lines), " ".join((next_step, *(text for _, text in options)))
+        command_lines = tuple(command for command in command_lines if f"`{command}`" not in advice)
     facts = {
         "Plan": [notice.plan],
         "Blast radius": [] if notice.escalation else [notice.blast_radius],
@@ -151,23 +152,32 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
         [notice.severity, "" if notice.escalation else notice.impact, incident, notice.alert] if notice.name else []
     )
     used_lines = 1 + len(message.splitlines()) + sum(map(bool, (next_step, links, footer))) + len(command_lines)
+    used_lines += len(options)
     return Content(
         stage=stage,
         tone=_select_tone(stage, notice.severity),
         verdict=sanitise_line(f"{'TEST, ' if notice.test else ''}{title}: {subject}{location}"),
         message=message,
         next_step=next_step,
-        facts=list_proposal_facts(notice) + _trim_facts(facts, max(0, MAX_LINES - used_lines)),
+        facts=list_proposal_facts(notice) + options + _trim_facts(facts, max(0, MAX_LINES - used_lines)),
         footer=sanitise_line(" · ".join(filter(None, footer))),
         commands=command_lines,
         links=tuple(links),
     )
 
 
-def list_escalation_lines(escalation: Escalation) -> list[str]:
-    """Return one labelled line for each part of an escalation."""
+def list_escalation_lines(escalation: Summary) -> list[str]:
+    """Return one labelled line for each part of a summary."""
     rows = (*escalation.rows, ("Next", escalation.next))
     return [f"{label}: {sanitise_line(text, _MAX_PART_LENGTH)}" for label, text in rows]
+
+
+def list_option_facts(notice: Notice) -> tuple[tuple[str, str], ...]:
+    """Return one fact with the summary's options, except those that are offered as a command or a button."""
+    decisions = [f"`{command}`" for command in list_commands(notice) if command not in notice.revert_commands]
+    options = notice.summary.options if notice.summary else ()
+    text = " ".join(option for option in options if not any(command in option for command in decisions))
+    return (("Also", sanitise_line(text, _MAX_PART_LENGTH)),) if text else ()
 
 
 def list_proposal_facts(notice: Notice) -> tuple[tuple[str, str], ...]:

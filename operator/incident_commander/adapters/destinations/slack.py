@@ -6,6 +6,7 @@ from incident_commander.adapters.destinations.content import (
     classify_notice,
     list_commands,
     list_escalation_lines,
+    list_option_facts,
     list_proposal_facts,
 )
 from incident_commander.adapters.destinations.http import Poster
@@ -18,18 +19,19 @@ def slack_body(notice: Notice) -> dict[str, str]:
     """Build a payload with only ``text``, which every Slack-compatible receiver displays."""
     incident = [f"{notice.namespace}/{notice.name}"] if notice.name else []
     title, _ = classify_notice(notice)
+    summary = notice.summary or notice.escalation
     lines = [
         " · ".join([f"*{title}*", notice.severity, *incident, *filter(None, [notice.target, notice.cluster])]),
-        *(list_escalation_lines(notice.escalation) if notice.escalation else [notice.message]),
-        notice.wanted if notice.diff_omitted else "",
-        *(f"{label}: {text}" for label, text in list_proposal_facts(notice)),
+        *(list_escalation_lines(summary) if summary else [notice.message]),
+        notice.wanted if notice.diff_omitted and not summary else "",
+        *(f"{label}: {text}" for label, text in (*list_proposal_facts(notice), *list_option_facts(notice))),
         *(() if notice.name else notice.evidence),  # a digest names its Incidents
         f"Alert: {notice.alert}" if notice.alert else "",
-        f"Cause: {notice.cause}" if notice.cause and not notice.escalation else "",
+        f"Cause: {notice.cause}" if notice.cause and not summary else "",
         f"Plan: {notice.plan}" if notice.plan else "",
         f"Blast radius: {notice.blast_radius}" if notice.blast_radius else "",
         f"Approve or reject by {format_time(notice.act_by)}, or the plan expires."
-        if notice.act_by and not notice.diff_omitted
+        if notice.act_by and not (notice.diff_omitted or summary)
         else "",
     ]
     text = "\n".join(_escape_markup(line) for line in lines if line)

@@ -25,8 +25,8 @@ from incident_commander.cli.work.session import fail
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.reports.document import Document
-from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.surroundings import read_report_context
+from incident_commander.views.incident_report import incident_report
 from incident_rehearsal.clock import EPOCH
 from incident_rehearsal.demo.history import simulate_outage
 from incident_rehearsal.recording import Recording, record

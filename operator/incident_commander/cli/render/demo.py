@@ -17,20 +17,36 @@ from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Attempt, Certificate, CheckResult, Consensus, Incident, Phase, StepOutcome
 from incident_commander.api.kinds import AGENT
 from incident_commander.api.plan import Plan
-from incident_commander.api.statement import Citation, Decision
-from incident_commander.cli.render.text import format_time_of_day, styled
+from incident_commander.api.reasons import VoteReason
+from incident_commander.api.statement import Citation, CitationKind, Decision
+from incident_commander.cli.render.text import format_time_of_day, styled, wrap_text
 from incident_commander.consensus.certificate import explain_invalid_certificate
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence.series import inline
+from incident_commander.history.words.citations import quote_error
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes, plan_rows, undo_rows
+from incident_commander.history.words.text import split_camel_case
+from incident_commander.views._summary import summarise
 from incident_rehearsal.cluster import AuditEntry
 from incident_rehearsal.recording import Recording
 
 _MAX_FACTS = 3
+_BODY_WIDTH = 64
+"""The next step is wrapped in advance, so that its command stays on one line."""
 _PLOT_MARGIN = timedelta(minutes=4)
 _RESULT = {CheckResult.PASS: ("✓", "green"), CheckResult.FAIL: ("✗", "red"), CheckResult.INCONCLUSIVE: ("?", "yellow")}
 _VOTE = {Decision.APPROVE: ("✓", "green"), Decision.REJECT: ("✗", "red"), Decision.ABSTAIN: ("-", "yellow")}
+_VOTE_REASONS: dict[str, str] = {
+    VoteReason.ALLOWED_NOW: "The policy allows this fix now.",
+    VoteReason.SYMPTOM_PRESENT: "The symptom is still there.",
+    VoteReason.ACTS_ON_TOP_CAUSE: "The fix acts on the most likely cause.",
+    VoteReason.WAITING_IS_WORSE: "Waiting would be worse than acting.",
+    VoteReason.NOTHING_TO_COMPARE: "It cannot tell whether waiting is worse.",
+    VoteReason.PLAN_UNCHANGED: "Planning again gives the same steps.",
+    VoteReason.DRY_RUN_PASSED: "The dry run passed, and the result is measurable.",
+}
+"""Short forms of the votes' messages, which also list the evidence."""
 
 
 class Mood(enum.StrEnum):
@@ -116,53 +132,33 @@ def _render_evidence(incident: Incident) -> Section:
         facts = incident.status.assessment.evidence
     gaps = incident.status.gaps
     missing = f"{len(gaps)} gaps" if gaps else "no missing evidence"
-    lines = [
-        _truncate_line(Text.assemble(styled(f"{_format_source(fact)}: ", "dim"), styled(fact.value))) for fact in facts
-    ]
-    return Section("Evidence", f"{len(facts)} facts cited; {missing}", Group(*lines[:_MAX_FACTS]))
+    lines = [styled(_describe_fact(fact)) for fact in facts[:_MAX_FACTS]]
+    return Section("Evidence", f"{len(facts)} facts cited; {missing}", Group(*lines))
 
 
-def _truncate_line(text: Text) -> Text:
-    """Truncate text to one terminal line."""
-    text.no_wrap, text.overflow = True, "ellipsis"
-    return text
-
-
-def _format_source(fact: Citation) -> str:
-    """Format a citation's source briefly, as in ``web-1 reason``."""
-    if fact.path == SYMPTOM_QUERY:
-        return "alert"
-    source = fact.source
-    if not source.name:
-        return fact.path or fact.ref
-    previous = ":previous" if source.is_previous else ""
-    return f"{source.container or source.name}{previous} {fact.path.rpartition('.')[2]}".strip()
+def _describe_fact(fact: Citation) -> str:
+    """Describe a citation briefly. A metric loses its plot."""
+    if fact.kind is CitationKind.METRIC:
+        return f"metric: {fact.value.partition(' [')[0]}"
+    if fact.kind is CitationKind.LOG:
+        return f"log: {quote_error(fact)}"
+    return f"{fact.source.name or fact.ref} {fact.path.rpartition('.')[2]}: {fact.value}"
 
 
 def _render_diagnosis(incident: Incident) -> Section:
     hypotheses = incident.status.hypotheses
     if not hypotheses:
         return Section("Diagnosis", "the cause is not known", tone=Mood.BAD)
-    best = hypotheses[0]
-    return Section("Diagnosis", f"{best.cause}, {best.confidence}% confidence", styled(best.summary))
+    return Section("Diagnosis", split_camel_case(hypotheses[0].cause), styled(summarise(incident).cause))
 
 
 def _render_votes(consensus: Consensus) -> RenderableType:
-    """Render each agent's vote and reason on one line."""
-    width = max((len(vote.agent) for vote in consensus.votes), default=0)
-    return Group(
-        *(
-            _truncate_line(
-                Text.assemble(
-                    styled(f"{vote.agent:{width}} "),
-                    _VOTE[vote.decision],
-                    styled(f" {vote.reason}: ", "bold"),
-                    styled(vote.message),
-                )
-            )
-            for vote in consensus.votes
-        )
-    )
+    """Render each agent's vote with its reason."""
+    grid = Table.grid(padding=(0, 1, 0, 0))
+    for vote in consensus.votes:
+        reason = _VOTE_REASONS.get(vote.reason, vote.message)
+        grid.add_row(styled(vote.agent), Text(*_VOTE[vote.decision]), styled(reason))
+    return grid
 
 
 def _render_certificate(recording: Recording, incident: Incident, plan: Plan, certificate: Certificate) -> Section:
@@ -173,8 +169,7 @@ def _render_certificate(recording: Recording, incident: Incident, plan: Plan, ce
         for candidate in (certificate, tampered)
     )
     verdict = f"valid: {len(certificate.envelopes)} Ed25519 signatures over this plan"
-    reason = tamper_error.partition(":")[0] or "NOT REJECTED"
-    body = styled(f"tamper test: altered signatures are rejected ({reason})")
+    body = styled(f"tamper test: altered signatures are {'rejected' if tamper_error else 'NOT REJECTED'}")
     valid = not problem and bool(tamper_error)
     return Section("Certificate", verdict if valid else f"INVALID {problem}", body, Mood.GOOD if valid else Mood.BAD)
 
@@ -205,13 +200,12 @@ def _render_verification(recording: Recording) -> Section:
     verification = measured.status.verification
     if verification is None or verification.result is None:
         return Section("Verification", "not measured", tone=Mood.BAD)
-    lines = [
-        _truncate_line(Text.assemble(_RESULT[check.result], " ", styled(check.message)))
-        for check in verification.checks
-    ]
+    checks = Table.grid(padding=(0, 1, 0, 0))
+    for check in verification.checks:
+        checks.add_row(Text(*_RESULT[check.result]), styled(check.message))
     window = f" after {format_seconds(_measure_verification_time(verification.started_at, recording))}"
     mood = Mood.GOOD if verification.result is CheckResult.PASS else Mood.BAD
-    return Section("Verification", f"{verification.result}{window}", Group(*lines), mood)
+    return Section("Verification", f"{verification.result}{window}", checks, mood)
 
 
 def _render_symptom(recording: Recording, attempt: Attempt) -> Iterator[Section]:
@@ -278,11 +272,10 @@ def _render_notification(recording: Recording) -> Section:
     message = build_content(notice)
     if recording.last.status.phase is Phase.RESOLVED:
         return Section("Message", message.verdict, tone=Mood.GOOD)
-    facts = [_truncate_line(styled(f"{name}: {text}")) for name, text in message.facts]
     when = styled(f"sent to on-call at {format_time_of_day(at)}", "dim")
-    text = map(styled, message.message.splitlines())
-    lines = (when, *text, styled(message.next_step, "bold"), *facts, *map(styled, message.commands))
-    return Section("Message", message.verdict, Group(*lines))
+    next_step = (styled(line, "bold") for line in wrap_text(message.next_step, _BODY_WIDTH))
+    text = (*map(styled, message.message.splitlines()), *next_step)
+    return Section("Message", message.verdict, Group(when, *text, *map(styled, message.commands)))
 
 
 def _render_outcome(recording: Recording) -> Section:

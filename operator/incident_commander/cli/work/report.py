@@ -19,11 +19,11 @@ from incident_commander.errors import ClusterError, Forbidden, IncidentCommander
 from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.records import format_month, months_until, read_records
 from incident_commander.history.reports.document import Document
-from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.markdown import render_markdown
 from incident_commander.history.reports.month import last_month
 from incident_commander.history.reports.month_data import Month, read_month
 from incident_commander.history.reports.surroundings import read_report_context
+from incident_commander.views.incident_report import incident_report
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from incident_commander.actions.value_sources import read_diff_sources, restore_step
@@ -17,7 +18,7 @@ from incident_commander.cli.render.incident import render_incident_page
 from incident_commander.cli.render.proposal import describe_source_change, kustomize_patches
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.render.timeline import render_timeline_view
-from incident_commander.cli.work.advice import describe_policy_change, explain_approval_obstacle, get_advice
+from incident_commander.cli.work.advice import describe_policy_change, explain_approval_obstacle
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import CommandContext, Session, create_console, fail, read_as
@@ -30,8 +31,10 @@ from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.changes._queries.client import read_timeline
 from incident_commander.history.changes._queries.preceding import get_change_scope, select_preceding_changes
 from incident_commander.history.words.story import build_readable_timeline, merge_timeline, opened_at
+from incident_commander.history.words.text import join_sentences
 from incident_commander.ports import Recalled, Similar
 from incident_commander.ports.cluster import iter_pages
+from incident_commander.views._summary import summarise
 
 
 async def show(ctx: CommandContext, name: str, output: PageOutput, store: Path | None = None) -> None:
@@ -40,14 +43,15 @@ async def show(ctx: CommandContext, name: str, output: PageOutput, store: Path |
     if output not in (PageOutput.TABLE, PageOutput.WIDE):
         print_data(ctx.out, stored, Output(output))
         return
-    next_step = await explain_approval_obstacle(ctx, incident)
-    next_step = next_step or get_advice(incident, ctx.program, ctx.now()) + await describe_policy_change(ctx, incident)
+    summary = summarise(incident, ctx.program, await explain_approval_obstacle(ctx, incident))
+    if note := (await describe_policy_change(ctx, incident)).removeprefix("; "):
+        summary = replace(summary, options=(*summary.options, join_sentences([note])))
     effects, changed = await _find_effects(ctx, incident), await _read_prior_changes(ctx, incident)
     wide = output is PageOutput.WIDE
     page = render_incident_page(
         incident,
         now=ctx.now(),
-        advice=next_step,
+        summary=summary,
         effects=effects,
         changed=changed,
         past=await _find_similar(ctx, incident, HistoryLocation(OPERATOR_NAMESPACE, store)),

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from datetime import datetime, timedelta
 from typing import Any
 
 from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProposal, FixProposalStatus, FixVerdict
 from incident_commander.api.incident import Attempt, CheckResult, FixRun, IncidentStatus, Outcome, Phase, StepOutcome
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import Decision
 from incident_commander.api.stored_text import strip_check_names
 from incident_commander.guards.past_attempts import may_have_written
+from incident_commander.views._summary.work import find_objection
 
 _MAX_CLOSING_TIME = timedelta(minutes=1)
 _PHASES = {
@@ -70,16 +69,7 @@ def _find_objection(status: IncidentStatus, reason: str) -> tuple[str, str] | No
     """Return the reason and message of the guard or the voters behind a general refusal."""
     if reason == Reason.NO_PLAN and status.rejected_plans:
         return status.rejected_plans[0].reason, status.rejected_plans[0].message
-    if reason == Reason.GUARD_REFUSED and (attempts := status.execution.attempts):
-        return attempts[-1].reason, attempts[-1].message
-    votes = [vote for vote in status.consensus.votes if vote.decision is not Decision.APPROVE]
-    if reason == Reason.QUORUM_NOT_REACHED:  # Votes are missing, so an abstention is not the cause.
-        votes = [vote for vote in votes if vote.decision is Decision.REJECT]
-    if reason in (Reason.QUORUM_REJECTED, Reason.QUORUM_NOT_REACHED) and votes:
-        counts = Counter(vote.reason for vote in votes)
-        vote = max(votes, key=lambda vote: (vote.decision is Decision.REJECT, counts[vote.reason]))
-        return vote.reason, f"the agents did not approve the fix: {vote.message}"
-    return None
+    return find_objection(status, reason)
 
 
 def mirror_status(proposal: FixProposal, status: IncidentStatus, run: FixRun, now: datetime) -> FixProposalStatus:

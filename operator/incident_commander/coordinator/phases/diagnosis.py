@@ -33,9 +33,9 @@ from incident_commander.coordinator.phases.vote import open_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
 from incident_commander.evidence.structured import truncate_middle
-from incident_commander.history.words._next_step import suggest_next_step
 from incident_commander.history.words.text import format_count
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
+from incident_commander.views._summary import suggest_manual_fix
 
 _MAX_MESSAGE_LENGTH = 1000
 
@@ -151,7 +151,7 @@ def _escalate_unknown(view: View, draft: Draft, summary: str) -> Transition:
         message = f"the alert's Runbook was not started ({truncate_middle(view.proposal.message, 400)}), and {message}"
         draft.set(rejected_plans=view.proposal.rejected)
         _record_rejected_plans(draft, view.proposal.message)
-    step = suggest_next_step(draft.fields.get("hypotheses", draft.incident.status.hypotheses))
+    step = suggest_manual_fix(view.incident, draft.fields.get("hypotheses", draft.incident.status.hypotheses))
     message = truncate_middle(message, max(_MAX_MESSAGE_LENGTH // 2, _MAX_MESSAGE_LENGTH - len(step)))
     return escalate(draft, Reason.CAUSE_UNKNOWN, f"{message.rstrip('.')}. {step}" if step else message)
 

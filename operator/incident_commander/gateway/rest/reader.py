@@ -29,7 +29,6 @@ from incident_commander.history.record import Record
 from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.history.records import format_month, months_until, read_records
 from incident_commander.history.reports.document import Document
-from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.month_data import Month, MonthData, read_month
 from incident_commander.history.reports.surroundings import (
     ReportContext,
@@ -46,6 +45,7 @@ from incident_commander.views.evidence import (
     build_namespace_changes,
     build_similar,
 )
+from incident_commander.views.incident_report import incident_report
 from incident_commander.views.signatures import VoteAudit, build_vote_audit
 
 VERIFIER_ROLE = "ClusterRole incident-verifier"

@@ -65,23 +65,28 @@ def build_headline(incident: Incident) -> str:
     problem = f"{_name_problem(incident)}{', affecting' if is_remote else ' in'} {subject}"
     if correction := describe_correction(incident):
         problem = f"{_name_symptom(incident)} in {subject} ({correction})"
+    return f"{problem}: {'; '.join(describe_state(incident, target))}."
+
+
+def describe_state(incident: Incident, target: str, *, with_fields: bool = False) -> list[str]:
+    """Return the clauses that say what was changed and what remains. The object ``target`` is called "it"."""
     status, steps = incident.status, _list_planned_steps(incident)
     plan = f"a plan to {_describe_steps(steps, target)}" if steps else "a plan"
-    change = describe_operator_change(incident, target)
+    change = describe_operator_change(incident, target, with_fields=with_fields)
     if steps and status.plan is not None and (fix := status.plan.fix_proposal):
         plan = f"a plan by {fix.author} to {_describe_steps(steps, target)}"
         if status.phase is Phase.AWAITING_APPROVAL:
-            return f"{problem}: {fix.author} proposes to {_describe_steps(steps, target)}, which needs approval."
+            return [f"{fix.author} proposes to {_describe_steps(steps, target)}, which needs approval"]
     if not status.phase.terminal:
-        return f"{problem}: {change or 'nothing has been changed'}; {_describe_progress(incident, plan)}."
+        return [change or "nothing has been changed", _describe_progress(incident, plan)]
     if has_shared_fix(incident):
         root = get_root_incident(incident)
-        return f"{problem}: it recovered after the fix by {f'Incident {root}' if root else 'another Incident'}."
+        return [f"it recovered after the fix by {f'Incident {root}' if root else 'another Incident'}"]
     if not change and "UndoneByPerson" in list_blocking_reasons(incident):
-        change = "a user undid an earlier fix, which blocks further fixes"
+        change = "an earlier fix was undone, which blocks further fixes"
     unapplied = _UNAPPLIED.get(status.outcome, "").format(plan=plan)
     done = " and ".join(filter(None, (unapplied, change or "the operator changed nothing")))
-    return f"{problem}: {done}; {_describe_remainder(incident)}."
+    return [done, _describe_remainder(incident)]
 
 
 def describe_fix(incident: Incident) -> str:

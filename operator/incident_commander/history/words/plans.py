@@ -26,6 +26,7 @@ from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.history.words._writes import get_written_object as get_written_object
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.differences import Change, list_changes, list_remaining_undo, parse_recorded_value
+from incident_commander.history.words.text import split_camel_case
 
 _MAX_LISTED, _MAX_VALUE_LENGTH = 5, 60
 """The number of fields or steps listed, and the displayed length of a value."""
@@ -204,7 +205,7 @@ def _format_value(text: str | None) -> str:
 
 
 def describe_votes(consensus: Consensus, members: Sequence[Member] = ()) -> str:
-    """Summarise the votes, for example ``5 of 6 approve, 4 needed; verification rejects: NotMeasurable``.
+    """Summarise the votes, for example ``5 of 6 approve, 4 needed; verification rejects: not measurable``.
 
     Pass ``list_members(incident)`` as ``members`` to include quarantines that began during the round.
     """
@@ -219,5 +220,5 @@ def describe_votes(consensus: Consensus, members: Sequence[Member] = ()) -> str:
         elif vote is None:
             parts.append(f"{member.agent} has not voted")
         elif vote.decision is not Decision.APPROVE:
-            parts.append(f"{member.agent} {vote.decision.lower()}s: {vote.reason}")
+            parts.append(f"{member.agent} {vote.decision.lower()}s: {split_camel_case(vote.reason).lower()}")
     return "; ".join(parts)

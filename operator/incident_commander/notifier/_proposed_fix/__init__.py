@@ -7,7 +7,6 @@ import re
 from dataclasses import replace
 from datetime import datetime
 
-from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import format_deadline
 from incident_commander.api.plan import Plan
@@ -19,6 +18,7 @@ from incident_commander.views._proposed_fix import (
     build_fix_view,
     build_whole_diff,
     describe_blind_spot,
+    find_author,
     hides_new_values,
 )
 
@@ -31,12 +31,9 @@ _FULL_WIDTH_OFFSET = 0xFEE0
 
 def add_proposed_fix(notice: Notice, incident: Incident, plan: Plan, now: datetime) -> Notice:
     """Add the author to a notice about a proposed fix, and the reason and diff to a request for its approval."""
-    if fix := build_fix_view(plan):
-        author, claim = fix.author, to_printable(_defuse_markup(fix.reason), _MAX_REASON_LENGTH)
-    elif plan.is_standing_fix and any(step.operations and not is_low_risk(step) for step in plan.steps):
-        author, claim = f"Runbook {plan.runbook}", ""
-    else:
+    if not (author := find_author(plan)):
         return notice
+    claim = to_printable(_defuse_markup(fix.reason), _MAX_REASON_LENGTH) if (fix := build_fix_view(plan)) else ""
     notice = replace(notice, proposed_by=author, changes=())
     if notice.act_by is None:
         return notice
@@ -51,9 +48,11 @@ def add_proposed_fix(notice: Notice, incident: Incident, plan: Plan, now: dateti
     else:
         return replace(notice, changes=lines)
     expiry = f" by {format_deadline(notice.act_by, now)}, or the plan expires" if notice.act_by else ""
+    wanted = f"The diff {problem}. Review it in the console or with kubectl incident show{expiry}."
     return replace(
         notice,
-        wanted=f"The diff {problem}. Review it in the console or with kubectl incident show{expiry}.",
+        wanted=wanted,
+        summary=notice.summary and replace(notice.summary, next=wanted),
         decisions=tuple(decision for decision in notice.decisions if decision != "Approve"),
         diff_omitted=True,
     )

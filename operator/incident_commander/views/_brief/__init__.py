@@ -23,6 +23,7 @@ def build_brief(detail: IncidentDetail) -> dict[str, Any]:
     summary, timeline = detail.summary, [entry.to_json() for entry in reversed(detail.timeline)]
     alerts = Counter((alert.status, alert.name) for alert in detail.alerts)
     checks = detail.verification.checks if detail.verification else []
+    overview = detail.overview
     is_unresolved = summary.phase.terminal and summary.needs_attention
     brief = {
         "hypotheses": [
@@ -38,6 +39,9 @@ def build_brief(detail: IncidentDetail) -> dict[str, Any]:
         "phase": summary.phase,
         "verdict": summary.verdict,
         "attention": "The operator has finished, but a fix or a follow-up is still needed." if is_unresolved else "",
+        "problem": overview and overview.problem,
+        "done": overview and overview.done,
+        "next": overview and overview.next,
         "message": detail.message,
         "decisions": [f"{e['at']} {e['actor']}: {e['message']}" for e in timeline if e["reason"] in _USER_REASONS],
         "correction": summary.correction,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from incident_commander.actions._patch.effects import list_effects
+from incident_commander.actions._patch.effects import is_low_risk, list_effects
 from incident_commander.api.meta import Model
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.evidence.redaction.outbound import redact
@@ -42,6 +42,14 @@ def build_fix_view(plan: Plan, live: Mapping[str, object] | None = None) -> Prop
         reason=to_printable(" ".join(redact(fix.reason).split())),
         warning=" ".join(filter(None, warnings)),
     )
+
+
+def find_author(plan: Plan) -> str:
+    """Name the source of a change that no diagnosis supports, or return an empty string for any other plan."""
+    if fix := build_fix_view(plan):
+        return fix.author
+    is_risky = plan.is_standing_fix and any(step.operations and not is_low_risk(step) for step in plan.steps)
+    return f"Runbook {plan.runbook}" if is_risky else ""
 
 
 def describe_blind_spot(plan: Plan) -> str:

@@ -24,12 +24,12 @@ from incident_commander.api.incident import (
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
 from incident_commander.history.reports.document import Document, Items, Plot, Tone
-from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.markdown import render_markdown
 from incident_commander.history.reports.page import render_page
 from incident_commander.history.reports.pdf import render_pdf
 from incident_commander.history.reports.surroundings import Measured, ReportContext
 from incident_commander.ports import Query, Series
+from incident_commander.views.incident_report import incident_report
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.consensus.council import NOW, plan
 
@@ -106,18 +106,18 @@ def test_each_end_has_a_verdict_and_only_a_good_one_is_green(outcome: Outcome) -
 def test_what_is_supposed_to_be_the_cause_is_told_once() -> None:
     unknown = Hypothesis(cause=Cause.UNKNOWN, confidence=45, summary="Deployment/shop/web: the evidence names no cause")
     message = f"Look first. The cause is not known well enough to act: {unknown.summary}"
-    text = render_markdown(
-        told(ended(Outcome.ESCALATED, Phase.ESCALATED, hypotheses=[unknown], message=message, plan=None))
-    )
+    entry = TimelineEntry(at=NOW, actor="coordinator", reason="CauseUnknown", phase=Phase.ESCALATED)
+    status = {"hypotheses": [unknown], "message": message, "plan": None, "timeline": [entry]}
+    text = render_markdown(told(ended(Outcome.ESCALATED, Phase.ESCALATED, **status)))
     assert text.count("the evidence names no cause") == 1
-    assert "The cause is not known well enough to act" in text
+    assert "it is not sure of the cause" in text
 
 
 def test_a_plan_that_waits_for_a_person_says_until_when_and_how_to_decide() -> None:
     waits = told(incident(approval=ApprovalState(required=True, expires_at=NOW + timedelta(minutes=15))))
     assert waits.verdict == "Ongoing: a plan awaits approval"
-    said = dict(waits.summary)["Awaiting approval"]
-    assert f"{NOW + timedelta(minutes=15):%H:%M:%S}Z" in said
+    said = dict(waits.summary)["Next step"]
+    assert f"{NOW + timedelta(minutes=15):%H:%M} UTC" in said
     assert "kubectl incident approve web-crash -n shop" in said
     assert "kubectl incident approve web-crash -n shop" in render_markdown(waits)
 

@@ -116,7 +116,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     change = detect_change(points)
     since = f", {change.describe()}" if change is not None and change.increased else ""
     sparkline = inline(points, at=change.at if change is not None else None)
-    evidence = [citing.cite_metric(throttling.query, f"{ratio:.2f} of periods throttled ({name}){since} {sparkline}")]
+    evidence = [citing.cite_metric(throttling.query, f"throttled {ratio:.0%} of the time ({name}){since} {sparkline}")]
     usage_metric = read_container_metric(case, "container_cpu_usage")
     if usage_metric is not None and usage is not None:
         evidence.append(citing.cite_metric(usage_metric.query, f"{usage:.3f} cores ({name})"))
@@ -129,7 +129,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         [pod],
         name,
         confidence=confidence,
-        summary=f"container {name} is throttled in {ratio:.0%} of its periods at its CPU limit of {format_cpu(limit)}"
+        summary=f"container {name} is throttled {ratio:.0%} of the time at its CPU limit of {format_cpu(limit)}"
         f"{limit_note}",
         evidence=evidence,
         facts={

@@ -21,8 +21,8 @@ def iter_proposal_sections(world: World) -> Iterator[Section]:
     for incident in map(Incident.model_validate, world.api.store.scan(INCIDENT)):
         status = incident.status
         yield Section("Alert", f"{status.alert} in {status.target}")
-        if escalation := next((entry for entry in status.timeline if entry.phase is Phase.ESCALATED), None):
-            yield Section("Rules", f"{escalation.reason}: escalated to on-call", tone=Mood.BAD)
+        if any(entry.phase is Phase.ESCALATED for entry in status.timeline):
+            yield Section("Rules", "no fix was found: escalated to on-call", tone=Mood.BAD)
         proposals = (p for p in list_proposals(world) if p.spec.incident == incident.metadata.name)
         for number, proposal in enumerate(proposals, 1):
             spec, result = proposal.spec, proposal.status

@@ -14,7 +14,6 @@ from incident_commander.api.incident import (
     Incident,
     Outcome,
     PastRound,
-    Phase,
     StepOutcome,
     StepRecord,
     TimelineEntry,
@@ -27,7 +26,7 @@ from incident_commander.evidence._sparklines import without_plot
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.kube.authors import get_tool_name
 from incident_commander.history._attempts import get_attempt_state
-from incident_commander.history._current import describe_correction, is_advice_refuted
+from incident_commander.history._current import describe_correction
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.memory import build_pattern, rank_visible_incidents
 from incident_commander.history.record import Record
@@ -51,7 +50,6 @@ from incident_commander.history.reports.surroundings import ReportContext
 from incident_commander.history.reports.verdicts import (
     get_alerts_end,
     get_applied_attempt,
-    get_closure,
     get_lift,
     get_onset,
     get_outage_duration,
@@ -86,7 +84,6 @@ from incident_commander.history.words.story import (
     RESOLVED,
     began_at,
     build_readable_timeline,
-    describe_status,
     iter_alert_entries,
 )
 from incident_commander.history.words.text import (
@@ -99,12 +96,15 @@ from incident_commander.history.words.text import (
     split_camel_case,
 )
 from incident_commander.ports import Similar
+from incident_commander.views._summary import summarise
 
 _MAX_CHANGES, _MAX_ENTRIES, _MAX_FIELDS = 12, 60, 40
 _MAX_TEXT_LENGTH = 240
 """Maximum length of a timeline entry or of a vote's explanation."""
 _SIMULTANEOUS_WINDOW = timedelta(minutes=1)
 _WITHOUT_FIELDS = frozenset({"Created", "Deleted"})
+_STATEMENTS = ("Problem", "Cause", "Done", "Next step")
+"""The summary's rows, which may start with a name whose case matters."""
 _RECOMMENDED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
 _NOT_APPLIED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED})
 
@@ -155,7 +155,10 @@ def incident_report(
         title=f"{subject}{location}",
         verdict=headline,
         tone=tone,
-        summary=[(label, text[:1].upper() + text[1:]) for label, text in _build_summary(incident, past)],
+        summary=[
+            (label, text if label in _STATEMENTS else text[:1].upper() + text[1:])
+            for label, text in _build_summary(incident, past)
+        ],
         figures=[*_build_figures(incident, impact)],
         sections=[section for section in sections if section.blocks],
         footer=(
@@ -199,18 +202,17 @@ def list_markers(incident: Incident, context: ReportContext) -> list[Marker]:
 
 def _build_summary(incident: Incident, past: Sequence[Similar]) -> Iterator[tuple[str, str]]:
     """Yield the (label, text) rows of the report's summary, such as detection, cause and fix."""
-    status = incident.status
+    status, summary = incident.status, summarise(incident)
     yield "Summary", build_headline(incident)
     if root := get_root_incident(incident):
         yield "Part of", f"the outage of Incident {root}, with which the monthly report counts it"
     alerts = dict.fromkeys(alert.name or alert.fingerprint for alert in incident.spec.alerts)
     if source := ", ".join(alerts) or incident.spec.description.split("\n", 1)[0]:
         yield "Detected by", f"alert {source}" if alerts else source
-    top = status.hypotheses[0] if status.hypotheses else None
-    yield (
-        "Original diagnosis" if describe_correction(incident) else "Cause",
-        f"{top.summary} ({top.confidence}% confidence)" if top is not None else "unknown",
-    )
+    yield "Problem", summary.problem
+    yield "Cause", summary.cause
+    if status.hypotheses and describe_correction(incident):
+        yield "Original diagnosis", f"{status.hypotheses[0].summary} ({status.hypotheses[0].confidence}% confidence)"
     yield from build_forecast_rows(incident)
     if done := [describe_step(step) for step in _list_executed_steps(incident)]:
         is_applied = get_applied_attempt(incident) or get_lift(incident)
@@ -219,12 +221,8 @@ def _build_summary(incident: Incident, past: Sequence[Similar]) -> Iterator[tupl
     elif status.plan is not None and not status.plan.only_asks:
         label = "Recommended" if status.outcome in _RECOMMENDED else "Planned, not applied"
         yield label, "; ".join(describe_step(step) for step in status.plan.steps)
-    if status.phase is Phase.AWAITING_APPROVAL and status.approval is not None and status.approval.expires_at:
-        command = f"kubectl incident approve {incident.metadata.name} -n {incident.metadata.namespace}"
-        until = format_datetime(status.approval.expires_at)
-        yield "Awaiting approval", f"the plan expires at {until}. To decide: {command} (or reject)"
-    if status.phase is Phase.ESCALATED and get_closure(incident) is None and not is_advice_refuted(incident):
-        yield "Next step", _describe_next_step(incident)
+    yield "Done", summary.done
+    yield "Next step", summary.next
     if past:
         yield "Seen before", "; ".join(text for _, text in iter_similar_rows(past))
 
@@ -249,17 +247,6 @@ def _list_executed_steps(incident: Incident) -> list[Step]:
     if plan is None or plan.digest != last.plan_digest or last.outcome not in (StepOutcome.APPLIED, StepOutcome.UNDONE):
         return []
     return [step for step in plan.steps if step.action is not ActionName.ESCALATE]
-
-
-def _describe_next_step(incident: Incident) -> str:
-    """Return an escalation's advice, without repeating the cause."""
-    status = incident.status
-    if status.outcome is Outcome.EXPIRED:
-        return "Apply the recommended fix, or fix the problem another way."
-    advice = describe_status(incident)
-    for hypothesis in status.hypotheses[:1]:
-        advice = advice.replace(f": {hypothesis.summary}", "") if hypothesis.summary else advice
-    return advice
 
 
 def _name_start(incident: Incident) -> str:

@@ -4,21 +4,23 @@ from __future__ import annotations
 
 import re
 
-from incident_commander.api.incident import CheckResult, Incident
+from incident_commander.api.incident import CheckResult
 from incident_commander.api.statement import CitationKind, Hypothesis
 from incident_commander.api.stored_text import (
     parse_workload_failing_after_job,
     read_brief,
-    strip_check_names,
     strip_rejected_plans,
 )
 from incident_commander.evidence.logs._errors import has_error_wording, is_error_line
 from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.planning._advice import advise_by_default
+from incident_commander.views._summary.subject import Subject
 
 _PARENTHESES = r"\((?:[^()]|\([^()]*\))*\)"
 _SEPARATOR = re.compile(rf"""{_PARENTHESES}|"[^"]*"|`[^`]*`|(; )""")
 _VERDICT = re.compile(rf"(did not help|service worse|still unhealthy)(?: and was undone)?(?: {_PARENTHESES})?")
 _PRODUCT_OPTIONS = re.compile(r"(?<=\()(?:[A-Z]\w+:? [^(),;]+[,;] )+[A-Z]\w+:? [^(),;]+(?=\))")
+_COMMAND = re.compile(r"""(?<=: )(?:kubectl|helm) (?:'[^']*'|"[^"]*"|[^`'"])+?(?=[.;,] |\.?$| \(| (?:and|or|then) )""")
 _CONTEXT_LENGTH, _MIN_PRODUCT_PREFIX = 8, 6
 
 
@@ -45,17 +47,27 @@ def read_cause(hypothesis: Hypothesis) -> tuple[list[str], str]:
     return split_clauses(text, " ".join([*lines, *map(extract_message, lines)])), check
 
 
-def read_verdict(incident: Incident, advice: str) -> list[str]:
-    """Return why the operator stopped, without the failed checks, ``advice`` and the undo command."""
-    status = incident.status
-    checks = status.verification.checks if status.verification else []
-    text = strip_check_names(strip_rejected_plans(status.message), checks).removesuffix(advice)
-    if status.verification and status.verification.result is CheckResult.FAIL and status.verification.message:
+def read_status(subject: Subject) -> list[str]:
+    """Return the sentences of the status message, without failed checks, advice and the undo command."""
+    incident, status, verification = subject.incident, subject.incident.status, subject.incident.status.verification
+    advice = "".join(advise_by_default(incident, top) for top in status.hypotheses[:1])
+    text = subject.strip_codes(strip_rejected_plans(status.message)).removesuffix(advice)
+    if verification and verification.result is CheckResult.FAIL and verification.message:
         for limit in (700, 500):  # The coordinator's limits for this detail.
-            detail = strip_check_names(status.verification.message[:limit], checks)
+            detail = subject.strip_codes(verification.message[:limit])
             text = text.replace(f" ({detail})", "").replace(f": {detail}", "")
-    text = _VERDICT.sub(r"\1", re.sub(r"^proposed fix \S+: ", "", text))
-    return split_clauses(text.replace(f". To revert the change, run {incident.undo_command}", ""))
+    text = _VERDICT.sub(r"\1", re.sub(r"^(proposed fix \S+|waiting|undoing): ", "", text))
+    return split_clauses(strip_step_name(text).replace(f". To revert the change, run {incident.undo_command}", ""))
+
+
+def strip_step_name(message: str) -> str:
+    """Remove the name of the plan's step from the message of a guard."""
+    return re.sub(r"(?:^|(?<=: ))step [\w-]+: ", "", message)
+
+
+def mark_commands(advice: str) -> str:
+    """Format the commands in signed advice as code, so that no output wraps them."""
+    return _COMMAND.sub(r"`\g<0>`", advice)
 
 
 def select_product(advice: str, hypothesis: Hypothesis) -> str:

@@ -20,7 +20,7 @@ from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.history.words.text import shorten_clauses
 from incident_commander.notifier.messages import build_notice
 from incident_commander.planning._advice import advise_by_default
-from incident_commander.views._escalation import build_escalation
+from incident_commander.views._summary import summarise
 from incident_commander.views.detail import build_detail
 from tests.unit.cli.stage import Stage, applied, incident, words
 from tests.unit.consensus.council import NOW, WEB
@@ -74,11 +74,11 @@ def test_only_an_error_is_a_lead(level: str, is_quoted: bool) -> None:
 
 
 def test_a_custom_runbook_keeps_its_message() -> None:
-    assert build_escalation(escalate(message="Call the payments team.")).next == "Call the payments team."
+    assert summarise(escalate(message="Call the payments team.")).next == "Call the payments team."
 
 
 def test_a_fix_that_failed_is_not_advised() -> None:
-    parts = build_escalation(escalate(reason=Reason.VERIFICATION_FAILED, execution=applied()))
+    parts = summarise(escalate(reason=Reason.VERIFICATION_FAILED, execution=applied()))
     assert ("rolled Deployment/web back" in parts.done, "rollout undo" in parts.next) == (True, False)
 
 
@@ -120,12 +120,12 @@ def vary(**fields: Any) -> Incident:
 )
 def test_the_problem_states_what_users_get(cause: Cause, ready: str, impact: str) -> None:
     facts = {"controller": WEB.short_ref, "readyReplicas": ready, "desiredReplicas": "3"}
-    assert impact in build_escalation(vary(cause=cause, facts=facts)).problem
+    assert impact in summarise(vary(cause=cause, facts=facts)).problem
 
 
 def test_the_cause_has_no_routine_line_and_no_command() -> None:
     summary = "it exits (a; b), and last logged: ready to serve; meaning: a bug; to tell them apart: sh -c 'df; id'"
-    parts = build_escalation(vary(summary=summary, evidence=cite_log('level=info msg="ready to serve"')))
+    parts = summarise(vary(summary=summary, evidence=cite_log('level=info msg="ready to serve"')))
     assert parts.cause == "Likely (88%): it exits (a; b). A bug."
     assert "`sh -c 'df; id'`" in parts.next
 
@@ -135,7 +135,7 @@ def test_the_cause_has_no_routine_line_and_no_command() -> None:
 )
 def test_advice_is_for_the_product_in_the_log(line: str, kept: str) -> None:
     escalated = vary(facts={"remedy": "Raise it (Java -Xmx, PHP limit)."}, evidence=cite_log(line))
-    assert build_escalation(escalated).next == f"Raise it ({kept})."
+    assert summarise(escalated).next == f"Raise it ({kept})."
 
 
 @pytest.mark.parametrize("remedy", ["Revert it: {}", "Fix the port."])
@@ -147,7 +147,7 @@ def test_a_revert_command_appears_once(remedy: str) -> None:
 
 def test_done_keeps_a_warning_but_no_second_figure() -> None:
     message = "the plan did not help and was undone (the error ratio is 31% (normally 0%)), but no pod serves"
-    done = build_escalation(escalate(reason=Reason.VERIFICATION_FAILED, execution=applied(), message=message)).done
+    done = summarise(escalate(reason=Reason.VERIFICATION_FAILED, execution=applied(), message=message)).done
     assert done.endswith(". The plan did not help, but no pod serves.")
 
 
@@ -161,7 +161,7 @@ def page_in(phase: Phase, *reasons: Reason, message: str = "", paged_in: Phase |
         TimelineEntry(at=NOW, actor="coordinator", reason=reason, message=message, phase=paged_in or phase, serial=n)
         for n, reason in enumerate(reasons, 1)
     ]
-    waiting = incident(phase, hypotheses=[CRASH], timeline=entries, **status)
+    waiting = incident(phase, hypotheses=[CRASH], timeline=entries, message=message, **status)
     return build_content(build_notice(waiting, len(entries), "Escalated", NOW)).text()
 
 
@@ -212,23 +212,23 @@ def test_a_manual_revert_is_the_first_step_and_is_not_called_impossible() -> Non
     top = CRASH.model_copy(update={"facts": {"remedy": f"Revert it: {command}", "revertCommand": command}})
     message = f"Deployment/web is ready (1 of 1), but Down is still firing. {advise_by_default(incident(), top)}"
     rejected = [RejectedPlan(runbook="revert", reason="NoTarget")]
-    parts = build_escalation(escalate(top, message=message, rejected_plans=rejected))
+    parts = summarise(escalate(top, message=message, rejected_plans=rejected))
     assert ("only a user may revert" in parts.done, parts.next) == (True, f"Revert it: `{command}`.")
 
 
 def test_a_blocker_outranks_a_runbook_that_does_not_apply() -> None:
     rejected = [RejectedPlan(runbook="r", reason=name, message=name) for name in ("MissingFact", "ActionNotAllowed")]
-    assert "ActionNotAllowed" in build_escalation(escalate(rejected_plans=rejected)).done
+    assert "ActionNotAllowed" in summarise(escalate(rejected_plans=rejected)).done
 
 
 def test_a_workload_that_fails_since_a_job_is_checked_first() -> None:
-    parts = build_escalation(vary(summary="Job x failed; Deployment/registry has been failing since the Job ran"))
+    parts = summarise(vary(summary="Job x failed; Deployment/registry has been failing since the Job ran"))
     assert ("as a result" in parts.cause, parts.next.startswith("Check Deployment/registry")) == (True, True)
 
 
 def test_the_plan_of_another_incident_does_not_become_an_instruction() -> None:
     related = RelatedIncident(name="proxy", message="Its plan: revert it; restart it.")
-    assert build_escalation(escalate(related=related)).cause == related.message
+    assert summarise(escalate(related=related)).cause == related.message
 
 
 @pytest.mark.parametrize(("amounts", "total"), [("1 7 6", "8"), ("192Mi 704Mi 600Mi", "896Mi"), ("100m 2 1", "2100m")])

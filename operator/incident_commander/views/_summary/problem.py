@@ -1,13 +1,15 @@
-"""Describe the user impact of an escalated Incident, based on its diagnosis. Pure."""
+"""The problem of an Incident: its symptom and its impact on users. Pure."""
 
 from __future__ import annotations
 
 from incident_commander.api._failure import OutageMode
-from incident_commander.api.incident import CheckResult, Incident, Outcome
+from incident_commander.api.incident import AlertStatus, Incident, Phase
+from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
-from incident_commander.history.reports.verdicts import get_applied_attempt
-from incident_commander.history.words._next_step import find_suspect
-from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
+from incident_commander.api.stored_text import read_brief
+from incident_commander.history.reports.verdicts import get_applied_attempt, get_outage_end, has_changes, is_mitigated
+from incident_commander.history.words._suspect import find_suspect
+from incident_commander.views._summary.subject import Subject
 
 _ROUTING_KINDS = frozenset({"Service", "Ingress"})
 _WORKLOAD_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod"})
@@ -17,15 +19,36 @@ _OUTAGES = {
 }
 
 
-def has_unverified_recovery(incident: Incident) -> bool:
-    """Return True if verification was inconclusive although the workload became healthy and its alerts resolved."""
-    status = incident.status
-    checks = status.verification.checks if status.verification and status.outcome is Outcome.INCONCLUSIVE else []
-    passed = {check.name for check in checks if check.result is CheckResult.PASS}
-    return {WORKLOAD_HEALTHY, ALERT_RESOLVED} <= passed and get_applied_attempt(incident) is not None
+def describe_problem(subject: Subject) -> list[str]:
+    """State the measured symptom, or else the alert, and what users get now."""
+    incident, status = subject.incident, subject.incident.status
+    if subject.reason == Reason.PAUSE_NEEDS_ATTENTION and any(a.active_pause for a in status.execution.attempts):
+        return ["GitOps reconciliation is paused for a fix, so new commits are not deployed"]
+    measured = next(filter(None, (read_brief(hypothesis).symptom for hypothesis in status.hypotheses)), "")
+    symptom = measured or _describe_alert(incident)
+    if outage := subject.overdue[0]:
+        return [outage] if status.execution.attempts else [symptom, outage]
+    # After a fix that failed or is not yet verified, a resolved alert may only be the pause before a relapse.
+    is_settled = status.phase in (Phase.RESOLVED, Phase.CLOSED) or is_mitigated(incident) or not has_changes(incident)
+    if end := (status.problem and status.problem.recovered_at) or (is_settled and get_outage_end(incident)):
+        return [symptom, f"the symptom had ended by {end:%H:%M}Z" if measured or incident.spec.alerts else ""]
+    if subject.has_unverified_recovery:
+        return [symptom, "after the fix, the workload became ready and the original alert resolved"]
+    return [symptom, _describe_impact(incident, is_measured=bool(measured))]
 
 
-def describe_impact(incident: Incident, *, is_measured: bool) -> str:
+def _describe_alert(incident: Incident) -> str:
+    spec = incident.spec
+    alert = min(spec.alerts, key=lambda alert: alert.status is not AlertStatus.FIRING, default=None)
+    if alert is None:
+        forecast = spec.prediction and f"{spec.prediction.resource} exhaustion was forecast"
+        return spec.description.partition("\n")[0] or forecast or "this Incident was opened without an alert"
+    annotations = alert.annotations
+    text = annotations.get("summary") or annotations.get("description") or f"{alert.name or 'an alert'} fired"
+    return f"{text.strip().rstrip('.')} (alert at {alert.starts_at:%H:%M}Z)"
+
+
+def _describe_impact(incident: Incident, *, is_measured: bool) -> str:
     """Describe the impact at the time of diagnosis. If the symptom ``is_measured``, omit that the pods are ready."""
     status, target = incident.status, incident.spec.target_ref
     if target is None:

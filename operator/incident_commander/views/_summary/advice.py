@@ -1,0 +1,133 @@
+"""The advice and the commands that an Incident's diagnosis, Runbook and fix contain. Pure."""
+
+from __future__ import annotations
+
+import shlex
+
+from incident_commander.api._failure import OutageMode
+from incident_commander.api.causes import Cause
+from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.incident import Incident, StepRecord
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import ActionName
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import CitationKind, Hypothesis
+from incident_commander.api.stored_text import mentions_command, strip_readiness_note, strip_rejected_plans
+from incident_commander.history.attention import list_follow_ups, list_revert_commands
+from incident_commander.history.reports.verdicts import get_applied_attempt
+from incident_commander.history.words.git import describe_git_follow_up
+from incident_commander.planning._advice import is_default_advice, select_advice
+from incident_commander.verification.cause import CAUSE_GONE, SERVICE_RESTORED
+from incident_commander.verification.observation import WORKLOAD_HEALTHY
+from incident_commander.views._summary.clauses import mark_commands, select_product
+from incident_commander.views._summary.subject import Subject
+
+_KINDS_WITH_LOGS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Pod", "Job", "Service"})
+
+
+def is_revert(step: StepRecord) -> bool:
+    """Return True if the step returns an object to an earlier state."""
+    return step.action in (ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE)
+
+
+def list_open_reverts(subject: Subject) -> list[str]:
+    """Return the revert commands, unless a fix seems to work or has already returned to an earlier state."""
+    attempt = get_applied_attempt(subject.incident)
+    is_reverted = attempt is not None and any(map(is_revert, attempt.steps))
+    if is_reverted or subject.has_unverified_recovery or subject.is_diagnosis_outdated:
+        return []
+    return list_revert_commands(subject.incident)
+
+
+def find_revert_offer(subject: Subject) -> Hypothesis | None:
+    """Return the hypothesis whose revert commands are open."""
+    commands, hypotheses = list_open_reverts(subject), subject.incident.status.hypotheses
+    return next((hypothesis for hypothesis in hypotheses if hypothesis.facts.get("revertCommand") in commands), None)
+
+
+def format_reverts(subject: Subject) -> str:
+    """Format the open revert commands as one piece of code, or return an empty string."""
+    commands = list_open_reverts(subject)
+    return f"`{' && '.join(commands)}`" if commands else ""
+
+
+def find_next_remedy(subject: Subject) -> str:
+    """Return the advice for the second suspected change, or an empty string."""
+    remedies = (hypothesis.facts.get("nextRemedy") for hypothesis in subject.incident.status.hypotheses)
+    return mark_commands(next(filter(None, remedies), ""))
+
+
+def find_remainder(subject: Subject) -> str:
+    """Return what a diagnosis found after the fix, unless that only restates the symptom of an unknown cause."""
+    if subject.reason != Reason.CAUSE_REMAINS:
+        return ""
+    plan = subject.incident.status.plan
+    is_unknown = plan is None or plan.cause is Cause.UNKNOWN
+    return subject.find_failure(SERVICE_RESTORED, *(() if is_unknown else (CAUSE_GONE,)))
+
+
+def list_tasks(incident: Incident) -> list[str]:
+    """Return what a user must still do to lift the applied fix or make it permanent."""
+    in_git = describe_git_follow_up(incident)
+    return [in_git] if in_git else list_follow_ups(incident)
+
+
+def get_runbook_advice(subject: Subject) -> str:
+    """Return the message of the Runbook's Escalate step, unless it is only the general advice for the cause."""
+    incident, status, reason = subject.incident, subject.incident.status, subject.reason
+    if reason == Reason.ESCALATED and status.plan is not None:
+        return mark_commands(next((s.summary for s in status.plan.steps if s.action is ActionName.ESCALATE), ""))
+    if reason != Reason.ESCALATION_PLANNED or subject.is_reopened:
+        return ""
+    planned = find_condition(status.conditions, ConditionType.PLANNED)
+    advice = strip_rejected_plans(planned.message if planned and planned.reason == reason else status.message)
+    advice = strip_readiness_note(advice)
+    if any(is_default_advice(advice, incident, hypothesis) for hypothesis in status.hypotheses):
+        return ""
+    return mark_commands(advice)
+
+
+def advise_on(subject: Subject, hypothesis: Hypothesis) -> list[str]:
+    """Return the most specific advice. General advice gets a command to start with."""
+    ref = hypothesis.object or subject.incident.spec.target_ref
+    if (advice := select_advice(hypothesis)) is None:
+        return [suggest_inspection(subject, ref)]
+    text, is_specific = select_product(advice.text, hypothesis), advice.template in hypothesis.cause.record.next_steps
+    if hypothesis.facts.get("expandable") == "false":
+        text = "delete or archive data through the application, or move it to a larger claim" if is_specific else text
+        return [mark_commands(text), "expanding this claim first needs allowVolumeExpansion in its StorageClass"]
+    if advice.command:
+        later = advice.permanent_fix and f"before the next release: {select_product(advice.permanent_fix, hypothesis)}"
+        return [f"{text}: `{advice.command}`", later]
+    if ref is None or "remedy" in hypothesis.facts or is_specific or mentions_command(text):
+        return [mark_commands(text)]
+    return [text, f"start with {format_kubectl('describe', ref)}"]
+
+
+def suggest_inspection(subject: Subject, ref: TargetRef | None) -> str:
+    """Return the command that shows why an object fails."""
+    if ref is None:
+        return "check the alert's query and labels to find the affected workload"
+    if ref.kind not in _KINDS_WITH_LOGS:
+        return f"check its status and Events with {format_kubectl('describe', ref)}"
+    if _may_lack_logs(subject):
+        events = shlex.join(("kubectl", "get", "events", "-n", ref.namespace or "", "--field-selector", "type=Warning"))
+        return f"see why its pods fail with `{events}`"
+    return f"look for new errors with {format_kubectl('logs', ref)}, then check the services that it calls"
+
+
+def _may_lack_logs(subject: Subject) -> bool:
+    """Return True if pods fail, and nothing shows that they have started."""
+    status, suspect = subject.incident.status, subject.suspect
+    if status.current_attempts and status.verification is not None:
+        return bool(subject.find_failure(WORKLOAD_HEALTHY))
+    if any(citation.kind is CitationKind.LOG for hypothesis in status.hypotheses for citation in hypothesis.evidence):
+        return False
+    has_failing_pods = status.failure is not None and status.failure.identity.mode is not OutageMode.ALERT_ONLY
+    return has_failing_pods or (suspect is not None and suspect.cause.record.startup_only)
+
+
+def format_kubectl(verb: str, ref: TargetRef) -> str:
+    """Format a kubectl command about an object as code."""
+    scope = ("-n", ref.namespace) if ref.namespace else ()
+    return f"`{shlex.join(('kubectl', verb, f'{ref.kind.lower()}/{ref.name}', *scope))}`"

@@ -1,0 +1,75 @@
+"""The cause of an Incident with its best evidence. Pure."""
+
+from __future__ import annotations
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.evaluation import is_measured
+from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis
+from incident_commander.api.stored_text import read_brief, strip_shared_cause_advice
+from incident_commander.history._current import describe_correction
+from incident_commander.history.reports.verdicts import get_root_incident
+from incident_commander.history.words.citations import find_error, quote_error
+from incident_commander.views._summary.clauses import read_cause, split_clauses
+from incident_commander.views._summary.subject import Subject
+
+_BROAD_CAUSES = (Cause.APP_NOT_ANSWERING, Cause.MEMORY_LEAK)
+"""Causes that are inferred from behaviour. A remedy means that a more exact reason was found."""
+
+
+def select_subject(subject: Subject) -> str:
+    """Return the cause's name for a title only if the summary presents it as likely, and otherwise the alert."""
+    status, suspect = subject.incident.status, subject.suspect
+    is_overruled = status.related or subject.reason == Reason.SHARED_CAUSE or describe_correction(subject.incident)
+    if suspect is None or is_overruled:
+        return status.alert
+    is_refined = suspect.cause in _BROAD_CAUSES and "remedy" in suspect.facts
+    return status.alert if is_refined or suspect.confidence < MIN_CONFIDENCE else suspect.cause.value
+
+
+def describe_cause(subject: Subject) -> list[str]:
+    """Return the sentences about the cause."""
+    outage, wait, diagnosis = subject.overdue
+    if subject.is_diagnosis_outdated:
+        return [diagnosis or "not identified"]
+    first, *rest = _describe_diagnosis(subject)
+    if outage and not wait:  # Only a page about an applied fix names no wait.
+        return ["possibly the fix itself", f"the diagnosis before the fix was: {first}"]
+    return [first, *rest]
+
+
+def _describe_diagnosis(subject: Subject) -> list[str]:
+    incident, suspect, reason = subject.incident, subject.suspect, subject.reason
+    status, alerts = incident.status, incident.spec.alerts
+    if correction := describe_correction(incident):
+        return [correction]
+    if status.related is not None and reason != Reason.SHARED_APPROVAL:
+        return [status.related.message]
+    if reason == Reason.SHARED_CAUSE:
+        planned = find_condition(status.conditions, ConditionType.PLANNED)
+        shared = strip_shared_cause_advice(planned.message if planned else status.message)
+        return [shared, *(_explain(incident, suspect, "second suspect") if suspect else ())]
+    if alerts and incident.spec.target_ref is None and not any(map(is_measured, alerts)):
+        return ["the alert's query failed or returned no data, so its data source may be down"]
+    if suspect is not None:
+        certainty = "possible" if suspect.confidence < MIN_CONFIDENCE else "likely"
+        return _explain(incident, suspect, f"{certainty} ({suspect.confidence}%)")
+    if root := get_root_incident(incident):
+        return [f"probably the outage of Incident {root}"]
+    unknown = (read_brief(hypothesis) for hypothesis in status.hypotheses if hypothesis.cause is Cause.UNKNOWN)
+    verdict = "not identified yet" if status.phase in (Phase.PENDING, Phase.DIAGNOSING) else "not identified"
+    return [verdict, *(lead for brief in unknown for lead in split_clauses(brief.cause))]
+
+
+def _explain(incident: Incident, hypothesis: Hypothesis, label: str) -> list[str]:
+    """Return the cause, with its object and its error unless the text or the Incident's target names them."""
+    (first, *rest), _ = read_cause(hypothesis)
+    if error := find_error(hypothesis, " ".join([first, *rest])):
+        rest.append(f"{'the log shows' if error.kind is CitationKind.LOG else 'an Event reports'} {quote_error(error)}")
+    ref = hypothesis.object
+    if ref is None or ref.short_ref == incident.status.target or ref.name in first:
+        return [f"{label}: {first}", *rest]
+    is_named = any(clause.startswith((f"{ref} ", f"{ref.short_ref} ")) for clause in rest)
+    return [f"{label}: {first}", "" if is_named else f"the fault is in {ref}", *rest]

@@ -1,0 +1,183 @@
+"""The facts from which the next step is chosen. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Flag, auto
+
+from incident_commander.api._effect import FixEffect
+from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.reasons import Reason
+from incident_commander.history._attempts import select_written_steps
+from incident_commander.history._current import describe_correction
+from incident_commander.history.attention import needs_attention
+from incident_commander.history.reports.verdicts import get_closure
+from incident_commander.views._summary.advice import (
+    find_next_remedy,
+    find_remainder,
+    find_revert_offer,
+    get_runbook_advice,
+    is_revert,
+    list_tasks,
+)
+from incident_commander.views._summary.subject import Subject
+
+
+class Stage(Flag):
+    """What the Incident waits for."""
+
+    BLOCKED = auto()
+    """The caller has found that no plan can be applied."""
+    WORKING = auto()
+    VERIFYING = auto()
+    APPROVAL = auto()
+    REQUEST = auto()
+    """The coordinator has asked for one thing, such as a merge or the release of a claim."""
+    SHARED_CAUSE = auto()
+    UNDO_FAILED = auto()
+    UNAPPLIED = auto()
+    """A plan was only recommended, or not approved in time."""
+    DECLINED = auto()
+    """A user rejected or undid the fix, and the problem remains."""
+    MANUAL = auto()
+    """The Incident is escalated, its fix is overdue, or a user has claimed it."""
+    FINISHED = auto()
+    CLOSED = auto()
+    """A user has closed the Incident."""
+
+
+class Diagnosis(Flag):
+    """What is known about the cause."""
+
+    NONE = auto()
+    SUSPECT = auto()
+    RELATED = auto()
+    """Another Incident has found the cause."""
+    CORRECTED = auto()
+
+
+class Fix(Flag):
+    """What the operator's writes have achieved."""
+
+    NONE = auto()
+    HELPED = auto()
+    INCOMPLETE = auto()
+    """A diagnosis after the fix has found what remains."""
+    HARMED = auto()
+    GUESSED = auto()
+    """Only proposed fixes were tried, so the diagnosis's own advice is untested."""
+    FAILED = auto()
+
+
+class Runbook(Flag):
+    """Whether a Runbook has its own instructions for on-call."""
+
+    ADVISES = auto()
+    SILENT = auto()
+
+
+class Revert(Flag):
+    """Which change a command can still revert."""
+
+    NONE = auto()
+    CAUSE = auto()
+    NEXT_SUSPECT = auto()
+
+
+class FollowUp(Flag):
+    """Whether an applied fix must still be lifted or made permanent."""
+
+    DUE = auto()
+    NONE = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Facts:
+    """The input of the table of next steps."""
+
+    stage: Stage
+    diagnosis: Diagnosis
+    fix: Fix
+    runbook: Runbook
+    revert: Revert
+    follow_up: FollowUp
+
+
+_STAGES_BY_REASON: dict[str, Stage] = {
+    Reason.SHARED_CAUSE: Stage.SHARED_CAUSE,
+    Reason.FIX_OVERDUE: Stage.MANUAL,
+    Reason.CLAIM_BLOCKS_FIX: Stage.REQUEST,
+    Reason.PAUSE_NEEDS_ATTENTION: Stage.REQUEST,
+    Reason.PULL_REQUEST_MERGED: Stage.REQUEST,
+    Reason.UNDO_FAILED: Stage.UNDO_FAILED,
+}
+_STAGES_BY_PHASE = {
+    Phase.AWAITING_APPROVAL: Stage.APPROVAL,
+    Phase.AWAITING_MERGE: Stage.REQUEST,
+    Phase.VERIFYING: Stage.VERIFYING,
+}
+
+
+def read_facts(subject: Subject) -> Facts:
+    """Reduce an Incident to the facts."""
+    return Facts(
+        stage=_read_final_stage(subject) if subject.incident.status.phase.terminal else _read_open_stage(subject),
+        diagnosis=_read_diagnosis(subject),
+        fix=_read_fix(subject),
+        runbook=Runbook.ADVISES if get_runbook_advice(subject) else Runbook.SILENT,
+        revert=_read_revert(subject),
+        follow_up=FollowUp.DUE if list_tasks(subject.incident) else FollowUp.NONE,
+    )
+
+
+def _read_open_stage(subject: Subject) -> Stage:
+    incident, status = subject.incident, subject.incident.status
+    if subject.obstacle:
+        return Stage.BLOCKED
+    if (incident.current_claim and status.phase.before_acting) or subject.is_reopened:
+        return Stage.MANUAL
+    if status.phase is Phase.PLANNING and any(c.reason == Reason.SHARED_CAUSE_GROUPED for c in status.conditions):
+        return Stage.SHARED_CAUSE
+    return _STAGES_BY_REASON.get(subject.reason) or _STAGES_BY_PHASE.get(status.phase, Stage.WORKING)
+
+
+def _read_final_stage(subject: Subject) -> Stage:
+    incident, status = subject.incident, subject.incident.status
+    if get_closure(incident) is not None:
+        return Stage.CLOSED
+    stage = _STAGES_BY_REASON.get(subject.reason, Stage.MANUAL)
+    if stage is Stage.REQUEST and any(attempt.needs_follow_up for attempt in status.execution.attempts):
+        return stage
+    if status.outcome in (Outcome.RECOMMENDED, Outcome.EXPIRED) and status.plan is not None:
+        return Stage.UNAPPLIED
+    if status.phase is Phase.ESCALATED:
+        return Stage.MANUAL if stage is Stage.REQUEST else stage
+    is_declined = status.outcome in (Outcome.REJECTED, Outcome.ROLLED_BACK) and needs_attention(incident)
+    return Stage.DECLINED if is_declined else Stage.FINISHED
+
+
+def _read_diagnosis(subject: Subject) -> Diagnosis:
+    if describe_correction(subject.incident):
+        return Diagnosis.CORRECTED
+    if subject.incident.status.related is not None:
+        return Diagnosis.RELATED
+    return Diagnosis.SUSPECT if subject.suspect else Diagnosis.NONE
+
+
+def _read_fix(subject: Subject) -> Fix:
+    status = subject.incident.status
+    if not (written := list(filter(select_written_steps, status.current_attempts))):
+        return Fix.NONE
+    if find_remainder(subject):
+        return Fix.INCOMPLETE
+    if subject.has_fix_helped:
+        return Fix.HELPED
+    if all(attempt.fix_proposal and not any(map(is_revert, attempt.steps)) for attempt in written):
+        return Fix.GUESSED
+    return Fix.HARMED if status.verification and status.verification.effect is FixEffect.WORSE else Fix.FAILED
+
+
+def _read_revert(subject: Subject) -> Revert:
+    if subject.suspect and find_revert_offer(subject) is subject.suspect:
+        return Revert.CAUSE
+    return Revert.NEXT_SUSPECT if find_next_remedy(subject) else Revert.NONE

@@ -1,0 +1,87 @@
+"""What else a user can do, besides the next step. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_commander.history._attempts import has_undoable_change
+from incident_commander.planning._fix_proposals.draft import build_draft_command
+from incident_commander.views._summary.advice import format_reverts, list_open_reverts, list_tasks
+from incident_commander.views._summary.facts import Facts, Stage
+from incident_commander.views._summary.subject import Subject
+from incident_commander.views._summary.table import NextStep
+from incident_commander.views.blockers import describe_blocker
+
+_TRIGGER_KINDS = frozenset(
+    {"Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod", "Job", "CronJob", "Node", "Service"}
+    | {"PersistentVolumeClaim", "HorizontalPodAutoscaler"}
+)
+_UNFIXED = Stage.MANUAL | Stage.SHARED_CAUSE | Stage.UNAPPLIED | Stage.DECLINED
+_REPLANNED = (Outcome.EXPIRED, Outcome.REJECTED, Outcome.ROLLED_BACK, Outcome.INCONCLUSIVE)
+
+
+def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str]:
+    """Yield one sentence for each option, most urgent first. Some may be empty."""
+    incident = subject.incident
+    if facts.stage is not Stage.CLOSED:
+        yield from list_tasks(incident)[step is NextStep.FOLLOW_UP :]
+    if facts.stage in Stage.MANUAL | Stage.SHARED_CAUSE:
+        yield _offer_revert(step, subject)
+    yield from _iter_final(step, facts, subject) if incident.status.phase.terminal else _iter_open(step, subject)
+    if not has_undoable_change(incident) or incident.status.phase in (Phase.EXECUTING, Phase.ROLLING_BACK):
+        return
+    if incident.is_liftable(incident.status.execution.attempts[-1]) and incident.status.phase.terminal:
+        yield f"{subject.format_command('undo', '--lift')} ends the temporary fix"
+    elif subject.reason != Reason.CHANGED_SINCE:  # The executor does not take back another client's edit.
+        yield f"{subject.format_command('undo')} reverts the change that the operator made"
+
+
+def _offer_revert(step: NextStep, subject: Subject) -> str:
+    """Offer the revert of a change that is not the first suspect, or the other remedy for one that is."""
+    if not (commands := list_open_reverts(subject)):
+        return ""
+    if step is NextStep.REVERT_CAUSE:
+        remedy = subject.suspect.facts.get("remedy", "") if subject.suspect else ""
+        return "" if commands[0] in remedy else remedy
+    condition = "if the dependency is healthy, " if step is NextStep.CHECK_DEPENDENCY else ""
+    return f"{condition}{format_reverts(subject)} reverts the suspected change"
+
+
+def _iter_open(step: NextStep, subject: Subject) -> Iterator[str]:
+    status = subject.incident.status
+    if step is NextStep.DECIDE:
+        yield f"{subject.format_command('reject')} rejects the plan"
+    if subject.incident.spec.claim is not None:
+        yield f"{subject.format_command('claim', '--release')} hands the Incident back to the operator"
+    elif status.mode != Mode.OBSERVE and status.phase.awaits_fix and status.phase is not Phase.ROLLING_BACK:
+        yield f"{subject.format_command('claim')} stops automatic changes"
+
+
+def _iter_final(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str]:
+    incident, status, target = subject.incident, subject.incident.status, subject.incident.spec.target_ref
+    if facts.stage is Stage.CLOSED:
+        return
+    if command := build_draft_command(incident):
+        yield f"`{command}` saves this fix as a Runbook"
+    blocker = describe_blocker(incident, subject.program) if status.phase is not Phase.RESOLVED else ""
+    yield blocker
+    is_liftable = has_undoable_change(incident) and incident.is_liftable(status.execution.attempts[-1])
+    if step is NextStep.FOLLOW_UP or (subject.has_fix_helped and status.phase is Phase.ESCALATED):
+        yield "" if is_liftable else f"when you have finished, run {subject.format_command('close')}"
+    elif facts.stage in _UNFIXED and status.proposals_enabled and target and not blocker:
+        is_shared = subject.reason == Reason.SHARED_APPROVAL
+        yield "" if is_shared else f"to have a fix of your own applied and verified, use `{subject.program} propose`"
+    is_replanned = status.outcome is Outcome.EXPIRED or (status.phase is Phase.CLOSED and status.outcome in _REPLANNED)
+    if is_replanned and target is not None:
+        yield suggest_trigger(target, subject.program)
+
+
+def suggest_trigger(target: TargetRef, program: str) -> str:
+    """Offer a new plan, or return an empty string if ``trigger`` does not support the target's kind."""
+    scope = f" -n {target.namespace}" if target.namespace else ""
+    command = f"{program} trigger {target.kind.lower()}/{target.name}{scope}"
+    return f"`{command}` requests a new plan" if target.kind in _TRIGGER_KINDS else ""

@@ -1,0 +1,198 @@
+"""The wording of each next step. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from incident_commander.actions.helm_drift import describe_outdated_releases
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Phase
+from incident_commander.api.meta import format_deadline
+from incident_commander.api.plan import MANUAL_UNDO_NOTE
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.api.stored_text import parse_workload_failing_after_job, read_brief
+from incident_commander.history.reports.verdicts import has_changes
+from incident_commander.history.words.commands import format_commands
+from incident_commander.history.words.git import describe_delivery, describe_git_follow_up
+from incident_commander.views._summary.advice import (
+    advise_on,
+    find_next_remedy,
+    find_remainder,
+    find_revert_offer,
+    format_kubectl,
+    format_reverts,
+    get_runbook_advice,
+    list_open_reverts,
+    list_tasks,
+    suggest_inspection,
+)
+from incident_commander.views._summary.clauses import mark_commands, read_cause, split_clauses
+from incident_commander.views._summary.subject import Subject
+from incident_commander.views._summary.table import NextStep
+
+_MAX_COMMANDS_LENGTH = 400
+_WRITING_STEPS = (NextStep.REVERT_CAUSE, NextStep.REVERT_NEXT_SUSPECT, NextStep.FIX_CAUSE)
+
+
+def describe_step(step: NextStep, subject: Subject) -> list[str]:
+    """Return the step's sentences. A manual fix needs a claim first if the operator may still act."""
+    incident, sentences = subject.incident, _WORDINGS[step](subject)
+    if step in _WRITING_STEPS and not incident.status.phase.terminal and incident.spec.claim is None:
+        return [f"to fix it yourself, first stop automatic changes with {subject.format_command('claim')}", *sentences]
+    return sentences
+
+
+def _wait(subject: Subject) -> list[str]:
+    status = subject.incident.status
+    return ["no action is needed yet", _describe_delivery(subject) if status.phase is Phase.EXECUTING else ""]
+
+
+def _await_result(subject: Subject) -> list[str]:
+    status = subject.incident.status
+    since = subject.entry.at if subject.entry else status.deadline
+    due = f", which is due by {format_deadline(status.deadline, since)}" if status.deadline and since else ""
+    return [f"wait for the result of the verification{due}"]
+
+
+def _decide(subject: Subject) -> list[str]:
+    status, decision = subject.incident.status, subject.incident.spec.approval
+    plan, expires_at = status.plan, status.approval.expires_at if status.approval else None
+    since = subject.entry.at if subject.entry else expires_at
+    deadline = f" by {format_deadline(expires_at, since)}, or the plan expires" if expires_at and since else " the plan"
+    sentences = [f"approve or reject{deadline}: {subject.format_command('approve')}"]
+    if plan is None:
+        return sentences
+    if decision is not None and decision.plan_digest != plan.digest:
+        sentences.append(f"the stored decision by {decision.approver} is for another plan, and is ignored")
+    return [
+        *sentences,
+        plan.approval_reason and f"Caution: {plan.approval_reason}",
+        f"this fix is {MANUAL_UNDO_NOTE}" if plan.has_manual_undo else "",
+        _describe_delivery(subject),
+    ]
+
+
+def _describe_delivery(subject: Subject) -> str:
+    plan = subject.incident.status.plan
+    return describe_delivery(plan.repository_change, plan.delivery) if plan and plan.repository_change else ""
+
+
+def _fulfil_request(subject: Subject) -> list[str]:
+    """Repeat the coordinator's request. Only the status message follows the progress of a pull request."""
+    status, entry = subject.incident.status, subject.entry
+    is_merging = status.phase is Phase.AWAITING_MERGE and subject.reason != Reason.PAUSE_NEEDS_ATTENTION
+    request = status.message if is_merging or entry is None else entry.message
+    return [mark_commands(request) or "merge the pull request"]
+
+
+def _follow_up(subject: Subject) -> list[str]:
+    incident = subject.incident
+    return [describe_git_follow_up(incident) or describe_outdated_releases(incident) or list_tasks(incident)[0]]
+
+
+def _see_related(subject: Subject) -> list[str]:
+    incident, verb = subject.incident, "approve" if subject.reason == Reason.SHARED_APPROVAL else "show"
+    name = incident.status.related.name if incident.status.related else ""
+    return [f"start with the other Incident: `{subject.program} {verb} {name} -n {incident.metadata.namespace}`"]
+
+
+def _apply_plan(subject: Subject) -> list[str]:
+    plan = subject.incident.status.plan
+    if plan is not None and plan.proposal_only:
+        return [f"make the change in git, which {subject.format_command('proposal')} prints"]
+    commands = format_commands(plan) if plan else ""
+    if 0 < len(commands) <= _MAX_COMMANDS_LENGTH:
+        return [f"apply the plan manually: {commands}"]
+    return _revert_cause(subject) if list_open_reverts(subject) else [f"apply the plan manually. {_show_diff(subject)}"]
+
+
+def _show_diff(subject: Subject) -> str:
+    return f"{subject.format_command('show', '-o', 'wide')} lists the fields"
+
+
+def _fix_otherwise(subject: Subject) -> list[str]:
+    return ["fix the problem another way, because the operator tries no further fix", *_start_with_status(subject)]
+
+
+def _start_with_status(subject: Subject) -> list[str]:
+    target = subject.incident.spec.target_ref
+    return [f"start with {format_kubectl('describe', target)}"] if target else []
+
+
+def _confirm_recovery(subject: Subject) -> list[str]:
+    target, suspect = subject.incident.spec.target_ref, subject.suspect
+    command = f": {format_kubectl('describe', target)}" if target else ""
+    return [f"check whether the service is healthy now{command}", suspect.facts.get("lasting", "") if suspect else ""]
+
+
+def _revert_cause(subject: Subject) -> list[str]:
+    """Offer the revert in the words of the diagnosis, which state how certain it is."""
+    remedy = offer.facts.get("remedy", "") if (offer := find_revert_offer(subject)) else ""
+    action, command, _ = remedy.partition(f": {list_open_reverts(subject)[0]}")
+    return [f"{action if command else 'revert the suspected change'}: {format_reverts(subject)}"]
+
+
+def _fix_cause(subject: Subject) -> list[str]:
+    if (suspect := subject.suspect) is None:
+        return _inspect(subject)
+    target = subject.incident.spec.target_ref
+    is_foreign = suspect.object and target and suspect.object.namespace not in (None, target.namespace)
+    _, check = read_cause(suspect)
+    affected = parse_workload_failing_after_job(suspect.summary)
+    caution = "confirm the cause before you act" if suspect.confidence < MIN_CONFIDENCE else ""
+    return [
+        f"first tell the possible causes apart with `{check}`" if check else caution,
+        affected and f"check {affected} before you fix the Job, whose unfinished run may have broken it",
+        *advise_on(subject, suspect),
+        "skip what the proposed fix already tried" if has_changes(subject.incident) else "",
+        "the cause is in another namespace, so involve its owners" if is_foreign else "",
+    ]
+
+
+def _look_further(subject: Subject) -> list[str]:
+    return [f"that cause may not be the only one: {_inspect_suspect(subject)}"]
+
+
+def _examine_harm(subject: Subject) -> list[str]:
+    return ["do not repeat that fix before you know why it did harm", _inspect_suspect(subject)]
+
+
+def _inspect_suspect(subject: Subject) -> str:
+    return suggest_inspection(subject, (subject.suspect and subject.suspect.object) or subject.incident.spec.target_ref)
+
+
+def _inspect(subject: Subject) -> list[str]:
+    incident = subject.incident
+    brief = next((read_brief(h) for h in incident.status.hypotheses if h.cause is Cause.UNKNOWN), None)
+    if brief is not None and brief.advice:
+        return [mark_commands(brief.advice)]
+    return [suggest_inspection(subject, (brief.suspect if brief else None) or incident.spec.target_ref)]
+
+
+_WORDINGS: dict[NextStep, Callable[[Subject], list[str]]] = {
+    NextStep.REMOVE_OBSTACLE: lambda subject: [subject.obstacle],
+    NextStep.WAIT: _wait,
+    NextStep.AWAIT_RESULT: _await_result,
+    NextStep.DECIDE: _decide,
+    NextStep.FULFIL_REQUEST: _fulfil_request,
+    NextStep.REVERT_MANUALLY: lambda subject: ["check the target and revert the change manually", _show_diff(subject)],
+    NextStep.FOLLOW_UP: _follow_up,
+    NextStep.NOTHING: lambda _: ["no action is needed"],
+    NextStep.FIX_REAL_CAUSE: lambda _: ["fix the real cause"],
+    NextStep.SEE_RELATED: _see_related,
+    NextStep.CHECK_DEPENDENCY: lambda subject: [
+        f"find the other failing workloads with `{subject.program} list -A`, and check the shared dependency first"
+    ],
+    NextStep.APPLY_PLAN: _apply_plan,
+    NextStep.FIX_OTHERWISE: _fix_otherwise,
+    NextStep.FOLLOW_RUNBOOK: lambda subject: [get_runbook_advice(subject)],
+    NextStep.FIX_REMAINDER: lambda subject: split_clauses(f"fix what remains: {find_remainder(subject)}"),
+    NextStep.CONFIRM_RECOVERY: _confirm_recovery,
+    NextStep.REVERT_CAUSE: _revert_cause,
+    NextStep.REVERT_NEXT_SUSPECT: lambda subject: ["another change may be at fault", find_next_remedy(subject)],
+    NextStep.EXAMINE_HARM: _examine_harm,
+    NextStep.FIX_CAUSE: _fix_cause,
+    NextStep.LOOK_FURTHER: _look_further,
+    NextStep.INSPECT: _inspect,
+}

@@ -1,0 +1,91 @@
+"""The Incident that is summarised, with the values that several parts of its summary share. Pure."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from functools import cached_property
+
+from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, TimelineEntry
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import Hypothesis
+from incident_commander.api.stored_text import parse_overdue_fix, strip_check_names
+from incident_commander.history.attention import find_waiting_page
+from incident_commander.history.reports.verdicts import get_applied_attempt, is_mitigated
+from incident_commander.history.words._suspect import find_suspect
+from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
+
+_CAUSE_CODE = re.compile(r"((?<=no sign of )[A-Z]\w+|[A-Z]\w+(?= is still present: ))|[A-Z]\w+(?= may affect new pods)")
+
+
+@dataclass(frozen=True)
+class Subject:
+    """An Incident, and the arguments of ``summarise``."""
+
+    incident: Incident
+    program: str = "kubectl incident"
+    obstacle: str = ""
+
+    @cached_property
+    def entry(self) -> TimelineEntry | None:
+        """The timeline entry that paged for a fix that is still delayed, or else the one that set the phase."""
+        entries = (entry for entry in reversed(self.incident.status.timeline) if entry.phase)
+        return find_waiting_page(self.incident) or next(entries, None)
+
+    @property
+    def reason(self) -> str:
+        """The reason of ``entry``."""
+        return self.entry.reason if self.entry else ""
+
+    @property
+    def is_reopened(self) -> bool:
+        """Whether the operator works on an escalated Incident again, whose page is still open."""
+        return bool(self.entry and self.entry.phase is Phase.ESCALATED) and not self.incident.status.phase.terminal
+
+    @cached_property
+    def overdue(self) -> tuple[str, str, str]:
+        """The outage, the wait and the diagnosis of a page for an overdue fix. Empty without such a page."""
+        if self.entry is None or self.reason != Reason.FIX_OVERDUE:
+            return "", "", ""
+        return parse_overdue_fix(self.strip_codes(self.entry.message))
+
+    @property
+    def is_diagnosis_outdated(self) -> bool:
+        """Whether a new failure has paged while the hypotheses still describe the earlier one."""
+        changes = (e for e in self.incident.status.timeline if e.reason == Reason.FAILURE_CHANGED)
+        return bool(self.entry and self.overdue[1] and any(change.at == self.entry.at for change in changes))
+
+    @cached_property
+    def suspect(self) -> Hypothesis | None:
+        """The hypothesis that the summary presents as the cause."""
+        return None if self.is_diagnosis_outdated else find_suspect(self.incident.status.hypotheses)
+
+    @property
+    def has_unverified_recovery(self) -> bool:
+        """Whether verification was inconclusive although the workload became healthy and its alerts resolved."""
+        status = self.incident.status
+        checks = status.verification.checks if status.verification and status.outcome is Outcome.INCONCLUSIVE else []
+        passed = {check.name for check in checks if check.result is CheckResult.PASS}
+        return {WORKLOAD_HEALTHY, ALERT_RESOLVED} <= passed and get_applied_attempt(self.incident) is not None
+
+    @property
+    def has_fix_helped(self) -> bool:
+        """Whether the Incident was escalated with a fix in place that seems to work."""
+        return is_mitigated(self.incident) or self.has_unverified_recovery
+
+    def find_failure(self, *names: str) -> str:
+        """Return the message of the first failed verification check with one of the names, or an empty string."""
+        checks = self.incident.status.verification.checks if self.incident.status.verification else []
+        failures = (check.message for check in checks if check.name in names and check.result is CheckResult.FAIL)
+        return self.strip_codes(next(failures, ""))
+
+    def strip_codes(self, message: str) -> str:
+        """Remove the names of verification checks from a stored message, and the causes that earlier releases named."""
+        verification = self.incident.status.verification
+        message = strip_check_names(message, verification.checks if verification else [])
+        return _CAUSE_CODE.sub(lambda match: "the cause" if match[1] else "a problem", message)
+
+    def format_command(self, verb: str, *flags: str) -> str:
+        """Format a command about the Incident as code."""
+        meta = self.incident.metadata
+        return f"`{' '.join((self.program, verb, meta.name, '-n', meta.namespace or '', *flags))}`"

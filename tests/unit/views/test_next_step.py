@@ -1,0 +1,85 @@
+"""The table of next steps, and the commands that it offers."""
+
+from dataclasses import fields
+from itertools import product
+from typing import get_type_hints
+
+import pytest
+
+from incident_commander.api._decision_table import find_row
+from incident_commander.api.causes import Cause
+from incident_commander.api.hypothesis_check import HypothesisCheck
+from incident_commander.api.incident import StepOutcome
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import Hypothesis, RejectedPlan
+from incident_commander.cli.work.targets import TARGETS
+from incident_commander.views._summary import suggest_manual_fix, summarise
+from incident_commander.views._summary.clauses import mark_commands
+from incident_commander.views._summary.facts import Facts
+from incident_commander.views._summary.options import suggest_trigger
+from incident_commander.views._summary.steps import _WORDINGS
+from incident_commander.views._summary.table import NEXT_STEP_TABLE, NextStep
+from tests.unit.cli.stage import applied, incident
+from tests.unit.consensus.council import WEB
+from tests.unit.views.test_summary_texts import CRASH, escalate
+
+REVERT = "kubectl incident revert 0123456789ab -n shop"
+CHANGE = CRASH.model_copy(update={"facts": {"remedy": f"Revert it: {REVERT}", "revertCommand": REVERT}})
+LOCATION = Hypothesis(cause=Cause.UNKNOWN, object=WEB, confidence=70, summary="it begins at web")
+UNDO = {"remedy": "Roll it back: kubectl rollout undo deployment/web -n shop"}
+SUSPECT = Hypothesis(cause=Cause.HARMFUL_CHANGE, object=WEB, confidence=44, summary="", facts=UNDO)
+
+
+def test_every_step_can_be_chosen_and_has_a_wording():
+    hints = get_type_hints(Facts)
+    inputs = product(*(hints[field.name] for field in fields(Facts)))
+    assert {find_row(NEXT_STEP_TABLE, Facts(*values)).rule for values in inputs} == set(NextStep) == set(_WORDINGS)
+
+
+def test_a_specific_suspect_is_preferred_to_a_location():
+    assert "`kubectl rollout undo deployment/web -n shop`" in suggest_manual_fix(incident(), [LOCATION, SUSPECT])
+
+
+@pytest.mark.parametrize(
+    "update", [{"confidence": 30}, {"checks": [HypothesisCheck(name="StillTrue", passed=False, message="")]}]
+)
+def test_an_unrelated_or_refuted_finding_gives_no_advice(update):
+    step = suggest_manual_fix(incident(), [LOCATION, SUSPECT.model_copy(update=update)])
+    assert ("kubectl logs deployment/web" in step, "undo" in step) == (True, False)
+
+
+def test_no_logs_are_advised_for_a_pod_that_never_started():
+    taint = CRASH.model_copy(update={"cause": Cause.UNSCHEDULABLE_TAINT, "facts": {}})
+    step = summarise(escalate(taint, Reason.VERIFICATION_FAILED, execution=applied(StepOutcome.UNDONE))).next
+    assert ("kubectl get events -n shop" in step, "kubectl logs" in step) == (True, False)
+
+
+def test_a_change_that_the_operator_has_rolled_back_is_not_offered_again():
+    assert REVERT in summarise(escalate(CHANGE)).next
+    assert REVERT not in summarise(escalate(CHANGE, Reason.VERIFICATION_FAILED, execution=applied())).advice
+
+
+def test_no_undo_is_offered_once_another_client_has_overwritten_the_fix():
+    assert "incident undo" not in summarise(escalate(reason=Reason.CHANGED_SINCE, execution=applied())).advice
+
+
+def test_a_runbook_that_does_not_apply_is_not_given_as_the_reason():
+    rejected = [RejectedPlan(runbook="revert-edit", reason="MissingFact", message="the change journals lack it")]
+    assert "journals" not in summarise(escalate(rejected_plans=rejected)).done
+
+
+@pytest.mark.parametrize("kind", [kind.kind for kind, _ in TARGETS] + ["Cluster"])
+def test_trigger_is_offered_for_the_kinds_that_it_supports(kind):
+    assert bool(suggest_trigger(WEB.model_copy(update={"kind": kind}), "ic")) is (kind != "Cluster")
+
+
+@pytest.mark.parametrize(
+    "marked",
+    [
+        "Restart it: `kubectl rollout restart deploy/a.b`. Then wait.",
+        'Patch it: `kubectl patch svc/a -p \'{"a": "b, c. D"}\'`, then wait.',
+        "Roll back: `helm rollback shop -n shop`",
+    ],
+)
+def test_a_command_in_advice_is_marked_whole(marked):
+    assert mark_commands(marked.replace("`", "")) == mark_commands(marked) == marked
