@@ -158,7 +158,7 @@ def test_colour_adds_nothing_but_colour(story: str) -> None:
 def test_no_forged_certificate_is_accepted(story: str) -> None:
     assert "INVALID" not in story
     assert "NOT REJECTED" not in story
-    assert " ".join(story.split()).count("are rejected (BadEnvelope)") == 2
+    assert " ".join(story.split()).count("altered signatures are rejected") == 2
 
 
 def test_an_incident_takes_forty_lines_at_most_and_its_message_a_dozen(story: str) -> None:

@@ -78,6 +78,7 @@ def test_trigger_is_offered_for_the_kinds_that_it_supports(kind):
     [
         "Restart it: `kubectl rollout restart deploy/a.b`. Then wait.",
         'Patch it: `kubectl patch svc/a -p \'{"a": "b, c. D"}\'`, then wait.',
+        "It is deliberate (to undo it: `helm rollback shop -n shop`)",
         "Roll back: `helm rollback shop -n shop`",
     ],
 )

@@ -67,7 +67,7 @@ def _decide(subject: Subject) -> list[str]:
         sentences.append(f"the stored decision by {decision.approver} is for another plan, and is ignored")
     return [
         *sentences,
-        plan.approval_reason and f"Caution: {plan.approval_reason}",
+        plan.approval_reason and f"Caution: {mark_commands(plan.approval_reason)}",
         f"this fix is {MANUAL_UNDO_NOTE}" if plan.has_manual_undo else "",
         _describe_delivery(subject),
     ]
