@@ -8,7 +8,7 @@ from urllib.parse import quote_plus
 import pytest
 
 from incident_agents.diagnosis._attribution.caveats import iter_caveats
-from incident_agents.diagnosis._attribution.offers import choose_offer
+from incident_agents.diagnosis._attribution.suspects import choose_suspect, list_suspects
 from incident_agents.diagnosis.engine import build_case, diagnose, run_diagnosis
 from incident_agents.diagnosis.finding import Finding
 from incident_commander.api import kinds
@@ -387,9 +387,9 @@ async def test_a_default_deny_policy_clears_a_created_policy_but_not_a_deleted_o
     blocks = Finding(
         cause=Cause.NETWORK_POLICY_BLOCKS, object=deny, confidence=80, summary="", evidence=(), affected=affected
     )
-    offer = choose_offer(case, [])
+    offer = choose_suspect(case, list_suspects(case, []))
     assert offer.change.main_edit.object.name == "allow"
-    assert (choose_offer(case, [blocks]) is not None) is is_deleted
+    assert (choose_suspect(case, list_suspects(case, [blocks])) is not None) is is_deleted
 
 
 async def test_a_new_pod_that_is_slow_is_not_replaced():

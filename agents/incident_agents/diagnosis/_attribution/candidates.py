@@ -7,7 +7,13 @@ from dataclasses import replace
 from datetime import timedelta
 
 from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, list_mutated_pods
-from incident_agents.diagnosis._attribution.effects import is_inert, iter_routes, list_differences
+from incident_agents.diagnosis._attribution.effects import (
+    is_inert,
+    is_new_client,
+    is_stop,
+    iter_routes,
+    list_differences,
+)
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -17,7 +23,7 @@ from incident_commander.evidence._workloads.changes import Change, ChangeKind, I
 from incident_commander.evidence._workloads.dependents import build_stub
 from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.config_state import readiness_changed_at
-from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import pod_spec
 from incident_commander.planning._change_steps import MIN_BULK_WORKLOADS
 
@@ -25,6 +31,8 @@ _LOOKBACK = timedelta(hours=24)
 """An edit can lie dormant until the next pod is created."""
 _MAX_BULK_DURATION = timedelta(minutes=1)
 _MAX_SETUP_DURATION = timedelta(minutes=10)
+_MAX_START_DELAY = timedelta(seconds=90)
+_MAX_MISSED_RUN_DELAY = timedelta(minutes=10)
 _DORMANT_KINDS = (*ADMISSION_KINDS, ChangeKind.ACCESS)
 
 
@@ -48,8 +56,8 @@ def list_candidates(case: Case) -> list[Change]:
             for edit in completed
             if not (is_inert(case, edit) or _is_prerequisite(edit, timeline))
         ]
-        # A quota or role is suspected on its own evidence, even if one Helm upgrade also changed the workloads.
-        parts = group_by(edits, lambda edit: edit if edit.kind in _DORMANT_KINDS else None)
+        # A quota, role or new client is suspected on its own evidence, even if one Helm upgrade changed more.
+        parts = group_by(edits, lambda e: e if e.kind in _DORMANT_KINDS or is_new_client(case, e) else None)
         changes += (Change(tuple(part)) for part in parts.values())
     return sorted(_merge_bulk_edits(changes), key=lambda change: change.at)
 
@@ -64,6 +72,14 @@ def is_bulk_edit(change: Change) -> bool:
     """Return True if the change applies one setting to several workloads."""
     settings = {_identify_setting(edit) for edit in change.edits}
     return len(change.objects) >= MIN_BULK_WORKLOADS and len(settings) == 1 and all(settings)
+
+
+def is_undo(case: Case, change: Change) -> bool:
+    """Return True if the change gave a field the value that an earlier change had replaced."""
+    earlier = (edit for other in list_timeline(case) for edit in other.edits if edit.at < change.at)
+    replaced = {(str(edit.object), d.path, repr(d.before)) for edit in earlier for d in list_differences(edit)}
+    restored = {(str(edit.object), d.path, repr(d.after)) for edit in change.edits for d in list_differences(edit)}
+    return bool(replaced & restored) or any(edit.revision and edit.revision.reactivated for edit in change.edits)
 
 
 def _is_prerequisite(edit: ObjectEdit, timeline: Sequence[Change]) -> bool:
@@ -120,7 +136,11 @@ def _serves_routes(workload: Workload) -> bool:
 
 
 def _date_effect(case: Case, edit: ObjectEdit) -> ObjectEdit:
-    """Date an edit that running pods do not notice by the first pod of each workload that it reached."""
+    """Date an edit that running pods do not notice by the first pod that it reached, or by the runs that it skips."""
+    if edit.object.kind == kinds.CRON_JOB.kind and is_stop(edit):
+        return replace(edit, effective=(Interval(edit.at, edit.at + _MAX_MISSED_RUN_DELAY),))
+    if edit.kind is ChangeKind.WORKLOAD and is_new_client(case, edit):
+        return _date_first_run(case, edit)
     if edit.kind not in _DORMANT_KINDS:
         return edit
     effective = [] if edit.kind in ADMISSION_KINDS else [Interval(edit.at, edit.at)]
@@ -129,3 +149,13 @@ def _date_effect(case: Case, edit: ObjectEdit) -> ObjectEdit:
         starts = ((at, pod) for pod in reached if (at := fields.created(pod)) and at >= edit.at)
         effective += sorted(Interval(at, readiness_changed_at(pod) or at) for at, pod in starts)[:1]
     return replace(edit, effective=tuple(sorted(effective)))
+
+
+def _date_first_run(case: Case, edit: ObjectEdit) -> ObjectEdit:
+    """Return a workload's creation as the start of a client, which receives none of the requests."""
+    client = case.by_ref.get(str(edit.object))
+    started = [fields.created(p) or edit.at for p in (client.pods if client else ()) if pods.phase(p) != "Pending"]
+    # A CronJob keeps only its last Jobs, so its first run is between its creation and its oldest pod.
+    ends = (min(at + _MAX_START_DELAY, edit.at + _MAX_SETUP_DURATION) for at in sorted(started)[:1])
+    effective = tuple(Interval(edit.at, end) for end in ends)
+    return replace(edit, effective=effective, workloads=frozenset({str(edit.object)}), callers=frozenset())

@@ -8,13 +8,18 @@ from datetime import datetime
 from itertools import pairwise
 from math import sqrt
 
-from incident_agents.diagnosis._attribution.outages import Outage, Reading
+from incident_agents.diagnosis._attribution.candidates import list_candidates
+from incident_agents.diagnosis._attribution.outages import Outage, Reading, list_dependants
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.detection import is_regression
 from incident_commander.evidence._symptoms.steps import Step, average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.evidence._workloads.calls import find_configured_calls
+from incident_commander.evidence._workloads.changes import Change, ChangeKind
+from incident_commander.evidence._workloads.ownership import selects_template
+from incident_commander.planning._approval.callers import describe_newer_caller
 
 _MIN_AFFECTED_REQUESTS = 5
 _FADED_FRACTION = 0.6
@@ -40,12 +45,47 @@ def iter_caveats(symptom: Symptom, step: Step) -> Iterator[str]:
         yield "it is already recovering, as after a warm-up"
 
 
+def iter_change_caveats(case: Case, outage: Outage, change: Change) -> Iterator[str]:
+    """Describe why reverting a change that began the step may be needless or harmful."""
+    yield from iter_caveats(outage.symptom, outage.step)
+    for reading in (reading for reading in outage.compared if reading.subject in outage.path):
+        mitigation = f"it may be a mitigation: {reading.symptom.noun} at {reading.subject}"
+        if _was_in_outage(reading.symptom, change.at.timestamp()):
+            yield f"{mitigation} was already beyond its threshold"
+        if _has_recovered_since(case, outage, reading, change.at):
+            yield f"{mitigation} improved with it"
+    restarted = {str(edit.object) for edit in change.edits if edit.revision and change.kind is not ChangeKind.RESTART}
+    for ref in sorted(restarted & outage.path & case.by_ref.keys()):
+        yield from _iter_restart_effects(outage, case.by_ref[ref])
+    for reading in outage.stepped:
+        if reading.subject in change.workloads and reading.symptom.is_refusal:
+            yield f"{reading.subject} refuses the requests, which may be intended"
+    yield from _iter_newer_indirect_callers(case, change)
+    if outage.symptom.may_be_one_scrape and not any(map(is_regression, case.source_alerts)):
+        yield "one bad scrape could explain it, as in a brief warm-up"
+
+
+def _iter_newer_indirect_callers(case: Case, change: Change) -> Iterator[str]:
+    """Describe later releases of the callers that the approval rules cannot see, such as those behind a proxy."""
+    if change.kind in (ChangeKind.SCALING, ChangeKind.AUTOSCALER, ChangeKind.RESTART):
+        return
+    edits = (edit for other in list_candidates(case) for edit in other.edits)
+    released = {str(e.object) for e in edits if e.kind is ChangeKind.RELEASE and e.is_current and e.at >= change.at}
+    for changed in (case.by_ref[ref] for ref in sorted(change.workloads.intersection(case.by_ref))):
+        if callers := released & list_dependants(case, frozenset({changed.ref})) - change.workloads:
+            services = (s for s in case.services(changed.namespace) if selects_template(s, changed.object))
+            configured = {call.caller for call in find_configured_calls(case.topology, services)}
+            for ref in sorted(callers.intersection(case.by_ref)):
+                if ref not in configured or case.by_ref[ref].namespace != changed.namespace:
+                    yield describe_newer_caller(ref)
+
+
 def is_recovering(symptom: Symptom, step: Step) -> bool:
     """Return True if the series is still falling from its peak."""
     return _is_fading(symptom, step) or _is_declining_steadily(symptom, step)
 
 
-def iter_restart_effects(outage: Outage, restarted: Workload) -> Iterator[str]:
+def _iter_restart_effects(outage: Outage, restarted: Workload) -> Iterator[str]:
     """Describe how replacing the workload's pods could do the harm, whatever changed. A revert replaces them again."""
     symptom, restart = outage.symptom, f"the restart of {restarted.short_ref} alone could explain it"
     if datastore := detect_datastore(restarted):
@@ -56,7 +96,7 @@ def iter_restart_effects(outage: Outage, restarted: Workload) -> Iterator[str]:
         yield f"{restart}: only its callers are known to be slower, as when a cache refills"
 
 
-def was_in_outage(symptom: Symptom, at: float) -> bool:
+def _was_in_outage(symptom: Symptom, at: float) -> bool:
     """Return True if the series was beyond its threshold just before that time, and is not so chronically."""
     if (limit := symptom.threshold) is None:
         return False
@@ -65,7 +105,7 @@ def was_in_outage(symptom: Symptom, at: float) -> bool:
     return recent == {True} and False in longer
 
 
-def has_recovered_since(case: Case, outage: Outage, reading: Reading, at: datetime) -> bool:
+def _has_recovered_since(case: Case, outage: Outage, reading: Reading, at: datetime) -> bool:
     """Return True if the series was degraded at that time and has fallen by half. This needs no threshold."""
     symptom = reading.symptom
     earlier = replace(symptom, points=[point for point in symptom.points if point[0] <= at.timestamp()])

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
 from incident_commander.api import kinds
+from incident_commander.evidence._attribution.facts import Content
 from incident_commander.evidence._workloads.backends import iter_route_backends, list_backend_names
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
 from incident_commander.evidence._workloads.ownership import selects_template
@@ -27,6 +28,33 @@ def list_differences(edit: ObjectEdit) -> list[Difference]:
     if edit.revision is not None and edit.previous_revision is not None:
         return list(diff_values(edit.previous_revision.template, edit.revision.template, "spec.template"))
     return edit.recorded.differences if edit.recorded is not None else []
+
+
+def classify_content(change: Change) -> Content:
+    """Return the kind of difference that the change made."""
+    edit = change.main_edit
+    if change.kind is ChangeKind.JOB:
+        return Content.JOB
+    if change.kind is ChangeKind.RESTART:
+        return Content.RESTART
+    if edit.verb == "created":
+        return Content.CREATION
+    return Content.STOP if is_stop(edit) else Content.ADDITION if is_minor(change) else Content.EDIT
+
+
+def is_stop(edit: ObjectEdit) -> bool:
+    """Return True if the edit scaled a workload to zero, suspended a CronJob or deleted either."""
+    stops = {("spec.replicas", "0"), ("spec.suspend", "True")}
+    is_stopped = edit.verb == "deleted" or any((d.path, str(d.after)) in stops for d in list_differences(edit))
+    return is_stopped and edit.kind in (ChangeKind.WORKLOAD, ChangeKind.SCALING)
+
+
+def is_new_client(case: Case, edit: ObjectEdit) -> bool:
+    """Return True for a new Job or workload. One whose ready pods join others behind a Service is a backend."""
+    if edit.verb != "created" or edit.kind not in (ChangeKind.WORKLOAD, ChangeKind.JOB):
+        return False
+    workload = case.by_ref.get(str(edit.object))
+    return len(edit.workloads) < 2 or workload is None or not workload.ready
 
 
 def is_minor(change: Change) -> bool:
@@ -61,6 +89,8 @@ def is_inert(case: Case, edit: ObjectEdit) -> bool:
     entry = edit.recorded
     if entry is None or entry.unavailable or (entry.version.redacted and entry.version.changed_redactions != ()):
         return False
+    if edit.kind is ChangeKind.NODE:  # Cordons and node conditions have their own causes and fixes.
+        return all("unschedulable" in d.path or "node.kubernetes.io/" in repr(d) for d in entry.differences)
     if edit.kind is ChangeKind.QUOTA:
         return is_minor(Change((edit,)))
     if edit.kind in (ChangeKind.SERVICE, ChangeKind.ROUTE):
@@ -79,9 +109,6 @@ def _is_unused_addition(case: Case, edit: ObjectEdit) -> bool:
             readers = (case.by_ref[ref].object for ref in edit.workloads & case.by_ref.keys())
             uses = (use for reader in readers for use in list_uses(pod_spec(reader)) if use.needed)
             return any((use.kind, use.name) == (kinds.CONFIG_MAP, edit.object.name) for use in uses)
-        case ChangeKind.WORKLOAD:  # Only its ready pods take requests from the others behind a Service.
-            workload = case.by_ref.get(str(edit.object))
-            return len(edit.workloads) < 2 or workload is None or not workload.ready
         case ChangeKind.AUTOSCALER:
             messages = (fields.text(event, "message") for event in case.events(str(edit.object), "SuccessfulRescale"))
             return not any("below target" in text or "above Spec.MaxReplicas" in text for text in messages)

@@ -6,25 +6,67 @@ import re
 from collections.abc import Iterator, Sequence, Set
 
 from incident_agents.diagnosis._attribution.admission import is_refused_by, list_mutated_pods
-from incident_agents.diagnosis._attribution.effects import list_differences, lowers_limit
-from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis._attribution.effects import (
+    is_addition,
+    is_minor,
+    is_new_client,
+    is_stop,
+    list_differences,
+    lowers_limit,
+)
+from incident_agents.diagnosis._attribution.failures import Breakdown
+from incident_agents.diagnosis._attribution.outages import build_request_graph, list_dependants
+from incident_agents.diagnosis._attribution.suspect import Observation
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure
+from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure, measure_failures
+from incident_agents.diagnosis.topology.calls import transitive_callees
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
+from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
+from incident_commander.api.statement import CitationKind
+from incident_commander.evidence._attribution.facts import Link
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
+from incident_commander.evidence.differences import Difference
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.mounts import Source, get_sources, pod_spec
+from incident_commander.evidence.kube.storage import list_claim_writers
 from incident_commander.evidence.logs._errors import is_below_warning
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
+from incident_commander.evidence.redaction.settings import mask_field
+from incident_commander.ports import Object
 
 LOGGED_EFFECTS = {
     ChangeKind.ACCESS: ("forbidden", "unauthorized"),
     ChangeKind.DNS: ("no such host", "lookup ", "resol", "dns", "unknownhost", "enotfound", "getaddrinfo", "not known"),
 }
 """Words with which clients report the effect of an edit that no object's status shows."""
-_RECENT_LINES = 50
+_FIELD_BY_CAUSE = {
+    Cause.IMAGE_NOT_FOUND: r"\.image$",
+    Cause.BAD_COMMAND: r"\.command",
+    Cause.PROBE_MISCONFIGURED: "Probe",
+    Cause.MEMORY_LIMIT_TOO_LOW: r"\.limits\.memory",
+}
+"""Causes that the kubelet reports about one field of the pod template."""
+_FIELD_BY_PHRASE = {
+    "node affinity/selector": r"\.nodeSelector|\.affinity(?:$|\.nodeAffinity)",
+    "affinity rules": r"\.affinity|\.replicas$",
+    "topology spread": r"\.topologySpreadConstraints|\.replicas$",
+    "free ports": r"\.host(?:Port|Network)|\.replicas$",
+    "Insufficient cpu": r"\.resources(?:\.requests(?:\.cpu)?)?$|\.replicas$",
+    "Insufficient memory": r"\.resources(?:\.requests(?:\.memory)?)?$|\.replicas$",
+}
+"""The scheduler's reasons, and the fields that each is about."""
+_USED_UP = {
+    Cause.DATABASE_CONNECTIONS_EXHAUSTED: "their database connections",
+    Cause.RESOURCE_LIMIT_REACHED: "a limit of their process",
+}
+_WORD = re.compile(r"\w[\w./-]{2,}\w")
+_HOST_OPTION = re.compile(r"(?:^|\s)(?:-h|--host)[ =]([a-z0-9-]+)(?!\S)")
+_RECENT_LINES, _MAX_MESSAGE_LENGTH = 50, 400
 _GATEWAY_ERROR = re.compile(r'(?:status(?:_?code)?"?[:=] ?"?|HTTP/[\d.]+" )50[24]\b', re.IGNORECASE)
 
 
@@ -41,21 +83,75 @@ def logs_another_error(case: Case, change: Change, refs: Set[str]) -> bool:
     return change.kind is not ChangeKind.DNS or not any(map(_GATEWAY_ERROR.search, lines))
 
 
-def find_link(case: Case, change: Change, refs: Set[str], findings: Sequence[Finding]) -> str:
-    """Describe how the failure of these workloads points to the change, or return an empty string."""
-    confident = [f for f in findings if f.confidence >= CONFIDENCE_THRESHOLD and not f.coincides]
+def iter_reports(
+    case: Case, breakdown: Breakdown, change: Change, findings: Sequence[Finding]
+) -> Iterator[Observation]:
+    """Yield a proof for each edited field or value that the scheduler or the kubelet reports about the failing pods."""
+    workload, text = breakdown.workload, _read_reports(case, breakdown.failing)
+    own = [finding.cause for finding in findings[:1] if str(finding.object) == workload.ref]
     for edit in change.edits:
-        for ref in sorted((edit.workloads | edit.callers) & refs & case.by_ref.keys()):
-            if link := next(_iter_links(case, edit, case.by_ref[ref], confident), ""):
-                return link
-        is_workload = (
-            str(edit.object) in case.by_ref and edit.verb != "created"
-        )  # Any failure of its pods is found there.
+        is_reached = str(edit.object) == workload.ref or edit.kind is ChangeKind.NODE
+        for difference in list_differences(edit) if is_reached and edit.kind is not ChangeKind.SCALING else ():
+            reported = [_FIELD_BY_CAUSE[c] for c in own if c in _FIELD_BY_CAUSE and not is_addition(difference)]
+            reported += (field for phrase, field in _FIELD_BY_PHRASE.items() if phrase in text)
+            if any(re.search(field, difference.path) for field in reported) and not _is_reduced_request(difference):
+                yield Link.PROOF, f"Kubernetes reports the changed {difference.key} as the problem"
+            if value := _find_quoted_value(difference, text):
+                yield Link.PROOF, f"Kubernetes reports {value}, which it changed"
+
+
+def iter_logged_links(case: Case, change: Change, path: Set[str], findings: Sequence[Finding]) -> Iterator[Observation]:
+    """Yield a link for an error that quotes an edited value, and for a resource that the new pods have used up."""
+    changed = change.workloads & path & case.by_ref.keys()
+    own = [finding for finding in findings if str(finding.object) in changed]
+    logged = filter(None, (measure_failures(case, case.by_ref[ref]) for ref in sorted(changed)))
+    cited = (*(c for failing in logged for c in failing.citations), *(c for finding in own for c in finding.evidence))
+    text = "\n".join(extract_message(c.value, _MAX_MESSAGE_LENGTH) for c in cited if c.kind is CitationKind.LOG)
+    for difference in (difference for edit in change.edits for difference in list_differences(edit)):
+        if value := _find_quoted_value(difference, text):
+            yield Link.LOGGED, f"its errors quote {value}, which it changed"
+    for finding in own if change.kind is ChangeKind.RELEASE and not is_minor(change) else ():
+        if finding.cause in _USED_UP:
+            yield Link.LOGGED, f"its pods have since used up {_USED_UP[finding.cause]}"
+
+
+def iter_links(case: Case, change: Change, refs: Set[str], findings: Sequence[Finding]) -> Iterator[Observation]:
+    """Yield each way in which the failure of these workloads names the changed object."""
+    confident = [finding for finding in findings if not finding.coincides]
+    for edit in change.edits:
         reached = edit.workloads | edit.callers
+        for ref in sorted(reached & refs & case.by_ref.keys()):
+            yield from ((Link.SYMPTOM, link) for link in _iter_links(case, edit, case.by_ref[ref], confident))
+        if edit.kind is ChangeKind.SCALING and edit.is_current and is_stop(edit):
+            for caller in sorted(refs & list_dependants(case, edit.workloads) - edit.workloads):
+                yield Link.SYMPTOM, f"{caller} depends on it"
+        is_workload = str(edit.object) in case.by_ref and edit.verb != "created"  # Its pods' failures are found there.
         for finding in (f for f in confident if not is_workload and refs & (reached | f.affected)):
-            if str(finding.object) == str(edit.object) and not finding.cause.record.inferred:
-                return f"{finding.cause} was found in {edit.object.short_ref}"
-    return ""
+            is_found = str(finding.object) == str(edit.object) and not finding.cause.record.inferred
+            if is_found and not (is_new_client(case, edit) and str(edit.object) in refs):
+                yield Link.SYMPTOM, f"{finding.cause} was found in {edit.object.short_ref}"
+
+
+def iter_neighbour_links(case: Case, change: Change, path: frozenset[str]) -> Iterator[Observation]:
+    """Yield a link if a workload that was started or stopped can overload, lock or alter something on the path."""
+    for ref in sorted(list_used_workloads(case, change, path)):
+        yield Link.NEIGHBOUR, f"only the timing and what it shares with {ref} link them"
+
+
+@cached_per_case
+def list_used_workloads(case: Case, change: Change, path: frozenset[str]) -> frozenset[str]:
+    """Return the workloads on the path that a started or stopped one calls, or whose volumes it writes.
+
+    A Job with a workload's Secret is assumed to use the same external database.
+    """
+    edit, client = change.main_edit, case.by_ref.get(str(change.main_edit.object))
+    if client is None or client.ref in path or not (is_new_client(case, edit) or is_stop(edit)):
+        return frozenset()
+    inputs = _list_claims(client) if any(map(list_claim_writers, client.pods)) else set()
+    inputs |= _list_secrets(client) if edit.kind is ChangeKind.JOB else set()
+    local = (w for w in case.workloads if w.ref in path and w.namespace == client.namespace)
+    sharing = {w.ref for w in local if inputs & (_list_claims(w) | _list_secrets(w))}
+    return _list_callees(case, client) & path | sharing
 
 
 def _iter_links(case: Case, edit: ObjectEdit, workload: Workload, findings: Sequence[Finding]) -> Iterator[str]:
@@ -88,3 +184,61 @@ def _iter_links(case: Case, edit: ObjectEdit, workload: Workload, findings: Sequ
         groups = (g for g in log.iter_containing(LOGGED_EFFECTS[edit.kind]) if not is_below_warning(g.line))
         if any(group.count > 1 and log.recency(group.last) >= RECENCY_RECENT for group in groups):
             yield f"{workload.short_ref} logs errors that such a change causes"
+
+
+def _read_reports(case: Case, failing: Sequence[Object]) -> str:
+    """Return why the pods do not run. Recent schedulers do not name a taint, so the nodes' taints are added."""
+    conditions = [fields.condition(pod, "PodScheduled") for pod in failing]
+    states = [fields.mapping(c.status, "state", "waiting") for pod in failing for c in pods.containers(pod)]
+    events = [event for pod in failing for event in case.events(pod, "FailedMount")]
+    # These name the pod and its image whatever the problem is.
+    specific = (o for o in (*conditions, *states, *events) if not re.search("BackOff|Image", fields.text(o, "reason")))
+    text = "\n".join(fields.text(report, "message") for report in specific)
+    nodes = case.evidence.list_objects(kinds.NODE) if "untolerated taint" in text else ()
+    return " ".join((text, *(repr(fields.text(t, "key")) for n in nodes for t in fields.items(n, "spec", "taints"))))
+
+
+def _find_quoted_value(difference: Difference, text: str) -> str:
+    """Return a word that only one side of the edit has. A plain word or number must be in quotation marks."""
+    if difference.key == "image" or "metadata." in difference.path:
+        return ""
+    before, after = (set(_WORD.findall(" ".join(_iter_values(side)))) for side in (difference.before, difference.after))
+    for word in sorted(before ^ after if "tolerations" in difference.path else after - before):
+        is_plain = word.isalpha() or word.isdigit()
+        pattern = r"[\"'`]{}[\"'`]" if is_plain else r"(?<![\w.-]){}(?![\w-])"
+        if re.search(pattern.format(re.escape(word)), text) and mask_field([], word) == word:
+            return word
+    return ""
+
+
+def _iter_values(value: object) -> Iterator[str]:
+    if isinstance(value, dict | list):
+        for part in value.values() if isinstance(value, dict) else value:
+            yield from _iter_values(part)
+    elif value is not None:
+        yield str(value)
+
+
+def _is_reduced_request(difference: Difference) -> bool:
+    before, after = (fields.quantity(difference._asdict(), side) for side in ("before", "after"))
+    is_demand = ".requests." in difference.path or difference.key == "replicas"
+    return is_demand and before is not None and (after or 0) < before
+
+
+def _list_claims(workload: Workload) -> set[Source]:
+    volumes = (volume for pod in workload.pods for volume in fields.items(pod, "spec", "volumes"))
+    names = (fields.text(volume, "persistentVolumeClaim", "claimName") for volume in volumes)
+    return {(kinds.PERSISTENT_VOLUME_CLAIM, name) for name in names if name}
+
+
+def _list_secrets(workload: Workload) -> set[Source]:
+    return {(kind, name) for kind, name in get_sources(workload.object) if kind == kinds.SECRET}
+
+
+def _list_callees(case: Case, client: Workload) -> frozenset[str]:
+    """Include the hosts that a script passes to a command-line client, as in ``psql -h db``."""
+    containers = pods.all_containers(pod_spec(client.object))
+    script = " ".join(word for c in containers for part in ("command", "args") for word in fields.get_strings(c, part))
+    named = (s for s in case.services(client.namespace) if fields.name(s) in _HOST_OPTION.findall(script))
+    backends = filter(None, (find_service_backend(case, service) for service in named))
+    return transitive_callees(build_request_graph(case), client.ref) | {backend.ref for backend in backends}

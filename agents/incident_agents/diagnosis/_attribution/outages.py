@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_firing
-from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -62,6 +62,11 @@ class Outage:
         """The period in which the outage began, according to the series that showed it first."""
         return min(filter(None, (symptom.onset for symptom in self.on_path)), key=lambda period: period[::-1])
 
+    def is_healthy_at(self, refs: Set[str]) -> bool:
+        """Return True if the alert's quantity is steady at one of the workloads, and none of them got worse."""
+        steady = (reading for reading in self.steady if reading.symptom.quantity is self.symptom.quantity)
+        return any(r.subject in refs for r in steady) and not any(r.subject in refs for r in self.stepped)
+
     def describe(self) -> str:
         """State the symptom in words and units."""
         return f"at {self.workload.ref}, {self.symptom.describe()}"
@@ -105,6 +110,12 @@ def build_request_graph(case: Case) -> dict[str, frozenset[str]]:
         if edge.source in graph and (backend := find_service_backend(case, services[edge.target])):
             graph[edge.source] |= {backend.ref} - {edge.source}
     return graph
+
+
+@cached_per_case
+def list_dependants(case: Case, refs: frozenset[str]) -> frozenset[str]:
+    """Return the workloads and all their direct and indirect callers."""
+    return refs.union(*(transitive_callers(build_request_graph(case), ref) for ref in refs))
 
 
 def _resolve(case: Case, symptom: Symptom) -> Reading:

@@ -107,7 +107,7 @@ def _revert_last_edit(case: Case, edits: Sequence[ObjectEdit], journal: Sequence
         return _roll_back(case, edits)
     if (entry := last.recorded) is not None and journal:
         is_whole = not entry.version.redacted and not (entry.before and entry.before.redacted)
-        if len(edits) > 1 or journal[0].id != entry.id or not is_whole:
+        if len(edits) > 1 or journal[0].id != entry.id or not is_whole or Change((last,)).is_own:
             return None
     return Reversal(ActionName.REVERT_CHANGE, last.object) if last.kind in _EDITABLE and last.is_current else None
 

@@ -31,7 +31,9 @@ class Link(Flag):
     PROOF = auto()
     """Only its pods fail, or the scheduler or the kubelet reports the edited field or value."""
     SYMPTOM = auto()
-    """An error, a refusal or a finding names the changed object or value, or a caller has lost its backend."""
+    """A refusal, a finding or the kind of error names the changed object, or a caller has lost its backend."""
+    LOGGED = auto()
+    """The application's errors quote the edited value, or the released pods have used up a resource."""
     PATH = auto()
     """The failing requests pass through something that it changed."""
     NEIGHBOUR = auto()
@@ -56,7 +58,9 @@ class Alternative(Flag):
     EFFECT = auto()
     """A finding describes how the service fails, which may be the effect of the change."""
     POSSIBLE = auto()
-    """Another change, an unhealthy dependency or a finding fits about as well."""
+    """Another change or an unhealthy dependency fits about as well."""
+    FINDING = auto()
+    """A finding blames something else, but the change would produce the same evidence."""
     LIKELY = auto()
     """A finding or a measurement locates the fault in something that the change did not touch."""
     CERTAIN = auto()

@@ -46,7 +46,9 @@ class Rule(Enum):
     PROVEN = "The harm began with the change, and the failure itself identifies it."
     MEASURED = "The harm began with the change, nothing else fits, and the way back is the previous state."
     MEASURED_AND_LINKED = "The harm began with the change, nothing else fits, and the failure points to it."
+    MEASURED_RESTORE = "The harm began with the change, but timing alone does not justify restoring an earlier state."
     LINKED = "The failure points to the change, but the harm is not proven."
+    LOGGED = "The logs point to the change, but not every voter reads them."
     MISFIT = "The change cannot cause a failure of this kind or breadth."
     EXPLAINED = "The failure has another cause."
     NO_FAILURE = "Nothing is left for the change to explain."
@@ -57,14 +59,15 @@ class Rule(Enum):
     UNRELATED = "Neither the timing nor the path links the change to the failure."
     RIVALLED = "Something that the change did not touch explains the failure better."
     AT_ONSET = "The failure began with the change, but another fault at that moment would look the same."
-    PRECEDES = "The change precedes the failure, and nothing else explains it."
+    PRECEDES = "The change precedes the alert, and nothing else explains it."
+    DELAYED = "The edit may have needed minutes to show, and nothing else explains the failure."
     WEAK = "A healthy period or another explanation weakens the change, but does not clear it."
 
 
 _UNRIVALLED = Alternative.NONE | Alternative.EFFECT
 _SOLE = (Timing.AT_ONSET, Reach.FITS, _UNRIVALLED)
-_POINTS = Link.PROOF | Link.SYMPTOM
-_PLAUSIBLE = Timing.AT_ONSET | Timing.DELAYED | Timing.UNDATED
+POINTS = Link.PROOF | Link.SYMPTOM | Link.LOGGED
+"""The links by which the failure itself points to a change."""
 
 ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
     Row(Rule.NEEDLESS, Decision.IGNORE, Revert.NEEDLESS),
@@ -75,17 +78,19 @@ ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
         Decision.NAME,
         Content.RESTART,
         Timing.AT_ONSET,
-        Link.PROOF | Link.PATH,
+        POINTS | Link.PATH,
         Reach.FITS,
         Alternative.NONE,
         Harm.REQUESTS,
     ),
     Row(Rule.NO_WAY_BACK, Decision.IGNORE, Content.JOB | Content.RESTART),
     Row(Rule.PROVEN, Decision.APPLY, *_SOLE, Link.PROOF, Harm.REQUESTS | Harm.PODS),
-    Row(Rule.MEASURED, Decision.APPLY, *_SOLE, Link.SYMPTOM | Link.PATH, Harm.REQUESTS, Revert.DIRECT),
+    Row(Rule.MEASURED, Decision.APPLY, *_SOLE, POINTS | Link.PATH, Harm.REQUESTS, Revert.DIRECT),
     Row(Rule.MEASURED_AND_LINKED, Decision.APPLY, *_SOLE, Link.SYMPTOM, Harm.REQUESTS, ~Content.ADDITION),
-    Row(Rule.LINKED, Decision.OFFER, _POINTS),
+    Row(Rule.MEASURED_RESTORE, Decision.OFFER, *_SOLE, Link.LOGGED | Link.PATH, Harm.REQUESTS, ~Content.ADDITION),
+    Row(Rule.LINKED, Decision.OFFER, Link.PROOF | Link.SYMPTOM),
     Row(Rule.MISFIT, Decision.IGNORE, Reach.MISFITS),
+    Row(Rule.LOGGED, Decision.OFFER, Link.LOGGED),
     Row(Rule.EXPLAINED, Decision.IGNORE, Alternative.CERTAIN),
     Row(Rule.NO_FAILURE, Decision.IGNORE, Harm.NONE),
     Row(Rule.DORMANT, Decision.IGNORE, Timing.DORMANT),
@@ -95,7 +100,8 @@ ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
     Row(Rule.UNRELATED, Decision.IGNORE, Link.NONE),
     Row(Rule.RIVALLED, Decision.LIST, Alternative.LIKELY),
     Row(Rule.AT_ONSET, Decision.OFFER, Timing.AT_ONSET, ~Harm.INDIRECT),
-    Row(Rule.PRECEDES, Decision.OFFER, _PLAUSIBLE, Alternative.NONE, ~Content.CREATION),
+    Row(Rule.PRECEDES, Decision.OFFER, Timing.AT_ONSET | Timing.UNDATED, Alternative.NONE),
+    Row(Rule.DELAYED, Decision.OFFER, Timing.DELAYED, Alternative.NONE, Content.EDIT | Content.STOP),
     Row(Rule.WEAK, Decision.LIST),
 )
 
@@ -112,7 +118,7 @@ def rank_change(facts: ChangeFacts) -> tuple[bool, ...]:
         decision is Decision.APPLY,
         decision.is_suspected,
         decision is Decision.LIST,
-        facts.link in _POINTS,
+        facts.link in POINTS,
         facts.timing is Timing.AT_ONSET,
         facts.link is Link.PATH,
         facts.content is not Content.ADDITION,

@@ -127,7 +127,7 @@ def _group_edits(edits: Sequence[ObjectEdit]) -> list[set[int]]:
 def _is_same_apply(earlier: ObjectEdit, later: ObjectEdit) -> bool:
     if earlier.helm_release and earlier.helm_release == later.helm_release:
         return later.at - earlier.at <= MAX_UPGRADE_DURATION and earlier.object.namespace == later.object.namespace
-    if any(edit.is_shared or edit.kind is ChangeKind.QUOTA for edit in (earlier, later)):
+    if any(edit.is_shared or edit.kind in (ChangeKind.QUOTA, ChangeKind.NODE) for edit in (earlier, later)):
         return False  # These affect every workload, so a common workload does not show a common origin.
     if later.at - earlier.at > _MAX_APPLY_DURATION or earlier.workloads.isdisjoint(later.workloads):
         return False

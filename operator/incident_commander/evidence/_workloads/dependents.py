@@ -91,6 +91,9 @@ class Dependents:
                 return name == _get_account(workload)
             case kinds.NAMESPACE:
                 return name == fields.namespace(workload)
+            case kinds.NODE:
+                conditions = (fields.condition(pod, "PodScheduled") for pod in self._topology.pods_of(workload))
+                return any(condition.get("reason") == "Unschedulable" for condition in conditions)
             case kinds.PRIORITY_CLASS:
                 chosen = fields.text(pod_spec(workload), "priorityClassName")
                 return chosen == name if chosen else fields.flag(state, "globalDefault") is True

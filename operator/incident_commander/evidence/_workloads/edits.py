@@ -23,7 +23,7 @@ from incident_commander.evidence.differences import describe_differences, diff_v
 from incident_commander.evidence.edited import MAX_REPLACEMENT_DELAY, ObjectChange, is_shared, list_edits
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.authors import CREATION_WINDOW, last_alteration
+from incident_commander.evidence.kube.authors import CREATION_WINDOW, last_alteration, last_edit
 from incident_commander.evidence.kube.mounts import Source, is_updated_in_place, pod_spec
 from incident_commander.evidence.kube.revisions import Revision, has_same_template, list_revisions, pods_of_revision
 from incident_commander.evidence.kube.topology import Topology
@@ -60,6 +60,9 @@ class ChangeKind(enum.Enum):
     NAMESPACE = enum.auto()
     PRIORITY = enum.auto()
     DNS = enum.auto()
+    NODE = enum.auto()
+    JOB = enum.auto()
+    """The run of a Job that no CronJob started."""
     RESTART = enum.auto()
 
 
@@ -81,6 +84,7 @@ _ALL_KINDS = {
     **dict.fromkeys((kinds.VALIDATING_WEBHOOK, kinds.MUTATING_WEBHOOK), ChangeKind.ADMISSION),
     kinds.NAMESPACE: ChangeKind.NAMESPACE,
     kinds.PRIORITY_CLASS: ChangeKind.PRIORITY,
+    kinds.NODE: ChangeKind.NODE,
 }
 _ACTIVE_ON_CREATION = (ChangeKind.ROUTE, ChangeKind.NETWORK_POLICY)
 
@@ -144,7 +148,7 @@ class EditReader:
         edits = [rollout for rollouts in self._rollouts.values() for rollout in rollouts]
         edits += (scaling for workload in self._workloads.values() for scaling in self._read_scalings(workload))
         if self._is_complete:  # The journal shows other namespaces' workloads, without their content.
-            edits = [edit for edit in edits if self._is_local(edit.object.namespace)]
+            edits = [edit for edit in (*edits, *self._read_jobs()) if self._is_local(edit.object.namespace)]
         for kind in _ALL_KINDS if self._is_complete else _EDITED_KINDS:
             live = {reference(obj): obj for obj in self._evidence.list_objects(kind)}
             recorded = (ref for ref, entries in self._journal.items() if entries[0].version.kind == kind)
@@ -172,6 +176,8 @@ class EditReader:
     def _is_relevant(self, entry: ObjectChange) -> bool:
         kind, obj = entry.version.kind, _rebuild(entry)
         if self._is_local(entry.version.namespace) or entry.version.withheld or kind not in _ALL_KINDS:
+            return True
+        if kind == kinds.NODE:
             return True
         return bool(self._dependents.find_affected(kind, obj, entry) or self._dependents.find_callers(kind, obj, entry))
 
@@ -278,6 +284,27 @@ class EditReader:
                 )
             is_current = False
 
+    def _read_jobs(self) -> Iterator[ObjectEdit]:
+        """Yield the Jobs that are neither scheduled nor part of the installation. Each acts for as long as it runs."""
+        for job in self._evidence.list_objects(kinds.JOB):
+            at = fields.created(job)
+            if at is None or self._topology.top(job) is not job or at <= self._installed_at + _MAX_ROLLOUT_PAUSE:
+                continue
+            failed_at = fields.moment(fields.condition(job, "Failed"), "lastTransitionTime")
+            end = fields.moment(job, "status", "completionTime") or failed_at or self._evidence.captured_at
+            yield ObjectEdit(
+                kind=ChangeKind.JOB,
+                object=build_target_ref(job),
+                at=at,
+                author=written.author if (written := last_edit(job)) else "",
+                verb="created",
+                detail="",
+                citation=citing.cite_object(job, "metadata.creationTimestamp"),
+                workloads=frozenset({reference(job)}),
+                effective=(Interval(at, min(end, at + _MAX_ROLLOUT)),),
+                is_current=True,
+            )
+
     def _read_object(self, kind: Kind, live: Object | None, entries: Sequence[ObjectChange]) -> Iterator[ObjectEdit]:
         """Yield the edits of an object other than its rollouts and scalings, newest first."""
         obj = live or _rebuild(entries[0])
@@ -337,6 +364,8 @@ class EditReader:
                 and (write.verb != "created" or (fields.created(workload) or write.at) + _MAX_ROLLOUT_PAUSE < write.at)
             ]
 
+        if kind == kinds.NODE and (write.verb != "edited" or write.recorded is None):
+            return None  # Its managedFields also change with every write of the kubelet and the network plugin.
         if write.verb == "created" and write.at <= self._installed_at + _MAX_ROLLOUT_PAUSE:
             return None
         affected = select(self._dependents.find_affected(kind, obj, write.recorded))

@@ -1,0 +1,61 @@
+"""Compare a change with a failure that neither a series nor a pod dates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from incident_agents.diagnosis._attribution.effects import is_new_client
+from incident_agents.diagnosis._attribution.failures import Undated
+from incident_agents.diagnosis._attribution.links import iter_links, iter_neighbour_links
+from incident_agents.diagnosis._attribution.suspect import Observation
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
+from incident_agents.diagnosis.symptoms.alerts import is_status_or_scrape_alert
+from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
+from incident_agents.diagnosis.workload import RECENT_ROLLOUT
+from incident_commander.api.incident import Alert
+from incident_commander.evidence._attribution.facts import Alternative, Harm, Link, Timing
+from incident_commander.evidence._symptoms.signals import PLATFORM_METRIC
+from incident_commander.evidence._workloads.changes import Change
+from incident_commander.evidence._workloads.dependents import build_stub
+from incident_commander.evidence._workloads.ownership import selects_template
+from incident_commander.evidence.alert_expression import list_selectors
+from incident_commander.evidence.evidence import reference
+
+
+def observe_alert(case: Case, failure: Undated, change: Change, findings: Sequence[Finding]) -> Iterator[Observation]:
+    """Yield the facts of a change in the hour before the alert."""
+    began = min((alert.starts_at for alert in failure.alerts), default=case.symptom_at or case.now)
+    if not began - RECENT_ROLLOUT <= change.at <= began:
+        return
+    is_recent = change.effective and began - change.at <= MAX_ALERT_DELAY
+    yield (Timing.UNDATED if is_recent else Timing.DORMANT), ""
+    if failure.workload is None and _removes_target(case, change):
+        yield Link.SYMPTOM, "the alert is about what was deleted"
+    yield from iter_links(case, change, failure.path, findings)
+    if change.workloads & failure.path and not is_new_client(case, change.main_edit):
+        yield Link.PATH, ""
+    yield from iter_neighbour_links(case, change, failure.path)
+    is_open = any(_needs_explanation(case, alert, change) for alert in failure.alerts)
+    yield (Harm.INDIRECT if is_open else Harm.NONE), ""
+    for finding in findings:
+        is_effect = finding.affected & change.workloads - failure.path
+        yield (Alternative.EFFECT if is_effect else Alternative.LIKELY), f"{finding.cause} would also explain it"
+
+
+def _needs_explanation(case: Case, alert: Alert, change: Change) -> bool:
+    """Return True for an application's alert whose series has no baseline from before the change."""
+    selectors = list_selectors(alert)
+    is_platform = selectors and all(PLATFORM_METRIC.match(selector.metric or "") for selector in selectors)
+    if is_platform or is_status_or_scrape_alert(alert) or alert not in find_unexplained_alerts(case):
+        return False
+    measured = (symptom for symptom in case.evidence.symptoms if symptom.fingerprint == alert.fingerprint)
+    return all(symptom.points[0][0] > change.at.timestamp() for symptom in measured)
+
+
+def _removes_target(case: Case, change: Change) -> bool:
+    """Return True if the change deleted the Incident's target, or the workload behind it."""
+    deleted = (e.recorded.before for e in change.edits if e.verb == "deleted" and e.is_current and e.recorded)
+    stubs = map(build_stub, filter(None, deleted))
+    return any(reference(stub) in case.target_refs or selects_template(case.target or {}, stub) for stub in stubs)

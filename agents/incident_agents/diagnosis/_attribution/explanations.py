@@ -1,0 +1,113 @@
+"""Turn a suspect into a finding, with a confidence that follows from the table's row."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+from dataclasses import replace
+
+from incident_agents.diagnosis._attribution.findings import build_change_finding, choose_workload
+from incident_agents.diagnosis._attribution.outages import Outage
+from incident_agents.diagnosis._attribution.replicas import describe_affected_pods
+from incident_agents.diagnosis._attribution.suspect import Suspect
+from incident_agents.diagnosis._attribution.traffic import describe_affected_group
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
+from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.evidence._attribution.facts import Harm, Link, Timing
+from incident_commander.evidence._attribution.table import Decision, Rule
+from incident_commander.evidence._workloads.changes import ChangeKind
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.planning._change_steps import FAILURE_LINK, LAST_WORKING_STATE
+
+_MAX_QUOTE_LENGTH = 160
+_DOUBT_BY_RULE = {
+    Rule.RESTART: "that changed no setting: it may have loaded a changed Secret or image tag, or lost state",
+    Rule.MEASURED_RESTORE: "another fault at that moment would look the same",
+}
+
+
+def explain(
+    case: Case, suspect: Suspect, findings: Sequence[Finding], effects: Sequence[Finding], *, is_offer: bool
+) -> Finding:
+    """Build the finding from which a revert is planned. Approvers see its summary, so it quotes the error.
+
+    ``effects`` are the confident ``findings`` that the change explains. An offer stands beside the named cause.
+    """
+    change, failure, link = suspect.change, suspect.failure, suspect.link
+    is_measured = suspect.decision is Decision.APPLY
+    doubt = _DOUBT_BY_RULE.get(suspect.rule) or suspect.doubt
+    doubt = doubt or ("its harm was not measured" if link else "only the timing links them")
+    cause = f"{change.description} at {change.at:%H:%M}Z" + (f"; {link}" if link else "")
+    cause += "" if is_measured or (link and not suspect.doubt) else f", but {doubt}"
+    mechanism = next((finding for finding in effects if not finding.cause.record.inferred), None)
+    cause = "; ".join(filter(None, (cause, *_list_notes(case, suspect), mechanism and mechanism.summary)))
+    error = None if mechanism else _cite_error(case, suspect, findings)
+    summary = f"{failure.describe()}, {'when' if is_measured else 'after' if link else 'possibly because'} {cause}"
+    summary += f"; it logs: {extract_message(error.value, _MAX_QUOTE_LENGTH)}" if error else ""
+    finding = build_change_finding(
+        case,
+        change,
+        confidence=_estimate(suspect, findings, is_confirmed=is_offer and mechanism is not None),
+        summary=summary,
+        evidence=filter(None, (failure.cite(), error, *(mechanism.evidence[:4] if mechanism else ()))),
+        measured=is_measured,
+        doubt=doubt,
+        is_linked=bool(link),
+        workload=_choose_subject(case, suspect) if is_offer else None,
+    )
+    facts = {LAST_WORKING_STATE: "true"} if is_offer and suspect.decision is not Decision.NAME else {}
+    facts |= {FAILURE_LINK: link} if link and (is_offer or not is_measured) else {}
+    facts |= finding.facts
+    if change.kind is ChangeKind.JOB:
+        job = change.main_edit.object
+        command = shlex.join(("kubectl", "logs", job.short_ref, "-n", job.namespace or ""))
+        facts["remedy"] = Remedy(f"Find out what {job.short_ref} changed, and undo that", command=command)
+    affected = finding.affected | ({failure.workload.ref} if failure.workload else set())
+    return replace(finding, facts=facts, affected=affected, explanation=cause, coincides=is_offer or not is_measured)
+
+
+def _estimate(suspect: Suspect, findings: Sequence[Finding], *, is_confirmed: bool) -> int:
+    facts = suspect.facts
+    if suspect.decision is Decision.LIST:
+        return min((MAX_REMARK_CONFIDENCE, *(100 - f.confidence for f in findings if not f.coincides)))
+    if suspect.decision is Decision.APPLY or suspect.rule is Rule.MEASURED_RESTORE:
+        return estimate(Basis.OBSERVED, "baseline", facts.link is Link.PROOF, timing=True)
+    if suspect.link:
+        return estimate(Basis.OBSERVED, is_confirmed, timing=True, alternatives=not is_confirmed)
+    has_baseline = facts.timing is not Timing.UNDATED
+    is_close = facts.timing is Timing.AT_ONSET and facts.harm is not Harm.INDIRECT
+    return estimate(Basis.CIRCUMSTANTIAL, has_baseline, timing=is_close or not has_baseline, alternatives=1)
+
+
+def _choose_subject(case: Case, suspect: Suspect) -> Workload | None:
+    """Return the changed workload if it is on the requests' path, or else the failing one, which voters can check."""
+    change, edit = suspect.change, suspect.change.main_edit
+    is_edited = edit.verb not in ("created", "deleted") or change.kind is ChangeKind.CONFIG
+    is_on_path = isinstance(suspect.failure, Outage) and change.workloads & suspect.failure.path
+    is_local = is_edited and is_on_path and not (change.callers or edit.is_shared)
+    return (choose_workload(case, change) if is_local else None) or suspect.failure.workload
+
+
+def _list_changed(case: Case, suspect: Suspect) -> list[Workload]:
+    """Return the changed workloads on the path, or else the failing one."""
+    refs = sorted(suspect.change.workloads & suspect.failure.path & case.by_ref.keys())
+    return [case.by_ref[ref] for ref in refs] or list(filter(None, [suspect.failure.workload]))
+
+
+def _list_notes(case: Case, suspect: Suspect) -> list[str | None]:
+    if not isinstance(outage := suspect.failure, Outage):
+        return []
+    return [describe_affected_pods(outage, _list_changed(case, suspect)[0]), describe_affected_group(outage)]
+
+
+def _cite_error(case: Case, suspect: Suspect, findings: Sequence[Finding]) -> Citation | None:
+    workloads = [*_list_changed(case, suspect), *filter(None, [suspect.failure.workload])]
+    if logged := deepest_failure(case, workloads):
+        return logged.citation
+    named = (finding for finding in findings[:1] if str(finding.object) in (workload.ref for workload in workloads))
+    return next((cited for finding in named for cited in finding.evidence if cited.kind is CitationKind.LOG), None)
