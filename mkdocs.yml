@@ -77,6 +77,7 @@ nav:
           - reference/actions.md
           - reference/built-in-runbooks.md
           - reference/runbook-matching.md
+          - reference/attribution.md
           - reference/rollbacks.md
           - reference/restores.md
           - reference/proposed-fixes.md

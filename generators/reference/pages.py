@@ -8,6 +8,7 @@ from generators.reference import (
     ROOT,
     actions,
     approval_rules,
+    attribution,
     builtin_runbooks,
     causes,
     commands,
@@ -26,6 +27,7 @@ from incident_commander.adapters.telemetry.instruments import reference as metri
 REFERENCE = ROOT / "docs" / "reference"
 _PAGES = {
     "actions": actions.page,
+    "attribution": attribution.page,
     "built-in-runbooks": builtin_runbooks.page,
     "causes": causes.page,
     "commands": commands.page,

@@ -8,6 +8,8 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.errors import MetricsUnavailable
+from incident_commander.evidence.collect.gaps import OWN_DNS_FAILURE
 from incident_commander.planning._change_steps import find_offer
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.scenarios.scenario import Service
@@ -18,11 +20,13 @@ from tests.simulation.test_last_working_state import (
     ROLLBACK,
     Site,
     add_webhook,
+    assert_command,
     build_site_with_dns,
     describe,
     edit_dns,
     extend_simulator,  # noqa: F401
     list_writes,
+    report_api_down,
 )
 
 
@@ -77,6 +81,22 @@ async def test_cluster_dns_is_not_blamed_for_a_failure_minutes_later(change, fau
     Service(site.world, "kube-system", "coredns", lambda _: Behaviour(), ("1",), 1).deploy()
     status = await site.run(change, after(240, FAULTS[fault]))
     assert "coredns" not in describe(status)
+
+
+async def test_cluster_dns_is_not_blamed_for_pods_that_fail_to_start_minutes_later():
+    status = await build_site_with_dns().run(edit_dns, after(300, lambda s: s.recreate(**MISTAKES["command"])))
+    assert "coredns" not in describe(status)
+
+
+async def test_cluster_dns_is_blamed_when_the_operator_cannot_resolve_prometheus_either(monkeypatch):
+    async def fail(*_):
+        raise MetricsUnavailable(f"http://prometheus: cannot resolve the host; {OWN_DNS_FAILURE}")
+
+    def break_lookups(_):
+        monkeypatch.setattr("incident_rehearsal.prometheus.server.RehearsedMetrics._simulate_request", fail)
+
+    status = await build_site_with_dns().run(edit_dns, break_lookups, report_api_down)
+    assert_command(status, OWN_DNS_FAILURE, " -n kube-system")
 
 
 async def test_setting_and_the_release_that_loaded_it_are_reverted_together():

@@ -353,3 +353,14 @@ class TestCertificates:
             PrometheusMetrics("https://p:9090", PrometheusAccess(ca_file=wrong))
         with pytest.raises(ConfigurationError, match=r"missing\.pem"):
             PrometheusMetrics("https://p:9090", PrometheusAccess(ca_file=tmp_path / "missing.pem"))
+
+
+async def test_a_failed_lookup_says_that_dns_may_be_broken(monkeypatch):
+    async def fail(*_args, **_kwargs):
+        raise OSError(None, "Name or service not known")
+
+    monkeypatch.setattr("aiohttp.TCPConnector._resolve_host", fail)
+    metrics = PrometheusMetrics("http://localhost:9090")
+    with pytest.raises(MetricsUnavailable, match="DNS fails for the operator too"):
+        await metrics.query(Query("up", "up"), datetime(2026, 1, 1, tzinfo=UTC))
+    await metrics.close()

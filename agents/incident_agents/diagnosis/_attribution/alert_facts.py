@@ -15,9 +15,9 @@ from incident_agents.diagnosis.symptoms.alerts import is_status_or_scrape_alert
 from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.workload import RECENT_ROLLOUT
 from incident_commander.api.incident import Alert
-from incident_commander.evidence._attribution.facts import Alternative, Harm, Link, Timing
+from incident_commander.evidence._attribution.facts import Alternative, Harm, Link, Reach, Timing
 from incident_commander.evidence._symptoms.signals import PLATFORM_METRIC
-from incident_commander.evidence._workloads.changes import Change
+from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence._workloads.dependents import build_stub
 from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.alert_expression import list_selectors
@@ -30,13 +30,15 @@ def observe_alert(case: Case, failure: Undated, change: Change, findings: Sequen
     if not began - RECENT_ROLLOUT <= change.at <= began:
         return
     is_recent = change.effective and began - change.at <= MAX_ALERT_DELAY
-    yield (Timing.UNDATED if is_recent else Timing.DORMANT), ""
+    yield (Timing.UNDATED if is_recent else Timing.OUTLIVED if change.kind is ChangeKind.DNS else Timing.DORMANT), ""
     if failure.workload is None and _removes_target(case, change):
         yield Link.SYMPTOM, "the alert is about what was deleted"
     yield from iter_links(case, change, failure.path, findings)
     if change.workloads & failure.path and not is_new_client(case, change.main_edit):
         yield Link.PATH, ""
     yield from iter_neighbour_links(case, change, failure.path)
+    if change.main_edit.is_shared:
+        yield Reach.MISFITS, "only one workload is known to fail"
     is_open = any(_needs_explanation(case, alert, change) for alert in failure.alerts)
     yield (Harm.INDIRECT if is_open else Harm.NONE), ""
     for finding in findings:

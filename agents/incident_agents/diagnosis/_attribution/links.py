@@ -29,6 +29,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence._attribution.facts import Link
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
+from incident_commander.evidence.collect.gaps import OWN_DNS_FAILURE
 from incident_commander.evidence.differences import Difference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import Source, get_sources, pod_spec
@@ -180,6 +181,8 @@ def _iter_links(case: Case, edit: ObjectEdit, workload: Workload, findings: Sequ
     for cause in (finding.cause for finding in own if finding.cause is not Cause.MEMORY_LEAK):
         if cause.record.resource and lowers_limit(edit, cause.record.resource):
             yield f"it lowered the {cause.record.resource} limit that {workload.short_ref} now reaches"
+    if edit.kind is ChangeKind.DNS and any(OWN_DNS_FAILURE in gap for gap in case.evidence.gaps):
+        yield OWN_DNS_FAILURE
     for log in case.listen_to(workload) if edit.kind in LOGGED_EFFECTS else ():
         groups = (g for g in log.iter_containing(LOGGED_EFFECTS[edit.kind]) if not is_below_warning(g.line))
         if any(group.count > 1 and log.recency(group.last) >= RECENCY_RECENT for group in groups):

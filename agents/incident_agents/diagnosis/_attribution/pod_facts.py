@@ -80,7 +80,7 @@ def _date(case: Case, breakdown: Breakdown, change: Change) -> Timing:
     if change.at > onset + _MAX_JOURNAL_SKEW or change.at.timestamp() > latest:
         return Timing.LATER
     is_recent = onset - change.at <= RECENT_ROLLOUT
-    if not breakdown.at_start:
+    if not breakdown.at_start or change.kind is ChangeKind.DNS:
         is_close = any(start <= onset <= end + MAX_PROBE_DELAY for start, end in change.effective)
         if is_close and change.kind is not ChangeKind.RELEASE:
             return Timing.AT_ONSET

@@ -21,6 +21,7 @@ from incident_commander.adapters.prometheus.answers import (
 from incident_commander.adapters.prometheus.transport import PrometheusHttp
 from incident_commander.adapters.telemetry.tracing import trace_call
 from incident_commander.errors import MetricsUnavailable, QueryRefused
+from incident_commander.evidence.collect.gaps import OWN_DNS_FAILURE
 from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.ports import Query, Series
 from incident_commander.ports.cache import LoadingCache
@@ -144,6 +145,9 @@ class PrometheusMetrics:
                 status, body = await self._http.send(path, form)
         except TimeoutError as error:
             raise MetricsUnavailable(f"{self._http.base}: {name} timed out after {self._timeout:g} s") from error
+        except aiohttp.ClientConnectorDNSError as error:
+            message = f"{self._http.base}: cannot resolve the host; if its name is right, {OWN_DNS_FAILURE}"
+            raise MetricsUnavailable(message) from error
         except (aiohttp.ClientError, OSError, ValueError) as error:
             raise MetricsUnavailable(f"{self._http.base}: {type(error).__name__}: {error}") from error
         response = parse_response(str(self._http.base), name, status, body)
