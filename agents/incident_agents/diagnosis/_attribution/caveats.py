@@ -24,6 +24,7 @@ from incident_commander.planning._approval.callers import describe_newer_caller
 _MIN_AFFECTED_REQUESTS = 5
 _FADED_FRACTION = 0.6
 _MIN_DECLINE, _MIN_DECLINING_SAMPLES, _MAX_REBOUND = 0.03, 3, 0.1
+_MAX_NOISE_DEVIATIONS = 3
 _MAX_REFILL_SECONDS = 900
 """After this long without any recovery, a cold start no longer explains slowness."""
 _MIN_ERROR_RATIO_DECREASE = 0.05
@@ -141,10 +142,22 @@ def _measure_remaining_successes(symptom: Symptom) -> float:
 
 def _is_fading(symptom: Symptom, step: Step) -> bool:
     """Return True if the series is far below its peak, and still falling to new lows."""
-    levels = [(at, step.scale(value)) for at, value in symptom.points if at >= step.first_bad_at]
-    (peak_at, peak), (now, current) = max(levels, key=lambda point: point[1]), levels[-1]
-    earlier = [level for at, level in levels if peak_at <= at <= now - symptom.window_seconds]
-    return current < _FADED_FRACTION * peak and current < 0.9 * min(earlier, default=peak)
+    since_onset = [point for point in symptom.points if point[0] >= step.first_bad_at]
+    (peak_at, peak), (now, current) = max(since_onset, key=lambda point: step.scale(point[1])), since_onset[-1]
+    earlier = (value for at, value in since_onset if peak_at <= at <= now - symptom.window_seconds)
+    low = min(earlier, key=step.scale, default=peak)
+    has_fallen = step.scale(current) < min(_FADED_FRACTION * step.scale(peak), 0.9 * step.scale(low))
+    return has_fallen and not _is_sampling_noise(symptom, peak_at, low, current)
+
+
+def _is_sampling_noise(symptom: Symptom, since: float, earlier: float, later: float) -> bool:
+    """Return True if two ratios may differ by chance. The earlier one was picked as an extreme of many samples."""
+    if not (symptom.quantity.is_ratio and (rate := average(symptom.traffic or (), since))):
+        return False
+    mean = (earlier + later) / 2
+    return abs(earlier - later) < _MAX_NOISE_DEVIATIONS * sqrt(
+        2 * abs(mean * (1 - mean)) / (rate * symptom.window_seconds)
+    )
 
 
 def _is_declining_steadily(symptom: Symptom, step: Step) -> bool:
@@ -155,10 +168,8 @@ def _is_declining_steadily(symptom: Symptom, step: Step) -> bool:
     decline = step.scale(peak) - step.scale(current)
     if decline < _MIN_DECLINE or sum(move for _, move in moves if move > 0) > _MAX_REBOUND * decline:
         return False
-    if symptom.quantity.is_ratio and (rate := average(symptom.traffic or (), peak_at)):
-        variance = sum(abs(ratio * (1 - ratio)) for ratio in (peak, current)) / (rate * symptom.window_seconds)
-        if abs(peak - current) < 2 * sqrt(variance):
-            return False
+    if _is_sampling_noise(symptom, peak_at, peak, current):
+        return False
     if "histogram_quantile" in symptom.promql and step.scale(current) < _FADED_FRACTION * step.scale(peak):
         return True  # A quantile falls one bucket at a time, and is level in between.
     falls = [at for at, move in moves if move < -_MAX_REBOUND * decline / len(moves)]
