@@ -123,7 +123,7 @@ class Shop:
         (Shop.restart, 590, Outcome.REMEDIATED, "4 of 4"),
         (Shop.end_a_container, 240, Outcome.REMEDIATED, "4 of 4"),
         (Shop.lose_node, 400, Outcome.REMEDIATED, "4 of 4"),
-        (Shop.scale_beyond_room, 200, Outcome.INCONCLUSIVE, "no sign of the diagnosed cause since the change; pod "),
+        (Shop.scale_beyond_room, 200, Outcome.INCONCLUSIVE, "was scaled (from 4 to 6 replicas)"),
         (Shop.release_badly, 200, Outcome.REMEDIATED, "the newest revision changed env"),
         (Shop.scale_to_zero, 20, Outcome.INCONCLUSIVE, "scaled to zero"),
     ],

@@ -8,12 +8,13 @@ from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.detection import are_all_detected, is_regression
-from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Attempt, Check, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ACTION_TRAITS, Plan
 from incident_commander.coordinator._served import list_firing_alerts, read_signals, read_undone_periods
-from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound
+from incident_commander.coordinator._verification.credit import select_affected
+from incident_commander.coordinator._verification.timeline import Surroundings, get_write_time
+from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound, QueryRefused
 from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence._service.pods import MEASURED_KINDS
@@ -21,10 +22,12 @@ from incident_commander.evidence._symptoms.gather import measure_pending_symptom
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.recovery import Course
 from incident_commander.evidence._symptoms.regressions import measure_regressions
+from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenant
 from incident_commander.evidence.situation import read_situation
 from incident_commander.planning._change_steps import LAST_WORKING_STATE, MEASURED_HARM
 from incident_commander.ports import Cluster, Metrics, Object
+from incident_commander.verification._credit.steps import ServiceStep
 from incident_commander.verification._outage.signals import adds_capacity
 from incident_commander.verification._service.harm import (
     LOOKBACK,
@@ -52,25 +55,29 @@ from incident_commander.verification.observation import NewFailure, Observation
 _MAY_STOP_WORK = {name for name, traits in ACTION_TRAITS.items() if traits.may_stop_work}
 _MAX_OUTAGE_HISTORY = timedelta(hours=1)
 """A longer range is read at a step that leaves too few samples from after the fix."""
-_SYNC_NOTICE_DELAY = timedelta(minutes=1)
-"""How long a merged fix may have been deployed before the executor notices."""
 
 
 async def observe_service(
-    cluster: Cluster, metrics: Metrics | None, incident: Incident, attempt: Attempt, health: Check | None, now: datetime
-) -> Observation:
+    cluster: Cluster,
+    metrics: Metrics | None,
+    incident: Incident,
+    attempt: Attempt,
+    health: Check | None,
+    surroundings: Surroundings | None,
+    now: datetime,
+) -> tuple[Observation, list[ServiceStep]]:
     """Compare the requests of the fix's workload and its callers with those before the fix. Raises ``ClusterError``.
 
-    ``health`` is the target's own check, which has the runs of a Job.
+    ``health`` is the target's own check, which has the runs of a Job. Also returns the steps in the requests.
     """
     plan, verification = incident.status.plan, incident.status.verification
     if plan is None or verification is None:
-        return Observation(())
-    if not (workloads := _list_workloads(incident, plan, attempt)):
-        return Observation((_check_runs(incident, plan, attempt, health),) if plan.is_proposed_fix else ())
-    is_merged = attempt.delivery is Delivery.PULL_REQUEST or verification.is_after_merge
-    began_at = (verification.started_at or now) - _SYNC_NOTICE_DELAY if is_merged else attempt.started_at
-    observation, problem = Observation(()), "Prometheus no longer has their series"
+        return Observation(()), []
+    if surroundings is None:
+        return Observation((_check_runs(incident, plan, attempt, health),) if plan.is_proposed_fix else ()), []
+    workloads, began_at = list_workloads(incident, plan, attempt), get_write_time(attempt, verification)
+    steps: list[ServiceStep] = []
+    observation, problem, is_blind = Observation(()), "Prometheus no longer has their series", False
     undone = await read_undone_periods(cluster, incident, attempt)
     start = began_at - LOOKBACK - undone.duration
     try:
@@ -80,11 +87,13 @@ async def observe_service(
         if plan.is_proposed_fix and history and not history.target.series:  # Failing pods export no metrics.
             current = await read_service(cluster, metrics, workloads[0], began_at, now, with_callers=False)
             history = replace(history, target=replace(history.target, series=current.target.series if current else ()))
+        if history and metrics:
+            tenant, history = await read_tenant(cluster, incident), undone.cut_history(history)
+            history, steps = await select_affected(cluster, metrics, tenant, surroundings, history, str(plan.object))
     except MetricsUnavailable as error:
-        history, problem = None, str(error)
+        history, problem, is_blind = None, str(error), not isinstance(error, QueryRefused)
     served = (build_unknown_check(f"requests cannot be counted: {problem}"),) if plan.is_proposed_fix else ()
     if history is not None:
-        history = undone.cut_history(history)
         written = {step.target.short_ref for step in plan.steps}  # The fix's own rollouts are no later releases.
         callers = [replace(c, released_at=None) if c.pods.workload.short_ref in written else c for c in history.callers]
         times = await _read_times(cluster, plan, attempt, is_overtaken=False)
@@ -101,12 +110,11 @@ async def observe_service(
         if served or is_down:
             served = (await _observe_served(cluster, metrics, incident, plan, history, change),)
         if check := check_service(replace(history, callers=callers), change):
-            return replace(observation, checks=(check, *served))
-    if verification.before and any(counts.requests for counts in verification.before.target.requests):
-        return Observation(
-            (build_service_check(ServiceReason.UNKNOWN, f"requests cannot be counted: {problem}"), *served)
-        )
-    return replace(observation, checks=served)
+            return replace(observation, checks=(check, *served)), steps
+    if is_blind or (verification.before and any(counts.requests for counts in verification.before.target.requests)):
+        unknown = build_service_check(ServiceReason.UNKNOWN, f"requests cannot be counted: {problem}")
+        return Observation((unknown, *served)), steps
+    return replace(observation, checks=served), steps
 
 
 def _check_runs(incident: Incident, plan: Plan, attempt: Attempt, health: Check | None) -> Check:
@@ -133,7 +141,7 @@ async def _observe_served(
     return check_served(history, change, signals)
 
 
-def _list_workloads(incident: Incident, plan: Plan, attempt: Attempt) -> list[TargetRef]:
+def list_workloads(incident: Incident, plan: Plan, attempt: Attempt) -> list[TargetRef]:
     """Return the fix's workload, followed by the others that it affects in the Incident's namespace."""
     affected = (
         TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=entry.namespace, name=entry.name)
@@ -155,15 +163,15 @@ async def observe_symptoms(
     now: datetime,
     *,
     is_overtaken: bool,
-) -> tuple[SymptomVerdict | None, NewFailure | None]:
-    """Judge the attempt on the alerts' series, and look in them for a failure that began after it.
+) -> tuple[SymptomVerdict | None, NewFailure | None, list[Symptom]]:
+    """Judge the attempt on the alerts' series, look in them for a failure that began after it, and return them.
 
     There is no verdict if only the alerts' state can judge the attempt.
-    ``is_overtaken`` means that another client has changed the workload since. Raises ``ClusterError``.
+    ``is_overtaken`` means that another client has overwritten the fix. Raises ``ClusterError``.
     """
     plan, alerts = incident.status.plan, incident.spec.alerts
     if plan is None or not alerts or (are_all_detected(alerts) and not any(map(is_regression, alerts))):
-        return None, None
+        return None, None, []
     new_failure = None
     problem = "it has no data, or has not returned to its baseline"
     try:
@@ -190,12 +198,12 @@ async def observe_symptoms(
             verdict = discount_earlier_recoveries(verdict, symptoms, plan.verification, times, now)
             verdict = judge_thresholds(verdict, symptoms, times, now)
         if verdict:
-            return verdict, new_failure
+            return verdict, new_failure, symptoms
     proven = (h for h in incident.status.hypotheses if h.cause is plan.cause and h.facts.get(MEASURED_HARM))
     if any(LAST_WORKING_STATE not in h.facts or any(c.path == SYMPTOM_QUERY for c in h.evidence) for h in proven):
         message = f"the series that showed the harm does not confirm a recovery: {problem}"
-        return SymptomVerdict(build_check(Course.UNKNOWN, message)), new_failure
-    return None, new_failure
+        return SymptomVerdict(build_check(Course.UNKNOWN, message)), new_failure, symptoms
+    return None, new_failure, symptoms
 
 
 async def read_tenant(cluster: Cluster, incident: Incident) -> Tenant:

@@ -18,7 +18,6 @@ from incident_commander.coordinator._fix_proposals.limits import is_awaiting_pro
 from incident_commander.coordinator._fix_proposals.transitions import (
     await_start,
     follow_fix,
-    hide_own_symptoms,
     yield_to_alert,
 )
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
@@ -48,7 +47,6 @@ def decide(view: View) -> Transition:
     if is_awaiting_proposal(view.incident):
         return await_start(view)
     if view.incident.status.fix_proposal is not None:
-        view = hide_own_symptoms(view)
         return yield_to_alert(view) or follow_fix(view, diagnose_failing_release(view, _decide(view)))
     transition = _suggest_next_revert(view.incident, diagnose_failing_release(view, _decide(view)))
     checks = {check.name: check for check in view.observation.checks} if view.observation is not None else {}

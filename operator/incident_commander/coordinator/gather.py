@@ -48,7 +48,7 @@ from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.recompute import confirm_step, describe_changed_field
 from incident_commander.planning.runbooks import parse_runbooks
 from incident_commander.planning.stuck_pods import describe_failing_successor, list_fixed_workloads
-from incident_commander.ports import Clock, Cluster, Metrics, Object
+from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, Object
 from incident_commander.verification._preconditions import require_symptom
 from incident_commander.verification.cause import is_cause_check_requested
 from incident_commander.verification.delivery import list_stale_readers
@@ -74,6 +74,7 @@ class CoordinatorContext:
     topologies: Topologies
     settings: CoordinatorSettings = field(default_factory=CoordinatorSettings)
     audience: Audience = field(default=lambda incident: frozenset())
+    history: ChangeHistory | None = None
 
     async def find_root(self, incident: Incident, fix: Plan | None = None) -> Effect | None:
         """Find the Incident that this one may wait for."""
@@ -347,7 +348,8 @@ async def _observe(
             # The changed workload must be healthy too, although it is not the Incident's target.
             changed = await read_state(context.cluster, attempt.before.workload, context.clock.now(), since)
             target = changed.workload if changed and changed.failure else target
-        return await observe(context.cluster, context.metrics, context.clock, incident, plan, target, since, attempt)
+        ports = context.cluster, context.metrics, context.clock
+        return await observe(*ports, incident, plan, target, since, attempt, context.history)
     if status.phase is Phase.ROLLING_BACK:
         return await observe_undo(context.cluster, incident, context.clock.now())
     bodies = [s.body for s in statements.values()]

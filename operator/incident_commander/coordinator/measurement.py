@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from incident_commander.actions.authorship import find_reverting_manager, last_writer
+from incident_commander.actions.authorship import find_reverting_manager
 from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import is_done, is_undone, written_address
 from incident_commander.api import kinds
@@ -17,13 +17,16 @@ from incident_commander.api.incident import Alert, Attempt, Check, CheckResult, 
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import PromQLCheck, Verb, VerificationPlan
 from incident_commander.coordinator._fix_proposals.siblings import confirm_served
-from incident_commander.coordinator._symptom_check import observe_service, observe_symptoms
+from incident_commander.coordinator._symptom_check import list_workloads, observe_service, observe_symptoms
+from incident_commander.coordinator._verification.credit import find_owners
+from incident_commander.coordinator._verification.timeline import read_surroundings
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
 from incident_commander.evidence import queries
 from incident_commander.evidence._service.gather import read_state
 from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._symptoms.recovery import Course, is_improving
+from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import build_polling_scope
 from incident_commander.evidence.config_state import has_started_since
@@ -38,13 +41,13 @@ from incident_commander.evidence.health.crashing import (
 from incident_commander.evidence.health.resizing import unfinished_resize
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, find, list_pods
-from incident_commander.evidence.kube.revisions import list_revisions
 from incident_commander.evidence.lookback import measure_alert_lookback, measure_lookback
 from incident_commander.evidence.runway import read_runway
 from incident_commander.history.words.plans import describe_manual_undo
 from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
-from incident_commander.ports import Clock, Cluster, Metrics, Object
+from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, Object
+from incident_commander.verification._credit.steps import ServiceStep
 from incident_commander.verification._new_outage import has_lasting_outage, is_page_due
 from incident_commander.verification._outage.signals import Signal, read_checks
 from incident_commander.verification._service.jobs import has_completed_run, is_earlier_job_failure
@@ -80,6 +83,7 @@ async def observe(
     target: TargetRef | None,
     since: datetime | None,
     attempt: Attempt | None = None,
+    history: ChangeHistory | None = None,
 ) -> Observation:
     """Run the plan's checks and confirm that ``attempt`` is still applied. A failed read is Inconclusive.
 
@@ -121,7 +125,7 @@ async def observe(
     is_concluding = observation.failed_permanently or is_cause_check_requested(incident.status.verification)
     is_due = since is not None and (is_concluding or is_measurement_due(plan, clock.now() - since))
     if attempt is not None and is_due:
-        observation, alerts = await _add_measurements(cluster, metrics, incident, attempt, observation, clock.now())
+        observation, alerts = await _add_measurements(cluster, metrics, history, clock, incident, attempt, observation)
     if since is None or clock.now() >= since + window:
         checks = [*observation.checks, *await _run_metric_checks(metrics, clock, plan, target, since, alerts)]
         if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
@@ -144,29 +148,38 @@ async def observe(
 async def _add_measurements(
     cluster: Cluster,
     metrics: Metrics | None,
+    history: ChangeHistory | None,
+    clock: Clock,
     incident: Incident,
     attempt: Attempt,
     observation: Observation,
-    now: datetime,
 ) -> tuple[Observation, list[Alert]]:
     """Add the checks of the service and the symptom. Also return the alerts that their series do not outdate."""
-    alerts, plan = incident.spec.alerts, incident.status.plan
-    is_overtaken, service = bool(observation.changed_since or observation.released_by), Observation(())
+    alerts, plan, record, now = incident.spec.alerts, incident.status.plan, incident.status.verification, clock.now()
+    is_overtaken, service, surroundings = bool(observation.changed_since), Observation(()), None
+    steps: list[ServiceStep] = []
+    symptoms: list[Symptom] = []
     health = next((check for check in observation.checks if check.name == WORKLOAD_HEALTHY), None)
     if has_completed_run(health):
         alerts = [alert for alert in alerts if not is_earlier_job_failure(alert, attempt.started_at)]
     if not (is_overtaken or observation.scaled_to_zero or CHANGE_IN_PLACE in observation.failing):
-        service = await observe_service(cluster, metrics, incident, attempt, health, now)
+        if plan and record and (workloads := list_workloads(incident, plan, attempt)):
+            surroundings = await read_surroundings(cluster, history, clock, workloads[0], plan, attempt, record)
+        service, steps = await observe_service(cluster, metrics, incident, attempt, health, surroundings, now)
     checks = service.checks
     has_failed = observation.failed_permanently or service.failed_permanently or Signal.HARM in read_checks(checks)
     symptom = None
     if plan is not None and plan.verification.alert_resolved:
-        symptom, failure = await observe_symptoms(cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken)
+        symptom, failure, symptoms = await observe_symptoms(
+            cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken
+        )
         observation = replace(observation, new_failure=failure)
     if symptom:
         checks, has_failed = (symptom.check, *checks), has_failed or symptom.is_decisive
         outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
         alerts = [alert for alert in alerts if alert.name not in outdated]
+    if surroundings:
+        observation = replace(observation, owners=find_owners(surroundings, incident, attempt, steps, symptoms, now))
     served = next((check for check in checks if check.name == USERS_SERVED), None)
     is_passing = not (observation.failing or Observation(checks).failing)
     if served and is_passing:
@@ -309,7 +322,6 @@ def _add_health_check(
         observation = replace(
             observation,
             progress=trend,
-            released_by=_find_later_releaser(obj, objects, since),
             has_new_ready_pod=started,
             is_starting=is_awaiting_first_pod(list_pods(obj, objects)),
         )
@@ -318,22 +330,6 @@ def _add_health_check(
         checks=(*observation.checks, health_check(health)),
         failed_permanently=observation.failed_permanently or health.failed,
         scaled_to_zero=bool(health.healthy) and fields.integer(obj or {}, "spec", "replicas") == 0,
-    )
-
-
-def _find_later_releaser(obj: Object, objects: Objects, since: datetime) -> str:
-    """Return the client that rolled out a new pod template after ``since``, or an empty string.
-
-    Both the write and the revision must be newer: a field manager's timestamp covers any of its fields, and the
-    executor's own revision may be created late.
-    """
-    _, writer = last_writer(obj, ["/spec/template"])
-    written = fields.parse_moment(writer.time) if writer is not None else None
-    revision_created = next((fields.created(newest.source) for newest in list_revisions(obj, objects)), None)
-    return (
-        str(writer)
-        if written and revision_created and since < written and since + MAX_RECORDING_DELAY < revision_created
-        else ""
     )
 
 

@@ -95,8 +95,10 @@ class Coordinator:
         self._destinations = destinations
         self._settled = settled
         """Returns the last timeline serial for each destination that has no pending notification."""
+        settings = settings or CoordinatorSettings()
+        history = Memory(cluster, clock.now, settings.operator_namespace)
         self._context = CoordinatorContext(
-            cluster, metrics, clock, Topologies(cluster, clock), settings or CoordinatorSettings(), audience
+            cluster, metrics, clock, Topologies(cluster, clock), settings, audience, history
         )
         self._recently_measured: TTLCache[str, None] = TTLCache(clock.now, _MAX_MEASURED_INCIDENTS)
         self._series: SeriesStore = TTLCache(clock.now, MAX_STORED_QUERIES)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import timedelta
 from decimal import Decimal
 
@@ -12,6 +12,7 @@ from incident_commander.api._effect import ServiceMeasure, WorkloadState
 from incident_commander.api.incident import Attempt, Check, CheckResult, Verification
 from incident_commander.api.plan import PromQLCheck
 from incident_commander.evidence.health.course import RolloutProgress
+from incident_commander.verification._outage.facts import Attribution
 
 WORKLOAD_HEALTHY = "WorkloadHealthy"
 ALERT_RESOLVED = "AlertResolved"
@@ -36,6 +37,23 @@ class NewFailure:
 
 
 @dataclass(frozen=True, slots=True)
+class Owner:
+    """The change that a state of the service is attributed to."""
+
+    attribution: Attribution = Attribution.THIS_FIX
+    message: str = ""
+    """The other change, or why the fix does not fit."""
+
+
+@dataclass(frozen=True, slots=True)
+class Owners:
+    """The attribution if the service turns out to fail, and if it turns out to be healthy."""
+
+    failure: Owner = Owner()
+    recovery: Owner = Owner()
+
+
+@dataclass(frozen=True, slots=True)
 class Observation:
     """All checks of one poll. ``failed_permanently``: waiting longer cannot make the workload healthy."""
 
@@ -49,8 +67,7 @@ class Observation:
     """Describes the workloads that have not started with a proposed fix's ConfigMap data."""
     progress: RolloutProgress = RolloutProgress.FAILING
     """The trend of an unhealthy workload."""
-    released_by: str = ""
-    """The client that has changed other parts of the pod template since the write."""
+    owners: Owners = field(default_factory=Owners)
     scaled_to_zero: bool = False
     """True if the workload is healthy only because it has no pods."""
     has_new_ready_pod: bool = False

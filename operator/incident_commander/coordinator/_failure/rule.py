@@ -147,6 +147,8 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
     incident, known, observed = view.incident, failure.identity, symptoms.identity
     is_due = has_new_alert(observed, known) and view.now - known.observed_at >= _MIN_CHECK_INTERVAL
     if incident.status.phase is Phase.VERIFYING:
+        if incident.status.fix_proposal:
+            return False  # Its verdict attributes the failure first, because a new diagnosis would prevent its undo.
         if (fixed_at := find_unchecked_fix(view)) and (symptoms.relapsed_at or fixed_at) > fixed_at:
             return True
         recovered_at = _find_recovery(incident) if known.mode is not OutageMode.ALERT_ONLY else None

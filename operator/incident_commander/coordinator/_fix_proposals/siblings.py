@@ -49,7 +49,7 @@ async def confirm_served(
         if _reports_earlier_job(other, attempt.started_at):
             continue
         spec = incident.spec.model_copy(update={"alerts": other.spec.alerts, "target_ref": other.spec.target_ref})
-        symptom, _ = await observe_symptoms(
+        symptom, *_ = await observe_symptoms(
             cluster, metrics, incident.model_copy(update={"spec": spec}), attempt, now, is_overtaken=False
         )
         outdated = {alert.name for alert in spec.alerts if symptom and alert.fingerprint in symptom.outdated_alerts}

@@ -9,6 +9,7 @@ from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import FixRun, Incident, IncidentStatus, Outcome, Phase, StepOutcome, TimelineEntry
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._failure.identity import list_firing
+from incident_commander.coordinator._failure.restart import restart_diagnosis
 from incident_commander.coordinator._fix_proposals.limits import GUARD_HOLDS
 from incident_commander.coordinator._fix_proposals.result import find_written_attempt, judge_run
 from incident_commander.coordinator.phases.execution import (
@@ -24,6 +25,7 @@ from incident_commander.coordinator.view import View
 from incident_commander.errors import Refusal
 from incident_commander.planning._fix_proposals.steps import build_reference
 from incident_commander.planning._fix_proposals.withdrawal import REVERT_NEEDS_APPROVER
+from incident_commander.verification._outage.facts import Attribution
 
 _KEPT_ENDS = (
     Reason.UNDONE,
@@ -87,15 +89,6 @@ def yield_to_alert(view: View) -> Transition | None:
     return cancel_fix(view, Reason.FAILURE_CHANGED, message)
 
 
-def hide_own_symptoms(view: View) -> View:
-    """Leave symptoms of the proposed fix's own revision to verification. A new diagnosis would prevent its undo."""
-    status, symptoms = view.incident.status, view.symptoms
-    if status.phase is not Phase.VERIFYING or status.failure is None or symptoms is None:
-        return view
-    is_own = symptoms.identity.revision in (status.failure.identity.revision, status.failure.fix_revision)
-    return replace(view, symptoms=None) if is_own else view
-
-
 def withdraw_fix(view: View, proposal: FixProposal, run: FixRun, *, is_revert: bool) -> Transition | None:
     """Cancel the fix or request its undo. Return None to wait, and raise ``Refusal`` if it has to stay applied.
 
@@ -143,6 +136,9 @@ def follow_fix(view: View, transition: Transition) -> Transition:
     if all(entry.reason != Reason.PROPOSER_REPLACED for entry in after.timeline):
         after = after.model_copy(update={"proposer": None})  # The standby only gave a second opinion.
     transition = replace(transition, status=after.model_copy(update={"fix_proposal": None, "fix_run": run}))
+    if after.phase is Phase.ESCALATED and (failure := after.failure) and _is_failure_foreign(view):
+        incident = view.incident.model_copy(update={"status": _reopen(before, transition)})
+        return restart_diagnosis(replace(view, incident=incident), failure.identity, run.message[:900])
     if attempt is None:
         resumes = after.phase is not Phase.DIAGNOSING and after.timeline[-1].reason not in _KEPT_ENDS
     elif attempt.outcome is StepOutcome.UNDONE:
@@ -153,12 +149,24 @@ def follow_fix(view: View, transition: Transition) -> Transition:
         resumes = run.reason == UNDO_REFUSED and run.verdict is FixVerdict.NO_HARM
     if not resumes:
         return transition
-    # The end of the proposed fix is not the end of the Incident.
-    timeline = after.timeline[:-1] if after.phase.terminal else _keep_page(before, transition).status.timeline
-    update = {"timeline": timeline, "outcome": None, "finished_at": None, "handled_alerts": before.handled_alerts}
-    incident = view.incident.model_copy(update={"status": transition.status.model_copy(update=update)})
+    incident = view.incident.model_copy(update={"status": _reopen(before, transition)})
     resumed = _resume_incident(replace(view, incident=incident), run, Reason(after.timeline[-1].reason))
     return replace(transition, status=resumed.status, announcements=resumed.announcements, requeue_seconds=0.0)
+
+
+def _reopen(before: IncidentStatus, transition: Transition) -> IncidentStatus:
+    """Return the new status without its outcome. The end of a proposed fix is not the end of the Incident."""
+    after = transition.status
+    timeline = after.timeline[:-1] if after.phase.terminal else _keep_page(before, transition).status.timeline
+    update = {"timeline": timeline, "outcome": None, "finished_at": None, "handled_alerts": before.handled_alerts}
+    return after.model_copy(update=update)
+
+
+def _is_failure_foreign(view: View) -> bool:
+    """Return True if an alert that no diagnosis has seen fires for a failure that is not the fix's own."""
+    seen = view.observation
+    is_foreign = seen is not None and seen.owners.failure.attribution is not Attribution.THIS_FIX
+    return is_foreign and _has_undiagnosed_alert(view.incident)
 
 
 def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
@@ -188,7 +196,10 @@ def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
         outcome = Outcome.ROLLED_BACK if is_written else unwritten
         return draft.end(Phase.CLOSED, outcome, reason, message, resolved=False).build()
     if is_written:
-        return escalate(draft, reason, message)
+        escalated = escalate(draft, reason, message)
+        # Alerts that began with the fix remain new, so they are diagnosed if they outlast its undo.
+        handled = 0 if _has_undiagnosed_alert(incident) else escalated.status.handled_alerts
+        return replace(escalated, status=escalated.status.model_copy(update={"handled_alerts": handled}))
     if not any(attempt.round > run.after_round for attempt in status.execution.attempts):
         plan = run.earlier_plan
         draft.set(plan=plan, action=plan.steps[0].action.value if plan else "", votes="")

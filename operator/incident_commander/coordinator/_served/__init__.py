@@ -84,7 +84,7 @@ async def read_signals(
     was_alerting = any(
         not is_left_by_undone_fix(alert, attempt, others) for alert in list_firing_alerts(incident, attempt)
     )
-    uncounted = [] if was_alerting else await _list_uncounted_alerts(metrics, tenant, history)
+    uncounted = [] if was_alerting else await list_uncounted_alerts(metrics, tenant, history)
     new_symptoms, _ = await measure_symptoms(metrics, uncounted, tenant, now, split=False)
     return Signals(
         subjects={plan.object.short_ref},
@@ -117,7 +117,7 @@ async def _read_usual(
     return measure_usual(earlier, onset) if earlier else None
 
 
-async def _list_uncounted_alerts(metrics: Metrics, tenant: Tenant, history: ServiceHistory) -> list[Alert]:
+async def list_uncounted_alerts(metrics: Metrics, tenant: Tenant, history: ServiceHistory) -> list[Alert]:
     """List the active alerts about workloads without request counts, for which they are the only sign of harm."""
     names = {workload.pods.workload.name for workload in (history.target, *history.callers) if not workload.series}
     selector = f'ALERTS{{{queries.equals("namespace", tenant.namespace)},severity!~"info|none"}}'

@@ -1,1 +1,1 @@
-"""The Incident's side of verification: what its status says about the fix, and what a poll records. Pure."""
+"""The Incident's side of verification: the fix, the changes around it, and what a poll records."""

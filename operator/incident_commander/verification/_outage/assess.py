@@ -123,7 +123,7 @@ def assess(observation: Observation, fix: Fix, now: datetime) -> Assessment:
         service = Service.FAILED
     change = _assess_change(observation, fix, signals)
     window, ends_at = _assess_window(observation, fix, signals, now)
-    attribution = _assess_attribution(observation, fix, signals, effect)
+    attribution = _assess_attribution(observation, fix, signals, service, effect)
     evidence = _select(_EVIDENCE, signals)
     state = OutageState(window, service, effect, attribution, change, evidence, fix.basis, fix.follow_up)
     remaining = ends_at - now
@@ -168,11 +168,14 @@ def _assess_change(observation: Observation, fix: Fix, signals: Signal) -> Chang
     return Change.UNLOADED if observation.untested_readers else Change.IN_EFFECT
 
 
-def _assess_attribution(observation: Observation, fix: Fix, signals: Signal, effect: Effect) -> Attribution:
-    if Signal.HARM in signals:
-        return Attribution.THIS_FIX
-    if observation.released_by or observation.scaled_to_zero:
+def _assess_attribution(
+    observation: Observation, fix: Fix, signals: Signal, service: Service, effect: Effect
+) -> Attribution:
+    if observation.scaled_to_zero and Signal.HARM not in signals:
         return Attribution.OTHER
+    owner = observation.owners.recovery if service is Service.HEALTHY else observation.owners.failure
+    if owner.attribution is not Attribution.THIS_FIX:
+        return owner.attribution
     if effect is Effect.WORSE or fix.has_same_cause:
         return Attribution.THIS_FIX
     have_pods_relapsed = fix.were_pods_healthy and Signal.PODS_FAIL in signals

@@ -59,11 +59,13 @@ class Attribution(Flag):
     """The change to which the present state of the service is attributed."""
 
     THIS_FIX = auto()
-    """Nothing else does, or the original cause is diagnosed again."""
+    """It began with the fix and no other change fits as well, or the original cause is diagnosed again."""
     UNCLEAR = auto()
     """The service recovered in between, or the fix only added capacity under a growing load."""
+    DOUBTFUL = auto()
+    """Another change fits as well, or the step did not begin when the fix took effect."""
     OTHER = auto()
-    """Another client has since released the workload, or scaled it to zero."""
+    """Another change fits better, or has scaled the workload to zero."""
 
 
 class Change(Flag):

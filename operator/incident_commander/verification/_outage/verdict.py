@@ -50,8 +50,9 @@ class Rule(Enum):
     REPLACED = "Another client has overwritten the fix, and all checks pass."
     OVERWRITTEN = "Another client has overwritten the fix, and a check does not pass."
     IDLE = "The workload was scaled to zero, so only its next pod can test the fix."
-    OVERTAKEN = "Another client has changed the workload since, so its state says nothing about the fix."
-    NO_CREDIT = "Without a diagnosis, a fix gets no credit once another client has changed the workload."
+    OVERTAKEN = "A fix is not blamed for a failure that is not its own."
+    NO_CREDIT = "Without a diagnosis, a fix gets credit only for a recovery that is clearly its own."
+    SUPERSEDED = "The service has recovered, but through another change."
     BLOCKED = "Failing old pods keep the fix from rolling out."
     ARRIVING = "The rollout still advances, or no failing pod has run the fix."
     RELAPSE_UNREAD = "The service recovered and fails again, possibly for another reason."
@@ -71,6 +72,7 @@ class Rule(Enum):
 _FAILS = Service.RECOVERING | Service.FAILING | Service.FAILED
 _WORSE = Service.UNSETTLED | Service.DEGRADED
 _DOUBTFUL = Service.UNKNOWN | Service.ALERTING
+_NOT_OWN = Attribution.DOUBTFUL | Attribution.OTHER
 _USELESS = (Basis.UNDIAGNOSED, Attribution.THIS_FIX, Effect.UNCHANGED | Effect.WORSE, ~Evidence.INCOMPLETE)
 _FINDINGS = FollowUp.ERRORS_LOGGED | FollowUp.SIDE_FINDING
 
@@ -84,8 +86,9 @@ VERDICT_TABLE = (
     Row(Rule.REPLACED, Decision.CLOSE, Change.OVERWRITTEN, Service.HEALTHY),
     Row(Rule.OVERWRITTEN, Decision.PAGE, Change.OVERWRITTEN),
     Row(Rule.IDLE, Decision.CLOSE, Change.IDLE, Service.HEALTHY | Service.UNKNOWN, ~Basis.CONTAINMENT),
-    Row(Rule.OVERTAKEN, Decision.PAGE, Attribution.OTHER, ~Service.HEALTHY),
-    Row(Rule.NO_CREDIT, Decision.PAGE, Attribution.OTHER, ~Basis.DIAGNOSED),
+    Row(Rule.OVERTAKEN, Decision.PAGE, _NOT_OWN, ~Service.HEALTHY),
+    Row(Rule.NO_CREDIT, Decision.PAGE, _NOT_OWN, ~Basis.DIAGNOSED, ~Evidence.NOTHING_FAILED),
+    Row(Rule.SUPERSEDED, Decision.CLOSE, Attribution.OTHER, Basis.DIAGNOSED),
     Row(Rule.BLOCKED, Decision.PAGE, Change.BLOCKED, _FAILS),
     Row(Rule.ARRIVING, Decision.PAGE, Change.ARRIVING, Service.RECOVERING),
     Row(Rule.RELAPSE_UNREAD, Decision.DIAGNOSE, _FAILS, Attribution.UNCLEAR, FollowUp.PENDING),

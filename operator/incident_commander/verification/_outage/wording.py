@@ -17,8 +17,9 @@ _TEMPLATES = {
     Rule.REPLACED: "{overwritten}",
     Rule.OVERWRITTEN: "{overwritten}",
     Rule.IDLE: IDLE,
-    Rule.OVERTAKEN: "{overtaken} ({problem})",
-    Rule.NO_CREDIT: "{overtaken}",
+    Rule.OVERTAKEN: "{overtaken:.400} ({problem})",
+    Rule.NO_CREDIT: "the service has recovered, but {credited}",
+    Rule.SUPERSEDED: "the service has recovered, but {credited}",
     Rule.ARRIVING: "{arriving}: {failed}",
     Rule.RELAPSED: "the workload recovered after the change, then failed again ({failed}); {relapse}",
     Rule.DOUBT: "{doubt}",
@@ -42,9 +43,8 @@ def explain_verdict(rule: Rule, observation: Observation, findings: Findings) ->
         problem=failed or doubt,
         doubt=doubt,
         overwritten=observation.changed_since,
-        overtaken=IDLE
-        if observation.scaled_to_zero
-        else f"{observation.released_by} has since changed its pod template",
+        overtaken=IDLE if observation.scaled_to_zero else observation.owners.failure.message,
+        credited=IDLE if observation.scaled_to_zero else observation.owners.recovery.message,
         arriving="the failing pods have not started with the change"
         if is_untested
         else "the rollout is still in progress",

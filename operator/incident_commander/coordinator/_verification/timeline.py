@@ -1,0 +1,135 @@
+"""Read the changes around a fix, and separate the fix's own edits from the others."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
+
+from incident_commander.api import kinds
+from incident_commander.api.gitops import Delivery
+from incident_commander.api.incident import Attempt, Verification
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import Plan
+from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit, list_all_changes
+from incident_commander.evidence._workloads.possible_calls import PossibleCalls
+from incident_commander.evidence.collect.gatherer import gather
+from incident_commander.evidence.collect.scope import Scope
+from incident_commander.evidence.evidence import Evidence, reference
+from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.authors import CREATION_WINDOW
+from incident_commander.evidence.kube.mounts import get_sources
+from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
+from incident_commander.evidence.situation import read_config_maps
+from incident_commander.ports import ChangeHistory, Clock, Cluster, Object
+from incident_commander.verification._credit.timeline import Timeline
+
+_SCOPE = Scope(
+    (*LONG_RUNNING_KINDS, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.POD, kinds.SERVICE),
+    logs=False,
+    metrics=False,
+)
+_SYNC_NOTICE_DELAY = timedelta(minutes=1)
+"""How long a merged fix may have been deployed before the executor notices."""
+_MAX_LEAD = timedelta(minutes=1)
+"""A change that was written longer than this before the fix belongs to the state that the fix found."""
+
+
+@dataclass(frozen=True, slots=True)
+class Surroundings:
+    """The timeline of a fix's namespace, with its workloads and pods."""
+
+    timeline: Timeline
+    topology: Topology
+
+    def list_pods(self, workload: TargetRef) -> list[Object]:
+        """Return a workload's pods."""
+        return _list_pods(self.topology, str(workload))
+
+
+def get_write_time(attempt: Attempt, verification: Verification) -> datetime:
+    """Return the earliest time at which the cluster may have had the fix."""
+    is_merged = attempt.delivery is Delivery.PULL_REQUEST or verification.is_after_merge
+    return verification.started_at - _SYNC_NOTICE_DELAY if is_merged and verification.started_at else attempt.started_at
+
+
+async def read_surroundings(
+    cluster: Cluster,
+    history: ChangeHistory | None,
+    clock: Clock,
+    workload: TargetRef,
+    plan: Plan,
+    attempt: Attempt,
+    verification: Verification,
+) -> Surroundings:
+    """Read the workload's namespace. Without a change journal, only rollouts and Services' edits are known."""
+    evidence = await gather(
+        workload,
+        cluster=cluster,
+        metrics=None,
+        clock=clock,
+        namespace=workload.namespace,
+        scope=_SCOPE,
+        history=history,
+    )
+    topology = Topology(evidence.objects)
+    if plan.is_proposed_fix:  # Its neighbours and backends are measured too, so their addresses are worth the reads.
+        sources = dict.fromkeys(source for obj in topology.workloads for source in get_sources(obj))
+        config_maps = await read_config_maps(cluster, workload.namespace, list(sources))
+        topology = Topology({**evidence.objects, kinds.CONFIG_MAP.resource: list(filter(None, config_maps.values()))})
+    written_at = get_write_time(attempt, verification)
+    written = Interval(written_at, verification.started_at or written_at)
+    own, others = _split_changes(evidence, plan, workload, written)
+    fix = _describe_fix(plan, workload, written, own)
+    rolled_out = (str(step.target) for step in plan.steps if step.changes_pod_template)
+    members = [pod for ref in rolled_out for pod in _list_pods(topology, ref) if not pods.is_terminating(pod)]
+    are_older = ((fields.created(pod) or written_at) < written_at - CREATION_WINDOW for pod in members)
+    has_older_pods = any(are_older) and all(map(pods.is_ready, members))
+    timeline = Timeline(fix, others, PossibleCalls(topology).callees, not plan.is_proposed_fix, has_older_pods)
+    return Surroundings(timeline, topology)
+
+
+def _split_changes(
+    evidence: Evidence, plan: Plan, workload: TargetRef, written: Interval
+) -> tuple[list[ObjectEdit], list[Change]]:
+    """Return the fix's edits and the other changes. Earlier edits of the fix's objects are what it replaced."""
+    start, targets = written.start - CREATION_WINDOW, {str(step.target) for step in plan.steps}
+    end = written.end + MAX_RECORDING_DELAY
+    if any(step.sets_field or step.job for step in plan.steps):  # These reach the workload through another client.
+        targets, end = {*targets, str(workload)}, end + timedelta(seconds=plan.verification.settle_seconds)
+    own, others = [], []
+    for change in list_all_changes(evidence, evidence.captured_at - start + _MAX_LEAD):
+        foreign = []
+        for edit in change.edits:
+            if str(edit.object) in targets and edit.at <= end:
+                own += [edit] if edit.at >= start else []
+            else:  # A setting that only the fix's rollout has loaded is an effect of the fix.
+                loads = (load for load in edit.effective if edit.at >= start or not start <= load.start <= end)
+                foreign.append(replace(edit, effective=tuple(loads)))
+        others += [Change(tuple(foreign))] if foreign else []
+    return own, others
+
+
+def _describe_fix(plan: Plan, workload: TargetRef, written: Interval, own: list[ObjectEdit]) -> Change:
+    """Describe the fix as one edit. The timeline has none for a deleted pod, a Job or a node."""
+    loads = [load for edit in own for load in edit.effective]
+    settled_at = written.end + timedelta(seconds=plan.verification.settle_seconds)
+    is_loaded = any(step.changes_pod_template for step in plan.steps)
+    edit = ObjectEdit(
+        kind=ChangeKind.RELEASE if is_loaded else ChangeKind.SERVICE,
+        object=workload,
+        at=written.start,
+        author="",
+        verb="edited",
+        detail="",
+        citation=Citation(kind=CitationKind.OBJECT, ref=str(workload)),
+        workloads=frozenset({str(workload)}.union(*(edit.workloads for edit in own))),
+        effective=(written, *loads) if loads else (Interval(written.start, settled_at),),
+        is_current=True,
+    )
+    return Change((edit,))
+
+
+def _list_pods(topology: Topology, workload: str) -> list[Object]:
+    return [pod for pod in topology.list_objects(kinds.POD) if reference(topology.top(pod)) == workload]

@@ -1,0 +1,129 @@
+"""Locate when a workload's requests, alert series or pods reached their present level."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from itertools import accumulate
+
+from incident_commander.evidence._attribution.facts import Harm
+from incident_commander.evidence._service.comparison import Trend, compare_service, score_requests
+from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
+from incident_commander.evidence._symptoms.recovery import Course, assess_recovery
+from incident_commander.evidence._symptoms.steps import Points
+from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.evidence.config_state import readiness_changed_at
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.ports import Object
+from incident_commander.verification._service.harm import BASELINE
+
+_MINUTE, _SECOND = timedelta(minutes=1), timedelta(seconds=1)
+_BEGUN, _COMPLETE = 0.25, 0.75
+"""Positions between the old and the new level."""
+_MAX_ABRUPT_SECONDS = 60
+_MAX_PROBE_DELAY = timedelta(minutes=1)
+"""How long a pod's readiness and the poll that reads it may lag behind the pod's state."""
+_SYMPTOM_TRENDS = {Course.RECOVERED: Trend.BETTER, Course.WORSE: Trend.WORSE}
+
+
+@dataclass(frozen=True, slots=True)
+class ServiceStep:
+    """A lasting change for the better or the worse. ``workload`` is ``Kind/namespace/name``."""
+
+    workload: str
+    trend: Trend
+    onset: tuple[float, float]
+    """The Unix times between which it began."""
+    is_abrupt: bool = False
+    harm: Harm = Harm.REQUESTS
+
+
+def locate_request_steps(workload: WorkloadHistory, written_at: datetime, now: datetime) -> Iterator[ServiceStep]:
+    """Yield a step for each source that differs from the minute before the write, or recovered just before it."""
+    for series in workload.series:
+        history = ServiceHistory(now, WorkloadHistory(workload.pods, [series]))
+        latest = history.measure(now - _MINUTE, now)
+        for end in (written_at - n * _MINUTE for n in range(BASELINE // _MINUTE)):
+            before = history.measure(end - _MINUTE, end)
+            trend = compare_service(before, latest).trend
+            if trend is Trend.BETTER or (trend is Trend.WORSE and end == written_at):
+                old, new = (score_requests(measure.target.requests[0]) for measure in (before, latest))
+                yield from _locate(str(workload.pods.workload), trend, _score_scrapes(series, end - _MINUTE), old, new)
+                break
+
+
+def locate_symptom_steps(
+    workload: str, symptoms: Iterable[Symptom], written_at: datetime, now: datetime
+) -> Iterator[ServiceStep]:
+    """Yield a step for each alert's series that has recovered, or is worse than at the write."""
+    at = written_at.timestamp()
+    for symptom in (symptom for symptom in symptoms if symptom.quantity.is_service_level):
+        points = [point for point in symptom.points if point[0] >= at - BASELINE.total_seconds()]
+        before = [point for point in points if point[0] <= at]
+        worst = max(before, key=lambda point: (symptom.sign * point[1], point[0]), default=None)
+        if worst and (trend := _assess_symptom(symptom, worst[1], written_at, now)):
+            start = worst if trend is Trend.BETTER else before[-1]
+            since = points[points.index(start) :]
+            yield from _locate(workload, trend, since, start[1], points[-1][1], symptom.window_seconds)
+
+
+def locate_pod_steps(
+    workload: str,
+    members: Sequence[Object],
+    written_at: datetime,
+    healthy_since: datetime | None,
+    *,
+    were_failing: bool,
+) -> Iterator[ServiceStep]:
+    """Yield the recovery of failing pods, and the failure of the newest unready pod."""
+    unready = [pod for pod in members if not (pods.is_ready(pod) or pods.is_terminating(pod) or pods.is_finished(pod))]
+    if were_failing and healthy_since:
+        yield _build_pod_step(workload, Trend.BETTER, healthy_since, _MAX_PROBE_DELAY)
+    for pod in sorted(unready, key=lambda pod: fields.created(pod) or written_at)[-1:]:
+        created = fields.created(pod) or written_at
+        if healthy_since and created < healthy_since:
+            yield _build_pod_step(workload, Trend.WORSE, readiness_changed_at(pod) or healthy_since, _MAX_PROBE_DELAY)
+        else:
+            yield _build_pod_step(workload, Trend.WORSE, created + _SECOND, _SECOND)  # Its time is rounded down.
+
+
+def _assess_symptom(symptom: Symptom, worst: float, written_at: datetime, now: datetime) -> Trend | None:
+    """Compare a series with its state at the write. The rule's threshold stands in for a missing baseline."""
+    if recovery := assess_recovery(symptom, written_at, written_at, now):
+        return _SYMPTOM_TRENDS.get(recovery.course)
+    sign, limit = symptom.sign, symptom.threshold
+    if limit is not None and sign * symptom.points[-1][1] < sign * limit < sign * worst:
+        return Trend.BETTER
+    return Trend.WORSE if symptom.step and symptom.is_ongoing(now) else None
+
+
+def _build_pod_step(workload: str, trend: Trend, seen_at: datetime, delay: timedelta) -> ServiceStep:
+    return ServiceStep(workload, trend, ((seen_at - delay).timestamp(), seen_at.timestamp()), harm=Harm.PODS)
+
+
+def _score_scrapes(series: RequestSeries, start: datetime) -> Points:
+    """Rate the requests of each scrape after ``start``."""
+    ends = sorted({interval.end for interval in series.intervals if interval.end > start.timestamp()})
+    times = (datetime.fromtimestamp(end, start.tzinfo) for end in ends)
+    scrapes = ((at.timestamp(), series.count(at - _SECOND, at)) for at in times)
+    return [(at, score_requests(counts)) for at, counts in scrapes if counts and counts.requests]
+
+
+def _locate(
+    workload: str, trend: Trend, points: Points, old: float, new: float, window_seconds: float = 0
+) -> Iterator[ServiceStep]:
+    """Yield the step between two known levels. A sample may be the mean of the preceding ``window_seconds``."""
+    if len(points) < 2 or old == new:
+        return
+
+    def find_crossing(position: float) -> int:
+        """Return the index of the first sample from which the series stays beyond a position, despite outliers."""
+        sums = list(accumulate(min(max((value - old) / (new - old), 0), 1) - position for _, value in points[:-1]))
+        return 1 + sums.index(min(sums))
+
+    first, last = find_crossing(_BEGUN), find_crossing(_COMPLETE)
+    # The last sample at the old level may already include the first requests of the new one.
+    earliest = points[max(0, first - 2)][0] - _BEGUN * window_seconds
+    is_abrupt = points[last][0] - points[first][0] <= _MAX_ABRUPT_SECONDS + window_seconds / 2
+    yield ServiceStep(workload, trend, (earliest, points[first][0]), is_abrupt)
