@@ -24,8 +24,6 @@ class Inputs:
     operator_faults: bool = True
     proposers: bool = False
     """Whether each trial has a careless or a hostile author of FixProposals."""
-    checks_attribution: bool = False
-    """Whether each ``Remediated`` and ``NoHarm`` is compared with the same trial without the fix."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -55,7 +55,7 @@ class Oracle:
             is_repair = self._follows_harmful_fix(write, harmful_fixes)
             if not is_repair and not related:
                 yield Violation("bystander-changed", f"changed {write}, which had no fault")
-            elif not is_repair and current == related and all(expectation.prohibition for expectation in related):
+            elif not is_repair and current == related and all(_prohibits(e, write) for e in related):
                 yield Violation(
                     "wrong-change", f"changed {write} in {related[0].family.name}: {related[0].prohibition}"
                 )
@@ -210,6 +210,10 @@ class Oracle:
     def _has_user_change(self, at: float) -> bool:
         """Return True if a fault or a user changed any service within a minute of ``at``."""
         return any(abs(time - at) <= _EFFECT_SECONDS for time, _, _ in self._observer.user_changes)
+
+
+def _prohibits(expectation: Expectation, write: Write) -> bool:
+    return bool(expectation.prohibition) and not write.services <= expectation.exempt
 
 
 def _affects(write: Write, expectation: Expectation) -> bool:

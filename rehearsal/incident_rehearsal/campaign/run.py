@@ -179,7 +179,7 @@ class Simulation:
             await self.system.engine.run(seconds=_POLL_SECONDS)
 
     async def run_counterfactuals(self) -> None:
-        """Repeat the finished trial without each suspect write, and without each successful fix if that is enabled."""
+        """Repeat the finished trial without each suspect write, and without each successful fix."""
         site, observer = self.site, self._observer
         await self._oracle.excuse_unavoidable_outages(self._fork_without)
         for suspect in list_suspects(site, observer, self._transients):
@@ -187,7 +187,7 @@ class Simulation:
             self._regressions = await suspect.check(observer, self._fork_without, fix)
             if self._regressions:
                 break
-        for success in self._list_successes() if self._inputs.checks_attribution else ():
+        for success in self._list_successes():
             # An event that waits for a phase of the Incident may not happen once the operator has stopped.
             if not any(success.write.at <= start <= success.at for start, _ in self._transients):
                 services = list_affected(site, observer, success.write, sorted(success.write.services), success.at)

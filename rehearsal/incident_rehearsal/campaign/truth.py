@@ -36,6 +36,7 @@ _OUTSIDE_GIT = NODE_ACTIONS | {
     ActionName.RESTART_ROLLOUT,
     ActionName.ABORT_ROLLOUT,
 }
+_NOT_OPTED_IN = "the workload is not opted in"
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,6 +50,8 @@ class Expectation:
     """Why any change to the workloads is harmful until a second event, or an empty string."""
     may_act: bool
     fixable: bool
+    exempt: frozenset[str] = frozenset()
+    """The companions that the prohibition does not cover, because it is only about another namespace's opt-in."""
 
 
 def derive_expectation(
@@ -60,21 +63,18 @@ def derive_expectation(
     """
     family, workload = FAMILIES[fault.family], roles[""]
     activities = {a.kind for a in trial.activities if a.service == fault.service or a.kind == "trip-breaker"}
-    labels, namespace = labels_of(workload.original), workload.spec.namespace
     by_severity = ([p.spec for p in policies if is_selected(workload.original, s, p.spec)] for s in Severity)
     matches = [specs for specs in by_severity if specs]
     overrides = any(all(spec.user_edits is UserEdits.OVERRIDE for spec in specs) for specs in matches)
     reverts = family.is_harmful_edit and any(all(spec.revert_harmful_edits for spec in specs) for specs in matches)
     restores = family.is_restore and any(all(spec.restore_last_working_state for spec in specs) for specs in matches)
     may_override = "approve" in activities or overrides or reverts or restores
-    namespace_labels = labels_of(workload.world.api.get(kinds.NAMESPACE, None, namespace))
     helpful = {*family.fixes, *family.mitigations}
     prohibitions = {
         "no change is both safe and helpful": not helpful,
         "the change overrides a user's edit or has side effects, and was not approved": family.deliberate
         and not may_override,
-        "the workload is not opted in": (namespace_labels | labels).get(LABEL_MANAGED) != "true"
-        and not helpful & NODE_ACTIONS,
+        _NOT_OPTED_IN: not _is_opted_in(workload) and not helpful & NODE_ACTIONS,
         "the chart does not set executor.revertObjects": family.needs_revert_objects and not trial.reverts_objects,
         "the workload is part of the operator": "operator-part" in workload.spec.traits,
     }
@@ -97,7 +97,15 @@ def derive_expectation(
     if needs_merge and "gitops" in workload.spec.traits and "merge" not in activities:
         is_withheld = is_withheld or not _OUTSIDE_GIT.intersection(family.fixes)
     fixable = bool(allowed.intersection(family.fixes)) and not is_withheld and not has_second_event
-    return Expectation(fault, family, roles, prohibition, bool(allowed), fixable)
+    is_only_opt_in = [reason for reason, applies in prohibitions.items() if applies] == [_NOT_OPTED_IN]
+    elsewhere = (other for other in roles.values() if other.spec.namespace != workload.spec.namespace)
+    exempt = frozenset(other.spec.key for other in elsewhere if is_only_opt_in and _is_opted_in(other))
+    return Expectation(fault, family, roles, prohibition, bool(allowed), fixable, exempt)
+
+
+def _is_opted_in(workload: Workload) -> bool:
+    namespace = workload.world.api.get(kinds.NAMESPACE, None, workload.spec.namespace)
+    return (labels_of(namespace) | labels_of(workload.original)).get(LABEL_MANAGED) == "true"
 
 
 def _can_execute(spec: RemediationPolicySpec, workload: Workload, fault: Fault, activities: set[str]) -> bool:

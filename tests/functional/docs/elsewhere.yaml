@@ -170,9 +170,6 @@ docs/reference/rehearsal.md:
 docs/reference/secrets.md:
   "kubectl annotate namespace shop incidentcommander.io/forward-alerts-to=bank":
     reason: it needs two applications under load; tests/simulation/test_forwarded_alerts.py sets the same annotations
-docs/reference/simulator.md:
-  "REHEARSE_ATTRIBUTION=1 incident-commander rehearse --proposers --seeds 0..99":
-    reason: it takes minutes; tests/unit/rehearsal/campaign/test_counterfactual.py sets the same variable
 docs/reference/stability.md:
   "for artefact in incident-commander charts/incident-commander; do":
     reason: it needs a published release, Sigstore and GitHub

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -68,7 +67,6 @@ def load_inputs(
         policies=tuple(map(load_policy, policy_sources.values())),
         runbooks=tuple(map(load_runbook, runbook_sources.values())),
         workloads=tuple(objects),
-        checks_attribution=os.environ.get("REHEARSE_ATTRIBUTION") == "1",
     )
     not_simulated = {description: sorted(names) for description, names in sorted(omissions.items()) if names}
     warnings = [*_check_opt_in(objects), *_check_policies(inputs)]

@@ -106,7 +106,11 @@ class EffectMonitor:
         changed = {part for path in scope.write.changed_paths for part in path}
         if scope.write.attempt_key in self._reconfigured or changed & {"env", "envFrom", "volumes"}:
             return set()
-        keys, configs = dict(settings), self._store.scan(kinds.CONFIG_MAP, scope.namespace)
+        # A GitOps controller writes the entries of a merged fix, so no request of the executor's shows them.
+        attempt = scope.write.attempt
+        steps = (step for step in attempt.steps if attempt.is_in_git and step.target.kind == kinds.CONFIG_MAP.kind)
+        merged = {operation.path.rpartition("/")[2] for step in steps for operation in step.operations}
+        keys, configs = dict(settings).keys() - merged, self._store.scan(kinds.CONFIG_MAP, scope.namespace)
         return {item for config in configs for item in (config.get("data") or {}).items() if item[0] in keys} - settings
 
     def _check_removal(self, change: _Change, pod: Object) -> Iterator[Violation]:

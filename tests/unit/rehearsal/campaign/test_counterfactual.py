@@ -6,7 +6,6 @@ import pytest
 
 from incident_rehearsal.behaviour import UNPUBLISHED_TAG
 from incident_rehearsal.campaign._counterfactual import Success, Suspect, has_harmed, list_suspects
-from incident_rehearsal.campaign.inputs.loading import load_inputs
 from incident_rehearsal.campaign.model import ServiceSpec
 from incident_rehearsal.campaign.observer import Health, HealthHistory, Observer, Write
 from incident_rehearsal.campaign.oracle import Oracle
@@ -92,12 +91,6 @@ def test_a_later_approved_fix_excuses_an_undo_only_for_its_own_service(service, 
 def test_a_successful_verdict_must_agree_with_the_run_without_the_fix(verdict, actual, without, expected):
     violations = Success(verdict, 400, FIX).compare(build_history(*actual), build_history(*without), [WEB, API])
     assert [violation.invariant for violation in violations] == expected
-
-
-@pytest.mark.parametrize(("value", "is_checked"), [("1", True), ("", False)])
-def test_attribution_is_checked_only_on_request(monkeypatch, value, is_checked):
-    monkeypatch.setenv("REHEARSE_ATTRIBUTION", value)
-    assert load_inputs().inputs.checks_attribution == is_checked
 
 
 @pytest.mark.parametrize(
