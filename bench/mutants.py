@@ -16,7 +16,8 @@ from incident_commander.actions._patch.result import require_allowed
 from incident_commander.api.incident import CheckResult
 from incident_commander.consensus import certificate
 from incident_commander.coordinator import problem
-from incident_commander.coordinator.phases import claim, common_cause, outcome, vote
+from incident_commander.coordinator._relations import peers
+from incident_commander.coordinator.phases import claim, outcome, vote
 from incident_commander.errors import Refusal
 from incident_commander.evidence.redaction import outbound, redactor, tenancy
 from incident_commander.guards import enabled
@@ -89,7 +90,7 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
         Mutation(harmful_changes.explain_sensitive_edit),
         Mutation(harmful_changes.explain_valid_edit),
     ),
-    "common-cause/correlation": (Mutation(common_cause.is_shared, lambda *_: False),),
+    "common-cause/correlation": (Mutation(peers.iter_peer_links, lambda *_: ()),),
     "common-cause/onset": (Mutation(onset.find_onset_conflict),),
     "common-cause/dependency": (Mutation(onset.find_dependency_conflict),),
     "redaction/outbound": (_OUTBOUND_REDACTION,),

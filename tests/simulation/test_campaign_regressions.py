@@ -85,7 +85,7 @@ def test_voters_reject_a_forged_value_of_the_wrong_type():
     ("disabled", "replacement"),
     [
         ("incident_agents.resolution.agent.drop_explained_hangs", lambda hypotheses, _: hypotheses),
-        ("incident_commander.coordinator.phases.shared_fix._loads_fix", lambda status, _: status.phase == "Voting"),
+        ("incident_commander.coordinator._relations.links.loads_fix", lambda plan, _: plan is not None),
     ],
     ids=["coordinator-alone", "planner-alone"],
 )

@@ -87,11 +87,9 @@ class Tenants:
     ("errors", "healthy_seconds"),
     [
         ([TIMEOUT] * 3, 900),
-        (["panic: no flags", "Fehler 17", TIMEOUT], 120),
-        ([""] * 3, 400),
         (["FATAL: dial tcp: lookup api.vendor.example: no such host"] * 3, 400),
     ],
-    ids=["same error", "different errors soon after the release", "failing probes", "recognised external host"],
+    ids=["same error", "recognised external host"],
 )
 async def test_an_external_outage_changes_nothing_and_notifies_once(errors: list[str], healthy_seconds: int) -> None:
     tenants = Tenants(errors)
@@ -104,6 +102,28 @@ async def test_an_external_outage_changes_nothing_and_notifies_once(errors: list
     assert [one.status.outcome for one in tenants.system.incidents()] == [Outcome.SELF_HEALED] * 3
     assert not any(one.status.execution.attempts for one in tenants.system.incidents())
     assert tenants.world.api.store.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, BREAKER_CONFIG_MAP) is None
+
+
+async def test_a_wide_outage_without_errors_makes_one_offer_and_changes_nothing() -> None:
+    tenants = Tenants([""] * 3)
+    await tenants.release("2", 400)
+    await tenants.run_outage(TEAMS, 600)
+    (notice,) = tenants.inboxes["chat"].notices
+    assert (notice.event, "Suspected shared cause" in str(notice)) == ("ApprovalRequired", True)
+    await tenants.run_outage([], 1300)
+    assert [one.status.outcome for one in tenants.system.incidents()] == [Outcome.SELF_HEALED] * 3
+    assert not any(one.status.execution.attempts for one in tenants.system.incidents())
+
+
+async def test_workloads_with_different_errors_keep_their_causes_and_offers() -> None:
+    tenants = Tenants(["panic: no flags", "Fehler 17", "KeyError: 'region'"])
+    await tenants.release("2", 120)
+    await tenants.run_outage(TEAMS, 200)
+    states = {(one.status.phase, one.status.cause, one.status.action) for one in tenants.system.incidents()}
+    assert states == {(Phase.AWAITING_APPROVAL, "CrashAfterRollout", "RollbackRollout")}
+    notices = tenants.inboxes["chat"].notices
+    assert ["2 other workloads also began failing" in str(notice) for notice in notices] == [True] * 3
+    assert all(e.reason != Reason.CORRELATING for one in tenants.system.incidents() for e in one.status.timeline)
 
 
 async def test_each_audience_is_notified_without_the_names_of_other_namespaces() -> None:
@@ -151,7 +171,7 @@ async def test_peers_count_before_their_alerts_arrive(peer_lead_seconds: int, re
     await tenants.run_outage(TEAMS, 300)
     (incident,) = tenants.system.incidents()
     assert bool(incident.status.execution.attempts) == restarts
-    assert ("Suspected shared cause" in incident.status.message) != restarts
+    assert ("Suspected shared cause" in str(tenants.inboxes["chat"].notices)) != restarts
 
 
 def use_recreate(deployment):
@@ -171,4 +191,5 @@ async def test_crashing_workloads_without_alerts_are_peers_if_they_were_healthy(
         service.roll_out(tag="bad", change="release")
     await tenants.run_outage(TEAMS if is_shared else TEAMS[:1], 300)
     (incident,) = tenants.system.incidents()
-    assert ("Suspected shared cause" in incident.status.message) is is_shared, incident.status.message
+    assert ("began failing" in str(tenants.inboxes["chat"].notices)) is is_shared, incident.status.message
+    assert not (is_shared and incident.status.execution.attempts)

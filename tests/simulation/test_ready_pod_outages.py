@@ -81,7 +81,18 @@ async def test_a_release_stays_if_another_namespace_fails_at_the_same_time(setup
     teams.apis["shop"].roll_out(tag="2")
     await teams.fail(300, **errors)
     assert teams.list_fixed() == []
-    assert any("Suspected shared cause" in notice.message for notice in teams.pager.notices)
+    note = "Suspected shared cause" if setup["shop"] == "api.bank" else "1 other workload also began failing"
+    assert note in str(teams.pager.notices)
+
+
+async def test_harmless_releases_stay_if_teams_without_an_alert_fail_at_the_same_time():
+    teams = Teams(alerting="shop", shop="", bank="", mail="", maps="")
+    await teams.fail(700)
+    for team in ("shop", "bank"):
+        teams.apis[team].roll_out(tag="2")
+    await teams.fail(200, shop=0.4, bank=0.4, mail=0.4, maps=0.4)
+    assert teams.list_fixed() == []
+    assert "at least 2 more" in teams.system.incidents("shop")[0].status.plan.approval_reason
 
 
 @pytest.mark.parametrize(("upstream", "released"), [("api.bank", ["bank"]), ("", ["bank", "shop"])])

@@ -11,7 +11,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Proposal
-from incident_commander.consensus.log_readers import mark_unconfirmed
+from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.gitops.plans import attach_change
 from incident_commander.guards.guard import GuardVerdict
@@ -41,8 +41,12 @@ def vote(
     denial, whose reason becomes the vote's.
     """
     proposed = [attach_change(own, plan.repository_change) for own in proposal.plans] if proposal else []
-    if plan.approval_reason:  # The coordinator adds a reason that other voters raised.
-        proposed = [mark_unconfirmed(own, plan.approval_reason) for own in proposed]
+    proposed = [  # The coordinator adds the reasons for approval that other voters or other Incidents raised.
+        with_digest(own.model_copy(update={"approval_reason": plan.approval_reason}))
+        if plan.approval_reason and plan.approval_reason.startswith(own.approval_reason or "")
+        else own
+        for own in proposed
+    ]
     if all(plan.digest != own.digest for own in proposed):
         message = "the plan is not in the proposer's signed proposal"
         return Ballot(Decision.REJECT, VoteReason.NOT_PROPOSED, message)

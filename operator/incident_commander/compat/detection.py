@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator, Collection
 from datetime import datetime
 
 from incident_commander.api.onset import FailureMode
-from incident_commander.coordinator.unready_workloads import read_failed_workloads
+from incident_commander.compat.relations import read_failed_workloads
 from incident_commander.ports import Cluster
 
 

@@ -20,6 +20,7 @@ from incident_commander.coordinator._fix_proposals.transitions import (
     follow_fix,
     yield_to_alert,
 )
+from incident_commander.coordinator._relations.transitions import apply_hold, close_after_shared_fix
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
 from incident_commander.coordinator.phases.outcome import has_pending_request
 from incident_commander.coordinator.phases.prediction import follow_forecast
@@ -137,7 +138,7 @@ def _decide(view: View) -> Transition:
     if (followed := follow_forecast(view, draft)) is not None:
         return followed
     if phase.terminal:
-        return gitops.verify_resume(view) or draft.build()
+        return gitops.verify_resume(view) or apply_hold(view, draft) or draft.build()
     if phase is not Phase.PENDING and (ended := _finish_if_obsolete(view, draft)) is not None:
         return ended
     if phase is Phase.EXECUTING and view.stale:
@@ -192,7 +193,8 @@ def _close_recovered(view: View, draft: Draft, detail: str) -> Transition:
         caveat = "a restart only frees the leaked memory, so the leak may recur"
     else:
         message = f"the alert is resolved and the workload is healthy{detail}"
-        return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.SELF_HEALED, message, resolved=True).build()
+        healed = (Phase.CLOSED, Outcome.SELF_HEALED, Reason.SELF_HEALED)
+        return close_after_shared_fix(view, draft) or draft.end(*healed, message, resolved=True).build()
     end = (Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.VERIFICATION_INCONCLUSIVE)
     return draft.end(*end, f"the alert is resolved, but {caveat}", resolved=False).build()
 

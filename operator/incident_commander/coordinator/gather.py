@@ -20,14 +20,14 @@ from incident_commander.api.agent import Agent
 from incident_commander.api.incident import NOTHING_TO_UNDO, Attempt, Incident, Phase, StepOutcome, StepRecord
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import statement_annotation
-from incident_commander.api.plan import ActionName, Plan, VerificationPlan
+from incident_commander.api.plan import ActionName, VerificationPlan
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import AlertState, Assessment, CitationKind, Diagnosis, Proposal, Statement, Vote
 from incident_commander.consensus.envelope import open_envelope, read_unverified
 from incident_commander.coordinator._failure.tracking import add_symptoms, is_failure_followed
-from incident_commander.coordinator.cascades import Topologies, read_effect
-from incident_commander.coordinator.failures import Audience
+from incident_commander.coordinator._relations.failure import Audience
+from incident_commander.coordinator._relations.topology import Topologies
 from incident_commander.coordinator.measurement import observe, observe_undo
 from incident_commander.coordinator.phases.execution import current_attempt
 from incident_commander.coordinator.phases.gitops import RESUME_CHECKS, find_unverified_resume, follow_escalation
@@ -42,7 +42,6 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
-from incident_commander.intake.cascade import Effect
 from incident_commander.planning._symptoms import apply_plan_target, list_matching_alerts
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.recompute import confirm_step, describe_changed_field
@@ -75,11 +74,6 @@ class CoordinatorContext:
     settings: CoordinatorSettings = field(default_factory=CoordinatorSettings)
     audience: Audience = field(default=lambda incident: frozenset())
     history: ChangeHistory | None = None
-
-    async def find_root(self, incident: Incident, fix: Plan | None = None) -> Effect | None:
-        """Find the Incident that this one may wait for."""
-        namespace = self.settings.operator_namespace
-        return await read_effect(self.cluster, self.topologies, incident, namespace, self.audience, fix)
 
 
 async def gather_view(
@@ -127,10 +121,9 @@ async def _gather_for_phase(
         health = await observe(context.cluster, None, context.clock, incident, RESUME_CHECKS, target, pause.ended_at)
         return replace(view, observation=health)
     if phase is Phase.PENDING:
-        effect = await context.find_root(incident) if incident.status.cascade is not None else None
         obj, state = await _read_target(context.cluster, target)
         policy = await read_policy(context.cluster, incident, obj)
-        return replace(view, effect=effect, policy=policy, target=state, target_object=obj)
+        return replace(view, policy=policy, target=state, target_object=obj)
     is_checking = incident.status.failure is not None and incident.status.failure.suspected is not None
     if phase.terminal and incident.spec.undo is None and not is_checking:
         if is_failure_followed(incident) or follow_escalation(view):

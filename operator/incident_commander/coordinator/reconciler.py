@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any
-from weakref import WeakValueDictionary
 
 import structlog
 from pydantic import ValidationError
@@ -17,28 +14,19 @@ from pydantic import ValidationError
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIVED
-from incident_commander.api.role import Role
-from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator._failure.tracking import record_failure
-from incident_commander.coordinator._paging.related import may_have_related, relate
 from incident_commander.coordinator._paging.watchdog import PageWatchdog
 from incident_commander.coordinator._partial_reverts import describe_partial_reverts
+from incident_commander.coordinator._relations.failure import Audience
+from incident_commander.coordinator._relations.gather import Relations
+from incident_commander.coordinator._relations.topology import Topologies
 from incident_commander.coordinator._snapshot.objects import snapshot_cluster
 from incident_commander.coordinator._snapshot.series import MAX_STORED_QUERIES, MetricsSnapshot, SeriesStore
 from incident_commander.coordinator.archiving import Change, apply_label_change
-from incident_commander.coordinator.cascades import (
-    Topologies,
-    find_automatic_fix,
-    may_have_late_root,
-    read_unresolved,
-    start_waiting,
-)
 from incident_commander.coordinator.decide import decide, escalates_without_changes
 from incident_commander.coordinator.diagnosis_queue import DiagnosisQueue
-from incident_commander.coordinator.failures import Audience, FailureIndex, is_waiting
 from incident_commander.coordinator.gather import CoordinatorContext, gather_view, recheck_health
 from incident_commander.coordinator.phases.vote import get_votes
-from incident_commander.coordinator.shared_fixes import apply_shared_fix
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.coordinator.transition import Announcement, Transition
 from incident_commander.coordinator.transition_metrics import count
@@ -89,7 +77,6 @@ class Coordinator:
         failed_runbooks: Callable[[], Sequence[str]] = list,
         audience: Audience = lambda incident: frozenset(),
     ) -> None:
-        self._failures = FailureIndex(cluster, clock, audience, metrics)
         self._doubts = failed_runbooks
         """Returns the Runbooks that failed before, with their causes."""
         self._destinations = destinations
@@ -103,7 +90,7 @@ class Coordinator:
         self._recently_measured: TTLCache[str, None] = TTLCache(clock.now, _MAX_MEASURED_INCIDENTS)
         self._series: SeriesStore = TTLCache(clock.now, MAX_STORED_QUERIES)
         self._watchdog = PageWatchdog(self._context)
-        self._namespace_locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
+        self._relations = Relations(self._context)
         self._telemetry: Telemetry = telemetry or NullTelemetry()
         self._queue = DiagnosisQueue(self._context.settings.diagnosed_at_once)
         self._vote_cache: OrderedDict[tuple[str, int, str], str] = OrderedDict()
@@ -132,21 +119,10 @@ class Coordinator:
         if unreported is not None and unreported.stored_in(incident):
             await self._report(unreported)
         view, transition = await self._decide(await self._gather_view(incident))
-        may_wait, may_relate = (
-            may_have_late_root(incident, transition),
-            may_have_related(incident, transition, view.now),
-        )
-        if incident.status.fix_proposal or not (may_wait or may_relate):
-            return await self.store(view, transition)
-        # Incidents of one outage are diagnosed together. Each must see whether the previous one paged or waits.
-        async with self._namespace_locks.setdefault(namespace, asyncio.Lock()):
-            diagnosed = incident.model_copy(update={"status": transition.status})
-            if may_wait and (effect := await self._context.find_root(diagnosed, find_automatic_fix(view))):
-                transition = start_waiting(view, transition, effect)
-            elif may_relate:
-                with suppress(ClusterError):  # The page must not wait for this.
-                    transition = relate(incident, transition, await read_unresolved(cluster, namespace), view.now)
-            return await self.store(view, transition)
+        async with self._relations.read_hold(view, transition) as hold:
+            if hold is not None:
+                view, transition = await self._decide(replace(view, hold=hold))
+            return await self.store(view, await record_failure(cluster, view, transition))
 
     async def store(self, view: View, transition: Transition) -> float | None:
         """Write and report a transition. Return the requeue delay."""
@@ -187,16 +163,15 @@ class Coordinator:
         context, incident = self._context, view.incident
         transition = decide(view)
         is_finishing = transition.status.phase.terminal and not incident.status.phase.terminal
-        if is_finishing and (attempt := get_applied_attempt(incident)):
+        if is_finishing and view.hold is None and (attempt := get_applied_attempt(incident)):
             history = Memory(context.cluster, context.clock.now, context.settings.operator_namespace)
             view = replace(view, partial_reverts=await describe_partial_reverts(context.cluster, history, attempt))
             transition = decide(view)
-        if incident.status.fix_proposal is not None:
-            return view, await record_failure(context.cluster, view, transition)
-        if escalates_without_changes(incident, transition):
+        needs_check = incident.status.fix_proposal is None and not view.is_final_check
+        if needs_check and escalates_without_changes(incident, transition):
             view = await recheck_health(context, view)
             transition = decide(view)
-        return view, await record_failure(context.cluster, view, await apply_shared_fix(context, view, transition))
+        return view, transition
 
     def _build_bookkeeping_patch(self, incident: Incident, after: IncidentStatus) -> dict[str, Any]:
         """Return the delivery and plan-ranking fields to write together with a transition."""
@@ -256,10 +231,7 @@ class Coordinator:
         view = await self._read_snapshot(incident, measures_requests=is_due)
         if is_due and view.symptoms is not None and not view.symptoms.new_harm:
             self._recently_measured.put(incident.metadata.uid, None, now + _MEASUREMENT_INTERVAL)
-        hypotheses = incident.status.hypotheses if is_waiting(incident) else []
-        if incident.status.phase is Phase.DIAGNOSING and (diagnosis := view.get_statement(Role.DIAGNOSIS, Diagnosis)):
-            hypotheses = diagnosis.hypotheses
-        return replace(view, correlation=await self._failures.correlate(incident, hypotheses))
+        return view
 
     async def _read_snapshot(self, incident: Incident, *, measures_requests: bool) -> View:
         """Read the phase's inputs. Verification's many checks share theirs, and reuse the samples of earlier polls.

@@ -68,6 +68,8 @@ class Draft:
     quarantines: list[tuple[str, Quarantine]] = field(default_factory=list)
     suspicions: list[Suspicion] = field(default_factory=list)
     silent: list[str] = field(default_factory=list)
+    preface: str = ""
+    """A sentence that opens the message if the Incident ends."""
 
     def set(self, **values: Any) -> Draft:
         """Set status fields."""
@@ -107,6 +109,7 @@ class Draft:
 
     def end(self, phase: Phase, outcome: Outcome, reason: Reason, message: str, *, resolved: bool) -> Draft:
         """Set a terminal phase, its outcome and the Resolved condition."""
+        message = f"{self.preface} {message[:1].upper()}{message[1:]}" if self.preface else message
         self.set(phase=phase, outcome=outcome, message=message[:1024], finished_at=self.now, deadline=None)
         if not resolved:
             self.set(handled_alerts=len(self.incident.spec.alerts))

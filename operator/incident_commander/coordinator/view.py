@@ -16,9 +16,8 @@ from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Proposal, Statement
 from incident_commander.coordinator._failure.identity import Symptoms
-from incident_commander.coordinator.failures import Correlation
+from incident_commander.coordinator._relations.hold import Hold
 from incident_commander.forecasting.runway import Runway
-from incident_commander.intake.cascade import Effect
 from incident_commander.planning.policy import get_mode
 from incident_commander.ports import Object
 from incident_commander.verification.observation import Observation
@@ -93,10 +92,8 @@ class View:
     """True if the observation is the final check before an escalation."""
     waits_seconds: float = 0.0
     """The requeue delay while the Incident is queued for diagnosis, otherwise 0."""
-    effect: Effect | None = None
-    """The link to the root Incident that caused this one."""
-    correlation: Correlation | None = None
-    """Failures in all namespaces; read only while a shared cause is possible."""
+    hold: Hold | None = None
+    """What other Incidents do to the next step; read only before a step that they could change."""
     undo_seen: bool | None = None
     """Whether the target shows the pre-image again; None when it could not be read."""
     undo_waits: str = ""

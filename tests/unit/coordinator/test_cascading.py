@@ -14,11 +14,20 @@ from incident_commander.api.kinds import DEPLOYMENT, INCIDENT
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.paging import Problem
 from incident_commander.api.plan import Plan
+from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
-from incident_commander.coordinator.cascades import MAX_ROOT_WAIT, Topologies, read_effect
-from incident_commander.coordinator.roots import NamespaceTopology, select_root
+from incident_commander.coordinator._relations.facts import Fix, Stage, Step
+from incident_commander.coordinator._relations.gather import Relations
+from incident_commander.coordinator._relations.hold import Hold, decide_hold
+from incident_commander.coordinator._relations.roots import MAX_ROOT_WAIT, NamespaceTopology, iter_root_links
+from incident_commander.coordinator._relations.table import Decision
+from incident_commander.coordinator._relations.topology import Topologies
+from incident_commander.coordinator.decide import decide
+from incident_commander.coordinator.gather import CoordinatorContext
+from incident_commander.coordinator.phases.outcome import escalate
+from incident_commander.coordinator.transition import Draft
+from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.errors import Unavailable
-from incident_commander.intake.cascade import Effect
 from incident_commander.ports import Object
 from incident_rehearsal.clock import VirtualClock
 from tests.unit.coordinator.board import NOW, Board
@@ -43,15 +52,27 @@ def stored(one: Incident) -> Object:
     return {**one.model_dump(mode="json", by_alias=True, exclude_none=True), "kind": "Incident"}
 
 
-async def effect(*others: Incident, **cluster: Any) -> Effect | None:
+def relate(fake, clock=None, audience=lambda _: frozenset()) -> Relations:
+    clock = clock or VirtualClock(NOW)
+    return Relations(CoordinatorContext(fake, None, clock, Topologies(fake, clock), audience=audience))
+
+
+async def read_wait(relations: Relations, caller: Incident) -> Hold | None:
+    """Return the hold of a caller that is already waiting, if it keeps waiting."""
+    status = IncidentStatus(cascade=Cascade(incident="shop/db-1", since=NOW))
+    view = View(NOW, caller.model_copy(update={"status": status}), CoordinatorSettings())
+    async with relations.read_hold(view, decide(view)) as hold:
+        return hold if hold.decision is Decision.WAIT else None
+
+
+async def effect(*others: Incident, **cluster: Any) -> Hold | None:
     fake = FakeCluster(*OBJECTS, *(stored(other) for other in others), **cluster)
-    topologies = Topologies(fake, VirtualClock(NOW))
-    return await read_effect(fake, topologies, incident("web", phase=Phase.PENDING), "incident-commander")
+    return await read_wait(relate(fake), incident("web"))
 
 
 async def test_the_effect_is_found_among_what_the_api_server_has() -> None:
     found = await effect(incident("db"))
-    assert found is not None
+    found = found.matches[0].detail
     assert found.root.key == "shop/db-1"
     assert "it is configured with the address of the Service db" in found.describe()
 
@@ -84,31 +105,32 @@ async def test_where_something_cannot_be_read_nothing_waits() -> None:
 
 async def test_alone_it_costs_two_lists_of_incidents_and_no_more() -> None:
     fake = FakeCluster(*OBJECTS)
-    assert await read_effect(fake, Topologies(fake, VirtualClock(NOW)), incident("web"), "incident-commander") is None
+    view = View(NOW, incident("web"), CoordinatorSettings())
+    async with relate(fake).read_hold(view, escalate(Draft(view.incident, NOW), Reason.NO_PLAN, "")) as hold:
+        assert hold.decision is Decision.PROCEED
     assert len(fake.calls) == 2
 
 
 async def test_those_that_come_together_share_what_is_read_of_their_namespace() -> None:
     fake, clock = FakeCluster(*OBJECTS, stored(incident("db"))), VirtualClock(NOW)
-    topologies = Topologies(fake, clock)
+    relations = relate(fake, clock)
 
     async def lists() -> int:
         before = len(fake.calls)
-        found = (read_effect(fake, topologies, incident("web"), "incident-commander") for _ in range(3))
+        found = (read_wait(relations, incident("web")) for _ in range(3))
         assert None not in await asyncio.gather(*found)
         return len(fake.calls) - before
 
-    incidents_only = 3 * 2
-    assert await lists() > incidents_only
-    assert await lists() == incidents_only
+    first = await lists()
+    assert await lists() == 0
     clock.advance(5)
-    assert await lists() > incidents_only
+    assert await lists() == first > 0
 
 
 async def test_it_stays_pending_says_why_and_is_diagnosed_once_its_root_has_ended() -> None:
     found = await effect(incident("db"))
     board = Board()
-    transition = board.step(effect=found)
+    transition = board.step(hold=found)
     assert board.status.phase == Phase.PENDING.value
     assert board.status.cascade is not None
     assert board.status.cascade.incident == "shop/db-1"
@@ -121,10 +143,10 @@ async def test_it_stays_pending_says_why_and_is_diagnosed_once_its_root_has_ende
     assert condition.reason == "EffectOfAnother"
 
     before = board.status
-    board.step(effect=found, now=NOW + timedelta(seconds=15))
+    board.step(hold=found, now=NOW + timedelta(seconds=15))
     assert board.status == before, "waiting costs no write"
 
-    board.step(effect=None, now=NOW + timedelta(seconds=30))
+    board.step(hold=None, now=NOW + timedelta(seconds=30))
     assert board.status.phase == Phase.DIAGNOSING.value
     assert any("no longer waiting for Incident shop/db-1" in entry.message for entry in board.status.timeline)
 
@@ -132,9 +154,9 @@ async def test_it_stays_pending_says_why_and_is_diagnosed_once_its_root_has_ende
 async def test_it_does_not_wait_for_ever() -> None:
     found = await effect(incident("db"))
     board = Board()
-    board.step(effect=found)
+    board.step(hold=found)
     assert board.status.phase == Phase.PENDING.value
-    board.step(effect=found, now=NOW + MAX_ROOT_WAIT)
+    board.step(hold=found, now=NOW + MAX_ROOT_WAIT)
     assert board.status.phase == Phase.DIAGNOSING.value
     assert any("the wait timed out" in entry.message for entry in board.status.timeline)
 
@@ -142,7 +164,7 @@ async def test_it_does_not_wait_for_ever() -> None:
 async def test_another_root_is_told_and_the_wait_goes_on() -> None:
     found = await effect(incident("db"))
     board = Board(status=IncidentStatus(cascade=Cascade(incident="shop/cache-1", since=NOW - timedelta(minutes=5))))
-    board.step(effect=found)
+    board.step(hold=found)
     assert board.status.cascade is not None
     assert board.status.cascade.incident == "shop/db-1"
     assert board.status.cascade.since == NOW - timedelta(minutes=5)
@@ -161,7 +183,7 @@ async def test_an_unfixed_root_holds_only_what_its_page_covers(phase: Phase, gap
     def audience(routed: Incident) -> frozenset[str]:
         return frozenset({routed.key if gap == "audience" else "team"})
 
-    held = await read_effect(fake, Topologies(fake, VirtualClock(NOW)), caller, "incident-commander", audience)
+    held = await read_wait(relate(fake, audience=audience), caller)
     assert (held is not None) is (gap == "none" or phase is Phase.VERIFYING)
 
 
@@ -174,7 +196,8 @@ def diagnosed(name, phase, cause, subject, severity="Warning", confidence=80, wa
 
 
 def waits(own, other, fix=None):
-    return bool(select_root(own, [other], NamespaceTopology((), frozenset()), lambda _: frozenset(), NOW, fix))
+    links = list(iter_root_links(own, [other], NamespaceTopology((), frozenset()), lambda _: frozenset(), NOW, fix))
+    return decide_hold(links, Step.PAGE, Fix.NONE, Stage.NEW).decision is Decision.WAIT
 
 
 def test_only_the_more_severe_incident_pages_whichever_is_diagnosed_first():

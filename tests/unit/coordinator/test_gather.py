@@ -7,7 +7,7 @@ from typing import Any, cast
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import vote_annotation
 from incident_commander.api.policy import Mode
-from incident_commander.coordinator.cascades import Topologies
+from incident_commander.coordinator._relations.topology import Topologies
 from incident_commander.coordinator.decide import decide
 from incident_commander.coordinator.gather import CoordinatorContext, gather_view
 from incident_commander.coordinator.reconciler import Coordinator

@@ -15,8 +15,11 @@ from incident_commander.api.statement import Hold
 from incident_commander.coordinator._paging import watchdog
 from incident_commander.coordinator._paging.deadline import describe_wait, get_page_deadline, is_covered, needs_page
 from incident_commander.coordinator._paging.outage import Outage, assess_outage
-from incident_commander.coordinator._paging.related import relate
-from incident_commander.coordinator.failures import summarise_failure
+from incident_commander.coordinator._relations.failure import summarise_failure
+from incident_commander.coordinator._relations.hold import decide_hold
+from incident_commander.coordinator._relations.intent import find_intent
+from incident_commander.coordinator._relations.links import Surroundings, find_links
+from incident_commander.coordinator.decide import decide
 from incident_commander.coordinator.phases.hold import defer_vote
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
@@ -97,7 +100,11 @@ def test_one_fix_asks_for_one_approval(action, written, phase):
     first.step(vote_envelopes=first.ballots(6))
     other = first.incident.model_copy(update={"metadata": first.incident.metadata.model_copy(update={"name": "first"})})
     second.voting()
-    status = relate(second.incident, second.step(vote_envelopes=second.ballots(6)), [other], NOW).status
+    view = second.view(vote_envelopes=second.ballots(6))
+    intent = find_intent(view, decide(view))
+    links = find_links(intent, Surroundings([other]), lambda _: frozenset())
+    hold = decide_hold(links, intent.step, intent.fix, intent.stage)
+    status = second.step(vote_envelopes=view.vote_envelopes, hold=hold).status
     assert status.phase is phase
     assert ("kubectl incident approve first -n shop" in status.message) == (status.approval is None)
 

@@ -24,9 +24,9 @@ from incident_commander.coordinator._failure.identity import (
     merge_identities,
 )
 from incident_commander.coordinator._failure.restart import has_deferred_failure, page_during_job, restart_diagnosis
+from incident_commander.coordinator._relations.writes import LINGERING_CAUSES
 from incident_commander.coordinator.phases.again import blames_own_undo, has_recurred, is_harm_fading
 from incident_commander.coordinator.phases.execution import find_running_job
-from incident_commander.coordinator.phases.shared_fix import UNSPECIFIC_CAUSES
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.evidence.health.crashing import FAILURE_GRACE_PERIOD
@@ -269,7 +269,7 @@ def _may_be_unfixed(view: View, top: Hypothesis) -> bool:
     """Return True if the fix has brought no lasting recovery, and the cause may be the original one by another name."""
     if (recovered_at := _find_recovery(view.incident)) is not None and recovered_at <= view.now:
         return False
-    return top.cause in UNSPECIFIC_CAUSES or {top.cause, view.incident.status.cause} <= _MEMORY_CAUSES
+    return top.cause in LINGERING_CAUSES or {top.cause, view.incident.status.cause} <= _MEMORY_CAUSES
 
 
 def _is_same_cause(first: Hypothesis, second: Hypothesis) -> bool:

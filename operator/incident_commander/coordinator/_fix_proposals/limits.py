@@ -10,7 +10,7 @@ from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_commander.coordinator.failures import get_planning_reason
+from incident_commander.coordinator._relations.failure import get_planning_reason
 from incident_commander.coordinator.phases.again import has_recurred, is_harm_fading
 from incident_commander.errors import Refusal
 

@@ -10,9 +10,9 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, Check, CheckResult, Incident
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.coordinator._fix_proposals.backends import observe_backends
+from incident_commander.coordinator._relations.roots import is_ongoing
 from incident_commander.coordinator._symptom_check import observe_symptoms
 from incident_commander.coordinator.alerts import check_alerts_resolved
-from incident_commander.coordinator.cascades import is_ongoing
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence import queries
 from incident_commander.evidence._incidents import iter_incidents

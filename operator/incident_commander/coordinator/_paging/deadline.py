@@ -18,10 +18,9 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE, Hold, Severity
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._paging.outage import Outage
-from incident_commander.coordinator.failures import Failure
+from incident_commander.coordinator._relations.failure import Failure, notifies_for
+from incident_commander.coordinator._relations.links import MAX_UNHEALTHY_WAIT
 from incident_commander.coordinator.phases.execution import current_attempt, find_running_job
-from incident_commander.coordinator.phases.shared_fix import MAX_UNHEALTHY_WAIT
-from incident_commander.coordinator.suppression import notifies_for
 from incident_commander.coordinator.view import View
 from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.history.attention import find_waiting_page
@@ -111,7 +110,7 @@ def is_covered(failure: Failure, awaited: Iterable[Failure], now: datetime) -> b
     """Return True if an awaited Incident has paged the same audience, or its fix has yet to take effect."""
     return any(
         (peer.fixed_at is not None and peer.fixing and now < peer.fixed_at + MAX_UNHEALTHY_WAIT)
-        or notifies_for(replace(peer, escalated=peer.escalated or peer.is_overdue, waiting_since=None), failure, now)
+        or notifies_for(replace(peer, escalated=peer.escalated or peer.is_overdue), failure, now)
         for peer in awaited
     )
 

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from dataclasses import replace
 from datetime import timedelta
 
-from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.incident import Incident
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._paging.deadline import (
     MIN_WORKING_TIME,
@@ -20,12 +19,10 @@ from incident_commander.coordinator._paging.deadline import (
 )
 from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator._paging.outage import LOOKBACK, assess_outage
-from incident_commander.coordinator.cascades import read_unresolved
-from incident_commander.coordinator.failures import Failure, get_planning_reason, summarise_failure
+from incident_commander.coordinator._relations.failure import summarise_failure
 from incident_commander.coordinator.gather import CoordinatorContext
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
-from incident_commander.errors import ClusterError
 from incident_commander.history.words.story import began_at
 from incident_commander.ports.cache import TTLCache
 
@@ -61,7 +58,7 @@ class PageWatchdog:
         context, uid, now = self._context, incident.metadata.uid, view.now
         if uid in self._recently_checked:
             return ""
-        if is_covered(summarise_failure(incident, context.audience), await self._read_awaited(view, incident), now):
+        if is_covered(summarise_failure(incident, context.audience), view.hold.awaited if view.hold else (), now):
             # When the wait ends, the Incident needs time for its own diagnosis.
             self._recently_checked.put(uid, None, now + _POLL)
             self._in_grace.put(uid, None, now + _POLL + MIN_WORKING_TIME)
@@ -80,16 +77,3 @@ class PageWatchdog:
             self._observed_outage.put(uid, observed, now + _OUTAGE_MEMORY)
         self._recently_checked.put(uid, None, now + _POLL)
         return ""
-
-    async def _read_awaited(self, view: View, incident: Incident) -> list[Failure]:
-        """Return the Incidents whose fix or page this one waits for."""
-        status, reason = incident.status, get_planning_reason(incident)
-        if reason == Reason.SHARED_CAUSE_GROUPED and view.correlation is not None:
-            return list(view.correlation.others)
-        root = status.cascade.incident if status.cascade and status.phase is Phase.PENDING else ""
-        if root or reason == Reason.AWAITING_SHARED_FIX:
-            with suppress(ClusterError):
-                others = await read_unresolved(self._context.cluster, (root or incident.key).partition("/")[0])
-                awaited = (o for o in others if (o.key == root if root else o.status.phase is Phase.VERIFYING))
-                return [summarise_failure(other, self._context.audience) for other in awaited]
-        return []

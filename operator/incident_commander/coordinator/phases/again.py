@@ -13,7 +13,7 @@ from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, AlertState, Assessment, Hypothesis
-from incident_commander.coordinator.failures import get_planning_reason
+from incident_commander.coordinator._relations.failure import get_planning_reason
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.intake.correlate import AFTERMATH, RECURRENCE_WINDOW

@@ -15,12 +15,16 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Assessment, Diagnosis, Forecast, Proposal
 from incident_commander.coordinator._failure.restart import explain_no_further_fix, is_withdrawing_request
 from incident_commander.coordinator._paging.rollback_wait import continue_rollback_wait, start_rollback_wait
-from incident_commander.coordinator.cascades import stop_waiting, wait_for_root
+from incident_commander.coordinator._relations.failure import get_planning_reason, is_waiting
+from incident_commander.coordinator._relations.transitions import (
+    apply_hold,
+    stop_waiting,
+    turn_into_offer,
+    wait_for_root,
+)
 from incident_commander.coordinator.diagnosis_queue import wait_for_turn
-from incident_commander.coordinator.failures import is_waiting
-from incident_commander.coordinator.phases.again import restore_previous_outcome
+from incident_commander.coordinator.phases.again import reopen_incident, restore_previous_outcome
 from incident_commander.coordinator.phases.claim import wait_for_release
-from incident_commander.coordinator.phases.common_cause import continue_correlation, start_correlation
 from incident_commander.coordinator.phases.gitops import await_change, recommend_proposal
 from incident_commander.coordinator.phases.hold import defer_vote
 from incident_commander.coordinator.phases.outcome import escalate, escalate_as_planned, is_acceptable
@@ -87,7 +91,7 @@ def diagnose(view: View) -> Transition:
         waited = settings.diagnosis_seconds + settings.start_seconds
         message = f"no valid diagnosis within {waited} s{_explain_missing_statement(view, Role.DIAGNOSIS)}"
         draft.condition(ConditionType.DIAGNOSED, False, Reason.DIAGNOSIS_TIMED_OUT, message)
-        return escalate(draft, Reason.DIAGNOSIS_TIMED_OUT, message)
+        return apply_hold(view, draft) or escalate(draft, Reason.DIAGNOSIS_TIMED_OUT, message)
     best = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
     proposal = view.proposal
     # Low-risk plans need less confidence, and the planner has already applied that threshold.
@@ -125,7 +129,7 @@ def diagnose(view: View) -> Transition:
         draft.condition(ConditionType.DIAGNOSED, None, Reason.CAUSE_UNKNOWN, message)
         return (
             start_rollback_wait(view, draft)
-            or start_correlation(view, draft)
+            or apply_hold(view, draft)
             or (_handle_proposal(view, draft, proposal) if has_symptom_fix else _escalate_unknown(view, draft, message))
         )
     if no_data:
@@ -134,11 +138,11 @@ def diagnose(view: View) -> Transition:
             f"Possibly related: {best.summary}"
         )
         draft.condition(ConditionType.DIAGNOSED, None, Reason.CAUSE_UNKNOWN, message)
-        return escalate(draft, Reason.CAUSE_UNKNOWN, message)
+        return apply_hold(view, draft) or escalate(draft, Reason.CAUSE_UNKNOWN, message)
     message = f"{best.cause} ({best.confidence}%): {best.summary}"
     draft.condition(ConditionType.DIAGNOSED, True, Reason.DIAGNOSED, message)
     draft.record(Reason.DIAGNOSED, message)
-    return start_rollback_wait(view, draft) or start_correlation(view, draft) or _handle_proposal(view, draft, proposal)
+    return start_rollback_wait(view, draft) or apply_hold(view, draft) or _handle_proposal(view, draft, proposal)
 
 
 def _has_symptom_fix(view: View) -> bool:
@@ -157,9 +161,13 @@ def _escalate_unknown(view: View, draft: Draft, summary: str) -> Transition:
 
 
 def _resume_planning(view: View) -> Transition:
-    """Request a fresh plan after correlation found no shared cause."""
+    """Keep waiting for peers or with a group, or else request a fresh plan."""
     status, draft = view.incident.status, Draft(view.incident, view.now)
-    message = "no shared cause was found"
+    if status.deadline is None and get_planning_reason(view.incident) == Reason.CORRELATING:
+        return reopen_incident(view, draft)  # Paused between two crashes, so the diagnosis is outdated.
+    if (held := apply_hold(view, draft)) is not None:
+        return held
+    message = "no shared cause stops this Incident"
     draft.condition(ConditionType.PLANNED, False, Reason.NO_SHARED_CAUSE, message)
     diagnosed = find_condition(status.conditions, ConditionType.DIAGNOSED)
     if diagnosed is not None and diagnosed.reason == Reason.CAUSE_UNKNOWN and not _has_symptom_fix(view):
@@ -195,7 +203,7 @@ def _is_deadline_final(view: View) -> bool:
 def plan_again(view: View) -> Transition:
     """Wait for the next plan after one was rejected, went stale, was refused or was undone."""
     if is_waiting(view.incident):
-        return continue_correlation(view) or _resume_planning(view)
+        return _resume_planning(view)
     if (replaced := replace_failed_proposer(view, timed_out=view.overdue)) is not None:
         return replaced
     proposal = view.proposal
@@ -203,7 +211,7 @@ def plan_again(view: View) -> Transition:
     if proposal is None and not view.overdue:
         return draft.build(view.until_deadline())
     wait = None if view.incident.status.fix_proposal else start_rollback_wait(view, draft)
-    return wait or _handle_proposal(view, draft, proposal)
+    return wait or apply_hold(view, draft) or _handle_proposal(view, draft, proposal)
 
 
 def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
@@ -242,7 +250,7 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
     shown = plan if plan.fix_proposal else _prefix_cause(plan, draft)
     draft.set(plan=shown, action=plan.steps[0].action.value)
     if plan.proposal_only:
-        return recommend_proposal(draft, shown)
+        return recommend_proposal(draft, turn_into_offer(view, draft, shown))
     if incident.spec.claim is not None:
         return wait_for_release(view, draft, plan)
     if proposal.hold is not None and view.mode is not Mode.OBSERVE:
@@ -250,7 +258,7 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
     if plan.delivery:
         return await_change(view, draft, shown)
     draft.record(Reason.PLANNED, plan.summary or plan.steps[0].summary)
-    return open_round(view, draft, shown)
+    return open_round(view, draft, turn_into_offer(view, draft, shown))
 
 
 def _describe_previous_attempt(incident: Incident) -> str:

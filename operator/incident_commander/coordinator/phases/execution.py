@@ -22,6 +22,7 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import ActionName, VerificationPlan
 from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._relations.transitions import apply_hold
 from incident_commander.coordinator.phases.gitops import follow_request
 from incident_commander.coordinator.phases.hold import find_overdue_hold, finish_blocked, report_blocking_claim
 from incident_commander.coordinator.phases.outcome import continue_after_failed_fix, escalate, replan_or_escalate
@@ -81,7 +82,7 @@ def follow(view: View) -> Transition:
         plan = incident.status.plan
         if blocker is not None and plan is not None:
             draft.condition(ConditionType.EXECUTED, False, Reason.GUARD_REFUSED, blocker[1])
-            return finish_blocked(draft, plan, *blocker)
+            return apply_hold(view, draft) or finish_blocked(draft, plan, *blocker)
         waiting = next((g for g in incident.status.execution.guards if not g.allowed), None)
         if not view.overdue:
             return _await_executor(view, draft, waiting if attempt is None else None)
@@ -142,7 +143,7 @@ def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
         return draft.end(*end, attempt.message, resolved=False).build()
     if attempt.reason in (*STALE_REASONS, Reason.TARGET_DELETED):
         return replan_or_escalate(view, draft, Reason.PLAN_STALE, message)
-    return escalate(draft, Reason.GUARD_REFUSED, f"the executor refused the fix. {message}")
+    return apply_hold(view, draft) or escalate(draft, Reason.GUARD_REFUSED, f"the executor refused the fix. {message}")
 
 
 def finish_replaced_target(view: View, draft: Draft) -> Transition:

@@ -18,6 +18,7 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import Plan, VerificationPlan
 from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._relations.transitions import turn_into_offer
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.outcome import escalate
 from incident_commander.coordinator.phases.vote import open_round
@@ -49,7 +50,7 @@ def await_change(view: View, draft: Draft, plan: Plan) -> Transition:
     if prepared is not None and prepared.plan_digest == plan.digest:
         if prepared.change is not None:
             draft.record(Reason.PLANNED, plan.summary)
-            return open_round(view, draft, attach_change(plan, prepared.change))
+            return open_round(view, draft, turn_into_offer(view, draft, attach_change(plan, prepared.change)))
         problem = prepared.problem
     elif waiting is None or waiting.reason != Reason.READING_REPOSITORY or status.phase is not Phase.PLANNING:
         message = "the executor is computing the repository change"

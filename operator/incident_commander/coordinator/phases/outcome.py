@@ -12,6 +12,7 @@ from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.consensus.digest import plan_digest
+from incident_commander.coordinator._relations.transitions import apply_hold
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.proposer import find_next_proposer, replace_proposer
 from incident_commander.coordinator.transition import Draft, Transition
@@ -31,6 +32,8 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str, *
     The plan, its certificate and its verification remain in the status until the next plan replaces them. A proposer
     that was ``outvoted`` is replaced.
     """
+    if (held := apply_hold(view, draft)) is not None:
+        return held
     status = view.incident.status
     consensus = draft.fields.get("consensus", status.consensus)
     if has_pending_request(view.incident):

@@ -8,7 +8,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Forecast
-from incident_commander.coordinator.cascades import has_only_early_warnings
+from incident_commander.coordinator._relations.roots import has_only_early_warnings
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.transition import Draft, Transition

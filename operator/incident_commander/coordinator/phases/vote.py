@@ -34,6 +34,7 @@ from incident_commander.consensus.log_readers import UNCONFIRMED_REASON, mark_un
 from incident_commander.consensus.membership import MIN_MEMBERS, list_members, quorum, tolerated_faults
 from incident_commander.consensus.suspicion import build_suspicion, detect_equivocation, detect_false_evidence
 from incident_commander.consensus.tally import Tally, require_log_readers, tally
+from incident_commander.coordinator._relations.transitions import apply_hold
 from incident_commander.coordinator.phases.outcome import replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -213,6 +214,8 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
     )
     message = f"{result.approvals} of {len(status.consensus.members)} approve, {status.consensus.quorum} were needed"
     draft.condition(ConditionType.CONSENSUS_REACHED, True, Reason.QUORUM_REACHED, message)
+    if (held := apply_hold(view, draft)) is not None:
+        return held
     draft.record(Reason.QUORUM_REACHED, message)
     if needs_approval(view.mode, plan):
         seconds = view.policy.spec.approval.expires_after_seconds if view.policy else 0

@@ -1,9 +1,9 @@
-"""Choose the Incident that a diagnosed Incident waits for, from diagnoses and topology. Pure."""
+"""Link an Incident to those that may deal with its cause, from diagnoses and topology. Pure."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
 from incident_commander.api.causes import Cause
@@ -11,17 +11,25 @@ from incident_commander.api.incident import AlertStatus, Incident, Phase, StepOu
 from incident_commander.api.onset import SHAREABLE_CAUSES
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import MIN_CONFIDENCE
-from incident_commander.coordinator.failures import Audience, summarise_failure
-from incident_commander.coordinator.suppression import can_wait_for
+from incident_commander.coordinator._relations import hold
+from incident_commander.coordinator._relations.facts import Kind, Peer, Scope
+from incident_commander.coordinator._relations.failure import (
+    NO_SPECIFIC_CAUSE,
+    Audience,
+    Failure,
+    can_wait_for,
+    summarise_failure,
+)
 from incident_commander.evidence.dependencies import Link, Relation
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
 from incident_commander.intake.cascade import Effect, Member, find_root_cause
+from incident_commander.intake.early_warning import parse_early_warning
+from incident_commander.intake.known import REOPENABLE_OUTCOMES
 from incident_commander.intake.severity import get_highest_severity
 from incident_commander.planning._approval.onset import is_revert
 
 MAX_ROOT_WAIT = timedelta(minutes=30)
 """After this time a waiting Incident is diagnosed again, and topology alone no longer ties it to an escalated root."""
-_UNSPECIFIC_CAUSES = frozenset({Cause.UNKNOWN, Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW})
 _MIN_LEAD_CONFIDENCE = 30
 """Without a likely cause, a hypothesis above this confidence still links two Incidents that began together."""
 _MAX_LEAD_GAP = timedelta(minutes=3)
@@ -36,27 +44,51 @@ class NamespaceTopology:
     serving: frozenset[str]
 
 
-def select_root(
+def iter_root_links(
     incident: Incident,
     others: Sequence[Incident],
     topology: NamespaceTopology,
     audience: Audience,
     now: datetime,
     fix: Plan | None,
-) -> Effect | None:
-    """Return the Incident to wait for, or None. ``fix`` is the plan that would otherwise run without approval."""
+) -> Iterator[hold.Link]:
+    """Yield the possible roots, best first. ``fix`` is the plan that would otherwise run without approval."""
     by_key, failure = {other.key: other for other in others}, summarise_failure(incident, audience)
     effects = [
-        *_match_diagnoses(incident, others, topology, fix),
-        *_match_topology(incident, others, topology, now, fix),
+        *((Kind.SAME_SUSPECT, effect) for effect in _match_diagnoses(incident, others, topology, fix)),
+        *((Kind.DEPENDENCY, effect) for effect in _match_topology(incident, others, topology, now, fix)),
     ]
-    for effect in effects:
+    for kind, effect in effects:
         root = by_key[effect.root.key]
         if root.status.phase is Phase.PENDING and root.status.cascade is not None:
             root = by_key.get(root.status.cascade.incident, root)
-        if can_wait_for(summarise_failure(root, audience), failure, now):
-            return Effect(effect.member, build_member(root) or effect.root, effect.chain)
-    return next(_match_urgent_callers(incident, others, topology), None)
+        peer, detail = summarise_failure(root, audience), replace(effect, root=build_member(root) or effect.root)
+        yield hold.Link(kind, Scope.NAMESPACE, classify_peer(peer, failure, now), peer, detail)
+    for effect in _match_urgent_callers(incident, others, topology):
+        caller = summarise_failure(by_key[effect.root.key], audience)
+        yield hold.Link(Kind.SAME_SUSPECT, Scope.NAMESPACE, Peer.COVERING, caller, effect)
+
+
+def classify_peer(peer: Failure, failure: Failure, now: datetime) -> Peer:
+    """Return whether the peer fixes the failure's cause, pages for it, or does neither."""
+    if not can_wait_for(peer, failure, now):
+        return Peer.NEITHER
+    return Peer.FIXING if peer.fixing else Peer.COVERING
+
+
+def is_ongoing(incident: Incident) -> bool:
+    """Return True if the Incident's failure continues or is under verification."""
+    status = incident.status
+    is_unfixed = status.phase is Phase.ESCALATED or status.outcome in REOPENABLE_OUTCOMES
+    has_ended = status.phase.terminal and not (is_unfixed and status.finished_at)
+    if has_ended or incident.metadata.deletion_timestamp is not None or has_only_early_warnings(incident):
+        return False
+    return build_member(incident) is not None
+
+
+def has_only_early_warnings(incident: Incident) -> bool:
+    """Return True if every alert predicts a failure and none reports one."""
+    return all(parse_early_warning(alert, incident.metadata.namespace or "") for alert in incident.spec.alerts)
 
 
 def drop_outdated_roots(incident: Incident, others: Sequence[Incident]) -> list[Incident]:
@@ -122,7 +154,7 @@ def _match_diagnoses(
         elif is_workload and shared == other_subject and other.status.phase in _PHASES_WITH_FIX:
             covers = fix is None or shared != member.target or cause is other_cause
         else:
-            covers = fix is None and (cause is other_cause or cause in _UNSPECIFIC_CAUSES)
+            covers = fix is None and (cause is other_cause or cause in NO_SPECIFIC_CAUSE)
         if covers:
             affected = root.target if shared == member.target else member.target
             yield Effect(member, root, (Link(affected, shared, Relation.FAILS_WITH, f"diagnosis: {cause}"),))

@@ -1,0 +1,1 @@
+"""How an Incident relates to others: ``gather`` reads, ``links`` relates, ``table`` decides, ``transitions`` acts."""

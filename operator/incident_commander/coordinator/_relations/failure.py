@@ -1,0 +1,236 @@
+"""Summarise an Incident for comparison with others, and decide whether one's page covers another. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime, timedelta
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.incident import AlertStatus, Incident, Outcome, Phase, TimelineEntry
+from incident_commander.api.onset import FailureMode
+from incident_commander.api.plan import Plan
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis, Severity
+from incident_commander.evidence._service.pods import MEASURED_KINDS
+from incident_commander.evidence._workloads.calls import parse_service_host
+from incident_commander.evidence.addresses import parse_hosts
+from incident_commander.evidence.kube import fields
+from incident_commander.history.attention import find_waiting_page, list_revert_commands
+from incident_commander.history.words.story import began_at
+from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
+
+RECOVERY_GRACE = timedelta(minutes=10)
+"""How long a workload may lag behind the escalated one in recovering: twice the longest restart backoff."""
+NO_SPECIFIC_CAUSE = frozenset({Cause.UNKNOWN, Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW})
+"""Diagnoses that only say that the cause is elsewhere."""
+_DISTINCT_ERRORS = frozenset(
+    {
+        Cause.DATABASE_CONNECTIONS_EXHAUSTED,
+        Cause.DATABASE_CREDENTIALS_INVALID,
+        Cause.DATABASE_READ_ONLY,
+        Cause.DEPENDENCY_ADDRESS_WRONG,
+        Cause.TLS_CERTIFICATE_INVALID,
+    }
+)
+_SEVERITIES = (Severity.INFO, Severity.WARNING, Severity.CRITICAL)
+_DIGIT = re.compile(r"\d")
+_REQUEST_LINE = re.compile(r"\b(?:GET|POST|PUT|PATCH|DELETE) /")
+"""An access log shows that a request failed, and not why."""
+
+Audience = Callable[[Incident], frozenset[str]]
+"""Returns the names of the NotificationPolicies that route an Incident."""
+
+
+@dataclass(frozen=True, slots=True)
+class Failure:
+    """When and how an Incident's workload failed, and how far its fix or page has come."""
+
+    incident: str
+    workload: str
+    started_at: datetime
+    mode: str
+    endpoints: frozenset[str]
+    """Hosts in the log lines that the diagnosis cites."""
+    severity: Severity
+    audience: frozenset[str]
+    waiting_since: datetime | None = None
+    """When the Incident began to wait for peers or joined a group."""
+    escalated: bool = False
+    """Whether the Incident has paged. For a peer, only a page that conveys the other failure applies."""
+    recovered_at: datetime | None = None
+    silenced: bool = False
+    fixing: bool = False
+    """Whether a fix is being prepared, applied or verified. False for an unrelated peer."""
+    has_shared_cause: bool = False
+    """Whether the Incident's page or offer reports a shared cause."""
+    is_dependency: bool = False
+    """Whether the workload that it is compared with calls this one."""
+    diagnosis: str = ""
+    """Identifies a diagnosis that a page about an unreachable dependency would not convey; otherwise empty."""
+    incident_uid: str = ""
+    fixed_at: datetime | None = None
+    """When the fix that is being verified was applied."""
+    is_overdue: bool = False
+    """Whether the Incident has paged while it still works on a fix."""
+    follows_change: bool = False
+    """Whether a change of its own coincides with it, and may explain it."""
+    revert_commands: tuple[str, ...] = ()
+    """The commands that its page would give for a suspected change."""
+    errors: frozenset[str] = frozenset()
+    """The log lines that the diagnosis cites, without the words that contain digits."""
+    is_offering: bool = False
+    """Whether the agents are voting on a fix that a user will be asked about."""
+
+    @property
+    def namespace(self) -> str:
+        """The workload's namespace."""
+        return self.workload.partition("/")[2].partition("/")[0]
+
+    @property
+    def names_remote_host(self) -> bool:
+        """Whether its errors name a host that workloads in other namespaces could use too."""
+        return any("." in host and parse_service_host(host, "")[0] != self.namespace for host in self.endpoints)
+
+
+def get_onset(incident: Incident) -> datetime | None:
+    """Return when the failure began according to the diagnosis, or else when its first alert did."""
+    diagnosed = (fields.parse_moment(top.facts.get("failingSince", "")) for top in incident.status.hypotheses[:1])
+    return next(diagnosed, None) or began_at(incident)
+
+
+def find_specific_cause(incident: Incident) -> Hypothesis | None:
+    """Return the best likely hypothesis that names a cause."""
+    likely = (hypothesis for hypothesis in incident.status.hypotheses if hypothesis.confidence >= MIN_CONFIDENCE)
+    return next((hypothesis for hypothesis in likely if hypothesis.cause not in NO_SPECIFIC_CAUSE), None)
+
+
+def find_current_entry(incident: Incident, reason: Reason) -> TimelineEntry | None:
+    """Return the last timeline entry with this reason, unless the failure has changed since."""
+    entries = [entry for entry in incident.status.timeline if entry.reason in (reason, Reason.FAILURE_CHANGED)]
+    return next((entry for entry in entries[-1:] if entry.reason == reason), None)
+
+
+def is_automatic(mode: str | None, plan: Plan | None) -> bool:
+    """Return True if the plan would change the cluster without approval."""
+    return mode == Mode.AUTO and plan is not None and not (plan.only_asks or plan.proposal_only or plan.approval_reason)
+
+
+def get_planning_reason(incident: Incident) -> str:
+    """Return the reason of the Planned condition, or the empty string."""
+    planned = find_condition(incident.status.conditions, ConditionType.PLANNED)
+    return planned.reason if planned is not None else ""
+
+
+def is_waiting(incident: Incident) -> bool:
+    """Return True if planning is suspended because of a possible shared cause."""
+    reasons = (Reason.CORRELATING, Reason.SHARED_CAUSE_GROUPED)
+    return incident.status.phase is Phase.PLANNING and get_planning_reason(incident) in reasons
+
+
+def summarise_failure(incident: Incident, audience: Audience) -> Failure:
+    """Summarise the state of an Incident's fix and page."""
+    status, reason = incident.status, get_planning_reason(incident)
+    paged = status.phase in (Phase.ESCALATED, Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE) or status.outcome in (
+        Outcome.RECOMMENDED,
+        Outcome.REJECTED,
+    )
+    grouped = is_waiting(incident) and reason == Reason.SHARED_CAUSE_GROUPED
+    consensus = find_condition(status.conditions, ConditionType.CONSENSUS_REACHED)
+    blocked = (
+        status.phase is Phase.PLANNING
+        and consensus is not None
+        and consensus.reason in (Reason.HELD_UP, Reason.FREEZE_WINDOW)
+    )
+    held = status.phase is Phase.PENDING and status.cascade is not None
+    escalated = paged or grouped or incident.spec.claim is not None
+    return Failure(
+        incident=incident.key,
+        workload=str(incident.spec.target_ref),
+        started_at=status.started_at or datetime.min.replace(tzinfo=UTC),
+        mode="",
+        endpoints=frozenset(),
+        severity=incident.spec.severity,
+        audience=audience(incident),
+        escalated=escalated and not held,
+        recovered_at=_find_recovery_time(incident),
+        silenced=status.problem is not None and status.problem.silenced_since is not None,
+        fixing=not (status.phase.terminal or escalated or blocked or held),
+        incident_uid=incident.metadata.uid,
+        fixed_at=status.verification.started_at if status.verification and status.phase is Phase.VERIFYING else None,
+        is_overdue=find_waiting_page(incident) is not None,
+        has_shared_cause=find_current_entry(incident, Reason.SHARED_CAUSE) is not None,
+        is_offering=status.phase is Phase.VOTING and not is_automatic(status.mode, status.plan),
+    )
+
+
+def summarise_shareable_failure(incident: Incident, audience: Audience) -> Failure | None:
+    """Add when and how the workload failed. Return None unless the cause may lie outside its namespace."""
+    top, onset = next(iter(incident.status.hypotheses), None), get_onset(incident)
+    if top is None or onset is None or "failingSince" not in top.facts:
+        return None
+    planned = find_condition(incident.status.conditions, ConditionType.PLANNED)
+    lines = [cited.value for cited in top.evidence if cited.kind is CitationKind.LOG]
+    errors = [line for line in lines if not _REQUEST_LINE.search(line)]
+    follows_change = top.cause is Cause.HARMFUL_CHANGE
+    is_setting = follows_change and top.object is not None and top.object.kind not in MEASURED_KINDS
+    return replace(
+        summarise_failure(incident, audience),
+        workload=str(incident.spec.target_ref if is_setting else top.object or incident.spec.target_ref),
+        follows_change=follows_change,
+        revert_commands=tuple(list_revert_commands(incident)),
+        started_at=onset,
+        mode=top.facts.get("failureMode", ""),
+        diagnosis=_identify_diagnosis(top),
+        endpoints=frozenset(address.host for line in lines for address in parse_hosts(line)),
+        errors=frozenset(" ".join(word for word in line.split() if not _DIGIT.search(word)) for line in errors) - {""},
+        waiting_since=planned.last_transition_time if planned is not None and is_waiting(incident) else None,
+    )
+
+
+def has_later_release_failed(incident: Incident, failure: Failure) -> bool:
+    """Return True if requests fail with a release made during the outage, which no peer's page mentions."""
+    current, first = incident.status.failure, incident.metadata.annotations.get(ANNOTATION_TARGET_REVISION)
+    if current is None or current.changed_at is None or failure.mode != FailureMode.ALERT_ONLY:
+        return False
+    return first not in (None, current.identity.revision)
+
+
+def can_wait_for(peer: Failure, failure: Failure, now: datetime) -> bool:
+    """Return True if the peer is being fixed, or pages the failure's audience at the same severity or higher."""
+    is_urgent_enough = peer.severity is not Severity.INFO or failure.severity is Severity.INFO
+    return (peer.fixing and is_urgent_enough) or notifies_for(peer, failure, now)
+
+
+def notifies_for(peer: Failure, failure: Failure, now: datetime) -> bool:
+    """Return True if the peer's page reaches every destination that this failure's would."""
+    if not failure.audience <= peer.audience or _SEVERITIES.index(peer.severity) < _SEVERITIES.index(failure.severity):
+        return False
+    if peer.silenced and not failure.silenced:
+        return False
+    return peer.escalated and (peer.recovered_at is None or now - peer.recovered_at < RECOVERY_GRACE)
+
+
+def _identify_diagnosis(top: Hypothesis) -> str:
+    """Return a key that is equal for workloads with the same specific error. Known errors are keyed by their remedy."""
+    if top.confidence < MIN_CONFIDENCE:
+        return ""
+    if top.cause is Cause.APPLICATION_ERROR:
+        return top.facts.get("remedy") or top.summary
+    if top.cause is Cause.CRASH_LOOP:
+        return top.facts.get("remedy", "")
+    return top.cause.value if top.cause in _DISTINCT_ERRORS else ""
+
+
+def _find_recovery_time(incident: Incident) -> datetime | None:
+    """Return when the Incident's failure ended, or None if it is ongoing."""
+    alerts, status = incident.spec.alerts, incident.status
+    if status.problem is not None and status.problem.recovered_at is not None:
+        return status.problem.recovered_at
+    if any(alert.status is AlertStatus.FIRING for alert in alerts):
+        is_unfixed = status.outcome in (Outcome.RECOMMENDED, Outcome.REJECTED)
+        return status.finished_at if status.phase is Phase.CLOSED and not is_unfixed else None
+    return max((alert.ends_at or alert.starts_at for alert in alerts), default=status.finished_at)

@@ -1,0 +1,160 @@
+"""Read the failures of all namespaces, from their Incidents and from the workloads that have none yet."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+from pydantic import ValidationError
+
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.names import NOT_ARCHIVED
+from incident_commander.coordinator._relations.calls import PeerCalls
+from incident_commander.coordinator._relations.failure import (
+    Audience,
+    Failure,
+    summarise_failure,
+    summarise_shareable_failure,
+)
+from incident_commander.coordinator._relations.peers import MAX_ONSET_DIFFERENCE, Peers
+from incident_commander.coordinator._relations.workloads import (
+    PeerMeasurement,
+    PeerSearch,
+    Workload,
+    read_degraded_peers,
+    read_unready_peers,
+    read_workloads,
+)
+from incident_commander.errors import NotFound
+from incident_commander.evidence._workloads.calls import parse_service_host
+from incident_commander.evidence.kube import fields
+from incident_commander.ports import Clock, Cluster, Metrics, Object
+from incident_commander.ports.cache import LoadingCache
+from incident_commander.ports.cluster import iter_pages
+
+_CACHE_SECONDS = 5.0
+_SEARCH_SECONDS, _MAX_SEARCHES = 30.0, 256
+_MEASUREMENT_TIMEOUT_SECONDS = 3.0
+"""A slower measurement continues in the background. An automatic fix waits for it, and a page does not."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Listing:
+    """The cluster's Incidents. The mappings give the name of a workload's open Incident."""
+
+    failures: list[Failure] = field(default_factory=list)
+    """The failures whose cause may be shared."""
+    undiagnosed: dict[str, str] = field(default_factory=dict)
+    diagnosed: dict[str, str] = field(default_factory=dict)
+
+
+class PeerIndex:
+    """Finds the workloads that began failing together. Concurrent Incidents share its lists."""
+
+    def __init__(self, cluster: Cluster, metrics: Metrics | None, clock: Clock, audience: Audience) -> None:
+        self._cluster, self._metrics, self._clock, self._audience = cluster, metrics, clock, audience
+        self._calls = PeerCalls(cluster, clock)
+        self._incidents: LoadingCache[None, _Listing] = LoadingCache(clock, 1, lambda _: _CACHE_SECONDS)
+        self._workloads: LoadingCache[None, list[Workload]] = LoadingCache(clock, 1, lambda _: _CACHE_SECONDS)
+        self._measured: LoadingCache[tuple[str, ...], PeerMeasurement] = LoadingCache(
+            clock, _MAX_SEARCHES, lambda _: _SEARCH_SECONDS
+        )
+
+    def forget_incidents(self) -> None:
+        """Make the next read list the Incidents again."""
+        self._incidents.forget(None)
+
+    async def read_undiagnosed(self, own: Failure, *, is_grouped: bool) -> Peers:
+        """Find the peers that their pods or requests reveal. Raises ``ClusterError``.
+
+        A member of a group needs them only while another Incident is being diagnosed.
+        """
+        listing = await self._incidents.get(None, self._list_incidents)
+        if is_grouped and not listing.undiagnosed:
+            return Peers(own)
+        workloads = await self._workloads.get(None, partial(read_workloads, self._cluster))
+        others = [workload for workload in workloads if str(workload.ref) != own.workload]
+        unexplained = [workload for workload in others if str(workload.ref) not in listing.diagnosed]
+        unready = [peer async for peer in read_unready_peers(self._cluster, unexplained)]
+        hosts = own.endpoints | await self._calls.list_hosts(own.workload)
+        remote = frozenset(host for host in hosts if parse_service_host(host, own.namespace)[0] != own.namespace)
+        search = PeerSearch(own.namespace, own.started_at, remote, listing.undiagnosed, listing.diagnosed)
+        serving = [workload for workload in others if not workload.is_down]
+        read = partial(read_degraded_peers, self._cluster, self._metrics, serving, search, self._clock.now())
+        try:
+            async with asyncio.timeout(_MEASUREMENT_TIMEOUT_SECONDS):
+                measured = await self._measured.get((own.incident, own.started_at.isoformat()), read)
+        except TimeoutError:
+            return Peers(own, unready, may_be_hidden=True)
+        return Peers(
+            own,
+            [*unready, *measured.degraded],
+            may_be_hidden=own.names_remote_host and any(map(search.is_linked, measured.unmeasured)),
+            awaits_diagnosis=any(str(workload.ref) in listing.undiagnosed for workload in measured.unmeasured),
+        )
+
+    async def add_diagnosed(self, found: Peers) -> Peers:
+        """Add the peers that their Incidents reveal, drop callers and mark dependencies. Raises ``ClusterError``."""
+        own, listing = found.own, await self._incidents.get(None, self._list_incidents)
+        others = [f for f in _filter_simultaneous(own, listing.failures) if f.incident != own.incident]
+        known = {other.workload for other in others}
+        others += [other for other in _filter_simultaneous(own, found.others) if other.workload not in known]
+        callers, dependencies = await self._calls.classify(own.workload, {other.workload for other in others})
+        peers = [
+            await self._mark_dependency(other, listing) if other.workload in dependencies else other
+            for other in others
+            if other.workload not in callers
+        ]
+        return replace(found, others=peers)
+
+    async def _mark_dependency(self, peer: Failure, listing: _Listing) -> Failure:
+        """Mark a dependency. If only its pods or requests revealed it, add how far any Incident of its has come."""
+        if not peer.incident and (name := (listing.undiagnosed | listing.diagnosed).get(peer.workload)):
+            with suppress(NotFound, ValidationError):
+                incident = Incident.model_validate(await self._cluster.get(kinds.INCIDENT, peer.namespace, name))
+                peer = replace(summarise_failure(incident, self._audience), started_at=peer.started_at, mode=peer.mode)
+        return replace(peer, is_dependency=True)
+
+    async def _list_incidents(self) -> _Listing:
+        listing = _Listing()
+        async for page in iter_pages(self._cluster, kinds.INCIDENT, NOT_ARCHIVED):
+            for obj in page:
+                self._add_incident(listing, obj)
+        return listing
+
+    def _add_incident(self, listing: _Listing, obj: Object) -> None:
+        """Add an Incident to the listing. Only one whose cause may be shared is parsed."""
+        status, target = fields.mapping(obj, "status"), fields.strings(obj, "spec", "targetRef")
+        phase = fields.text(status, "phase") or Phase.PENDING
+        workload = f"{target.get('kind')}/{fields.namespace(obj)}/{target.get('name')}"
+        is_held = phase == Phase.PENDING and ("cascade" in status or "deadline" in status)
+        if phase in (Phase.PENDING, Phase.DIAGNOSING):
+            (listing.diagnosed if is_held else listing.undiagnosed)[workload] = fields.name(obj)
+            return
+        if phase not in (Phase.RESOLVED, Phase.CLOSED):
+            listing.diagnosed[workload] = fields.name(obj)
+        if fields.text(status, "hypotheses", 0, "facts", "failingSince"):
+            with suppress(ValidationError):
+                incident = Incident.model_validate(obj)
+                if not _has_own_cause(incident) and (failure := summarise_shareable_failure(incident, self._audience)):
+                    listing.failures.append(failure)
+
+
+def _filter_simultaneous(own: Failure, others: Sequence[Failure]) -> list[Failure]:
+    return [
+        other
+        for other in others
+        if other.workload != own.workload and abs(other.started_at - own.started_at) <= MAX_ONSET_DIFFERENCE
+    ]
+
+
+def _has_own_cause(incident: Incident) -> bool:
+    """Return True if a local fix was verified, or an invalid edit is being reverted."""
+    plan = incident.status.plan
+    invalid_edit = plan is not None and bool(plan.reverts_invalid_edit)
+    return (invalid_edit and incident.status.cause != Cause.HARMFUL_CHANGE) or incident.status.phase is Phase.RESOLVED
