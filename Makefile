@@ -312,8 +312,8 @@ bench-investigation: $(STAMP) ## score the model in MODELS=FILE on the reference
 bench-ablation: $(STAMP) ## count the cases that each diagnosis step decides (DIR=cases; default: all of bench/data)
 	@$(BIN)/python -m bench.ablation $(or $(DIR),$(wildcard bench/data/*.tar.xz))
 
-bench-releases: $(STAMP) ## count false alarms on simulated releases (NOISE="DIR..." of recorded series; ARGS=--help)
-	@$(BIN)/python -m bench.releases $(NOISE) $(ARGS)
+bench-releases: $(STAMP) ## count false alarms on simulated releases (NOISE="DIR..." of recorded series; SUITE=path_changes for all kinds of change; ARGS=--help)
+	@$(BIN)/python -m bench.$(or $(SUITE),releases) $(NOISE) $(ARGS)
 
 bench-recovery: $(STAMP) ## measure fault to recovery on the reference stack (SUITE=regressions, outages or healthy; STOCK_RULES=DIR; ARGS=--help)
 	@$(BIN)/python -m e2e.recovery $(or $(SUITE),benchmark) $(ARGS)

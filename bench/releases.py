@@ -63,14 +63,14 @@ class Case:
 
     def judge(self) -> Analysis:
         """Replay every look."""
-        return judge_release(self.release, [self.traffic, *self.probes], _to_time(END), callers=self.callers)
+        return judge_release(self.release, [self.traffic, *self.probes], to_time(END), callers=self.callers)
 
     def judge_from_outside(self) -> Iterator[tuple[str, Analysis]]:
         """Replay the release as if the workload had no metrics of its own."""
         if self.probes:
-            yield "only a probe", judge_release(self.release, self.probes, _to_time(END))
+            yield "only a probe", judge_release(self.release, self.probes, to_time(END))
         if self.callers:
-            yield "only callers", judge_release(self.release, [], _to_time(END), callers=self.callers)
+            yield "only callers", judge_release(self.release, [], to_time(END), callers=self.callers)
 
 
 def read_noise(directories: Sequence[Path]) -> Noise:
@@ -99,7 +99,7 @@ def _read_files(directories: Sequence[Path]) -> Iterator[bytes]:
                 yield from (f.read() for m in archive if "duration" in m.name and (f := archive.extractfile(m)))
 
 
-def _draw_noise(rng: np.random.Generator, recordings: Sequence[Array], times: Array) -> Array:
+def draw_noise(rng: np.random.Generator, recordings: Sequence[Array], times: Array) -> Array:
     """Return a random stretch of a recording, relative to its median. A short recording is played back and forth."""
     points = recordings[int(rng.integers(len(recordings)))]
     span = points[-1, 0] - points[0, 0]
@@ -107,19 +107,21 @@ def _draw_noise(rng: np.random.Generator, recordings: Sequence[Array], times: Ar
     return np.asarray(values / np.median(values))
 
 
-def _draw(rng: np.random.Generator, low: float, high: float) -> float:
+def draw_scale(rng: np.random.Generator, low: float, high: float) -> float:
+    """Draw a value whose logarithm is uniform."""
     return float(np.exp(rng.uniform(np.log(low), np.log(high))))
 
 
-def _add_bursts(rng: np.random.Generator, times: Array, errors: Array, latency: Array) -> None:
-    for _ in range(rng.poisson(_draw(rng, 1, 12) * END / 3600)):
+def add_bursts(rng: np.random.Generator, times: Array, errors: Array, latency: Array) -> None:
+    """Add up to a dozen short bursts an hour to the error ratio and the latency."""
+    for _ in range(rng.poisson(draw_scale(rng, 1, 12) * END / 3600)):
         begin, kind = rng.uniform(0, END), rng.integers(3)
         during = (times >= begin) & (times < begin + rng.exponential(20))
-        errors[during] += _draw(rng, 0.02, 0.6) * (kind != 0)
-        latency[during] *= _draw(rng, 2, 10) if kind != 1 else 1
+        errors[during] += draw_scale(rng, 0.02, 0.6) * (kind != 0)
+        latency[during] *= draw_scale(rng, 2, 10) if kind != 1 else 1
 
 
-def _count(
+def count_requests(
     rng: np.random.Generator, requests: Array, errors: Array, latency: Array, variation: float, step: int
 ) -> Array:
     """Draw the outcomes of the requests in each tick, and add them up for each scrape."""
@@ -129,47 +131,47 @@ def _count(
     return np.asarray(ticks.reshape(-1, step // TICK, 5).sum(axis=1))
 
 
-def _simulate_probe(rng: np.random.Generator, errors: Array, latency: Array, variation: float, step: int) -> Traffic:
+def simulate_probe(rng: np.random.Generator, errors: Array, latency: Array, variation: float, step: int) -> Traffic:
     """Send one request per scrape. Up to 2 % of them fail for reasons of their own."""
     requests = (np.arange(1, len(errors) + 1) % (step // TICK) == 0).astype(np.float64)
-    table = _count(rng, requests, errors + _draw(rng, 1e-4, 0.02), latency, variation, step)
+    table = count_requests(rng, requests, errors + draw_scale(rng, 1e-4, 0.02), latency, variation, step)
     table[table[:, 2] > _PROBE_TIMEOUT_SECONDS, 0] = 1
     table[:, 2] = table[:, 2].clip(0, _PROBE_TIMEOUT_SECONDS)
     return Traffic("probe", 0, step, {"": table}, is_probe=True)
 
 
-def _simulate_caller(
-    rng: np.random.Generator, noise: Noise, times: Array, callee: Sequence[Array], step: int
-) -> Caller:
+def simulate_caller(rng: np.random.Generator, noise: Noise, times: Array, callee: Sequence[Array], step: int) -> Caller:
     """Simulate a service that passes on the callee's errors and latency, for all of its requests or for some."""
-    share = 1 if rng.random() < 0.5 else _draw(rng, 0.1, 1)
-    usual_errors = _draw(rng, 0.005, 0.1) if rng.random() < 0.3 else _draw(rng, 1e-5, 2e-3)
-    errors = usual_errors * _draw_noise(rng, noise.load, times)
-    latency = _draw(rng, 0.01, 0.4) * _draw_noise(rng, noise.latency, times)
+    share = 1 if rng.random() < 0.5 else draw_scale(rng, 0.1, 1)
+    usual_errors = draw_scale(rng, 0.005, 0.1) if rng.random() < 0.3 else draw_scale(rng, 1e-5, 2e-3)
+    errors = usual_errors * draw_noise(rng, noise.load, times)
+    latency = draw_scale(rng, 0.01, 0.4) * draw_noise(rng, noise.latency, times)
     if rng.random() < 0.3:
-        _add_bursts(rng, times, errors, latency)
+        add_bursts(rng, times, errors, latency)
     requests = rng.poisson(callee[0] / share * TICK).astype(np.float64)
-    table = _count(rng, requests, errors + share * callee[1], latency + share * callee[2], _draw(rng, 0.3, 2), step)
+    table = count_requests(
+        rng, requests, errors + share * callee[1], latency + share * callee[2], draw_scale(rng, 0.3, 2), step
+    )
     return Caller("caller", [Traffic("caller", 0, step, {"": table})])
 
 
 def simulate(seed: int, noise: Noise, fault: tuple[float, float] | None = None, step: int = STEP) -> Case:
     """Simulate an hour of traffic and a rolling update. A fault adds errors and multiplies latency, at 5 requests/s."""
     rng = np.random.default_rng(seed)
-    draw = partial(_draw, rng)
+    draw = partial(draw_scale, rng)
     odds = {"proxy": 0.5, "chronic errors": 0.3, "bursts": 0.3, "warm-up": 0.5, "shutdown errors": 0.5}
     traits = tuple(trait for trait, probability in odds.items() if rng.random() < probability)
     times = np.arange(TICK / 2, END, TICK, dtype=np.float64) - rng.uniform(0, STEP)  # The scrape phase.
     replicas, startup, at = int(rng.integers(1, 7)), draw(3, 30), START + rng.uniform(0, step)
     ready = at + startup * np.arange(1, replicas + 1)
     ages = times - ready[:, None]
-    rate = (5 if fault else draw(0.5, 200)) * _draw_noise(rng, noise.load, times)
+    rate = (5 if fault else draw(0.5, 200)) * draw_noise(rng, noise.load, times)
     usual_errors = draw(0.005, 0.1) if "chronic errors" in traits else draw(1e-5, 2e-3)
     usual_latency, variation = draw(0.01, 0.4), draw(0.3, 2)
-    errors = usual_errors * _draw_noise(rng, noise.load, times)
-    latency = usual_latency * _draw_noise(rng, noise.latency, times)
+    errors = usual_errors * draw_noise(rng, noise.load, times)
+    latency = usual_latency * draw_noise(rng, noise.latency, times)
     if "bursts" in traits:
-        _add_bursts(rng, times, errors, latency)
+        add_bursts(rng, times, errors, latency)
     shares = {"old": (ages < 0) / replicas, "new": (ages >= 0) / replicas}
     cold = np.zeros_like(times)
     if "warm-up" in traits:
@@ -193,12 +195,12 @@ def simulate(seed: int, noise: Noise, fault: tuple[float, float] | None = None, 
         for index, table in enumerate(ticks.reshape(replicas, -1, step // TICK, 5).sum(axis=2)):
             tables[f"{side}-{index}"] = table
     pods = {"": np.sum(list(tables.values()), axis=0)} if "proxy" in traits else tables
-    release = Release(workload={}, at=_to_time(at), completed_at=_to_time(ready[-1]), replica_set="new")
+    release = Release(workload={}, at=to_time(at), completed_at=to_time(ready[-1]), replica_set="new")
     meets_thresholds = usual_errors < 0.005 and usual_latency < 0.25
     errors = np.sum([shares[side] * levels[side][0].clip(0, 1) for side in levels], axis=(0, 1))
     latency = np.sum([shares[side] * levels[side][1] for side in levels], axis=(0, 1))
-    probes = [_simulate_probe(rng, errors, latency, variation, step)] if rng.random() < 0.5 else []
-    callers = [_simulate_caller(rng, noise, times, (rate, errors, latency), step) for _ in range(rng.integers(4))]
+    probes = [simulate_probe(rng, errors, latency, variation, step)] if rng.random() < 0.5 else []
+    callers = [simulate_caller(rng, noise, times, (rate, errors, latency), step) for _ in range(rng.integers(4))]
     return Case(release, Traffic("simulated", 0, step, pods), ready[0], traits, meets_thresholds, probes, callers)
 
 
@@ -266,25 +268,32 @@ def report_faulty(noise: Noise, seeds: range, step: int) -> None:
             print(f"  {rule:24} {len(detected) / len(seconds):6.1%} detected, median {median:.0f} s, p90 {p90:.0f} s")
 
 
-def _to_time(seconds: float) -> datetime:
+def to_time(seconds: float) -> datetime:
+    """Convert a simulated time."""
     return datetime.fromtimestamp(seconds, UTC)
+
+
+def parse_arguments(description: str | None, step: int) -> tuple[Noise, range, range, int]:
+    """Return the noise, the seeds of the healthy cases and of each fault, and the scrape interval."""
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("directories", nargs="+", type=Path)
+    parser.add_argument("--first-seed", type=int, default=2_000_000, help="seeds below 100,000 were used for tuning")
+    parser.add_argument("--healthy", type=int, default=10_000)
+    parser.add_argument("--faulty", type=int, default=500, help="cases for each fault")
+    parser.add_argument("--scrape", type=int, choices=(15, 30, 60), default=step, help="scrape interval in seconds")
+    args = parser.parse_args()
+    noise, first = read_noise(args.directories), args.first_seed
+    if not noise.load or not noise.latency:
+        parser.error(f'the directories need series with a kind label in {_LOAD_KINDS}, and with quantile="0.5"')
+    print(f"noise: {len(noise.load)} load series, {len(noise.latency)} latency series")
+    return noise, range(first, first + args.healthy), range(first, first + args.faulty), args.scrape
 
 
 def main() -> None:
     """Run the benchmark."""
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("directories", nargs="+", type=Path)
-    parser.add_argument("--first-seed", type=int, default=2_000_000, help="seeds below 100,000 were used for tuning")
-    parser.add_argument("--healthy", type=int, default=10_000)
-    parser.add_argument("--faulty", type=int, default=500, help="releases for each fault")
-    parser.add_argument("--scrape", type=int, choices=(15, 30, 60), default=STEP, help="scrape interval in seconds")
-    args = parser.parse_args()
-    noise = read_noise(args.directories)
-    if not noise.load or not noise.latency:
-        parser.error(f'the directories need series with a kind label in {_LOAD_KINDS}, and with quantile="0.5"')
-    print(f"noise: {len(noise.load)} load series, {len(noise.latency)} latency series")
-    report_healthy(noise, range(args.first_seed, args.first_seed + args.healthy), args.scrape)
-    report_faulty(noise, range(args.first_seed, args.first_seed + args.faulty), args.scrape)
+    noise, healthy, faulty, step = parse_arguments(__doc__, STEP)
+    report_healthy(noise, healthy, step)
+    report_faulty(noise, faulty, step)
 
 
 if __name__ == "__main__":

@@ -273,6 +273,8 @@ detector:
   enabled: false
   # -- Judge releases from request metrics, where a policy sets releaseAnalysis. This lets the detector query Prometheus and read ConfigMaps. See docs/detection.md.
   releaseAnalysis: false
+  # -- Also judge every other recorded change on a service's path, such as an edited Service or a dependency that is scaled to zero. Requires releaseAnalysis and changes.enabled. This lets the detector list Jobs. See docs/detection.md.
+  changeAnalysis: false
   # -- How long to leave a Helm upgrade to roll back by itself. Set it to your longest --timeout.
   helmTimeoutSeconds: 300
   # -- Wait only for Helm upgrades that are still pending. This grants the detector list and watch on all Secrets.

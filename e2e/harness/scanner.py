@@ -59,9 +59,10 @@ def render_detector_rbac(*, read_helm_releases: bool = False) -> list[Json]:
     return list(filter(None, yaml.safe_load_all(text)))
 
 
-def _render_release_analysis_rbac(prometheus: str) -> list[Json]:
+def _render_release_analysis_rbac(prometheus: str, *, change_analysis: bool) -> list[Json]:
     values = (
         f"detector.enabled=true,detector.ignoreSilences=true,detector.releaseAnalysis=true,prometheus.url={prometheus}"
+        f",detector.changeAnalysis={json.dumps(change_analysis)}"
     )
     files = [f"--show-only=templates/rbac/{name}.yaml" for name in ("agents", "coordinator", "detector")]
     documents = filter(None, yaml.safe_load_all(template("--set", values, *files)))
@@ -70,11 +71,18 @@ def _render_release_analysis_rbac(prometheus: str) -> list[Json]:
 
 @contextlib.asynccontextmanager
 async def run_detector(
-    api: Api, gateway: str, alertmanager: str, log: Path, *, read_helm_releases: bool = False, prometheus: str = ""
+    api: Api,
+    gateway: str,
+    alertmanager: str,
+    log: Path,
+    *,
+    read_helm_releases: bool = False,
+    prometheus: str = "",
+    change_analysis: bool = False,
 ) -> AsyncIterator[Program]:
     """Run a ready detector with the chart's RBAC while the block runs. The gateway must be a local process.
 
-    A ``prometheus`` URL enables release analysis.
+    A ``prometheus`` URL enables release analysis, which ``change_analysis`` extends.
     """
     await api.apply(render_detector_rbac(read_helm_releases=read_helm_releases))
     with tempfile.TemporaryDirectory() as directory:
@@ -90,8 +98,9 @@ async def run_detector(
             "DETECTOR_HELM_RELEASES": json.dumps(read_helm_releases),
         }
         if prometheus:
-            await api.apply(_render_release_analysis_rbac(prometheus))
+            await api.apply(_render_release_analysis_rbac(prometheus, change_analysis=change_analysis))
             settings |= {"PROMETHEUS_URL": prometheus, "DETECTOR_RELEASE_ANALYSIS": "true"}
+            settings["DETECTOR_CHANGE_ANALYSIS"] = json.dumps(change_analysis)
         environment = {PREFIX + name: str(value) for name, value in settings.items()}
         program = Program("detector", [str(PROGRAMS / "incident-commander"), "detector"], environment, log)
         try:

@@ -100,6 +100,8 @@ async def _run(options: argparse.Namespace) -> int:
         (policy,) = [build_policy()] if cases else read(_RELEASE_POLICY)
         if options.suite == "outages":  # The report and the undo must not come from a shortened verification.
             del policy["spec"]["verification"]
+        if is_churn := options.suite == "churn":
+            policy["spec"]["releaseAnalysis"] = "Enabled"
         await stack.api.apply([policy])
         detector = await exits.enter_async_context(
             run_detector(
@@ -107,7 +109,8 @@ async def _run(options: argparse.Namespace) -> int:
                 stack.operator.gateway,
                 stack.monitoring.alertmanager,
                 out / "logs/detector.log",
-                prometheus="" if cases else stack.monitoring.prometheus,
+                prometheus=stack.monitoring.prometheus if is_churn or not cases else "",
+                change_analysis=is_churn,
             )
         )
         is_clean = await _measure(options, stack, cases, out)

@@ -1,4 +1,4 @@
-"""Runs routine operations with detection enabled, and counts the Incidents that they open."""
+"""Runs routine operations with detection and change analysis enabled, and counts the Incidents that they open."""
 
 from __future__ import annotations
 

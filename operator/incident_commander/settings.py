@@ -210,6 +210,8 @@ class Settings:
     """DETECTOR_HELM_RELEASES: ``true`` reads the status of Helm releases from the labels of their Secrets."""
     detector_release_analysis: bool = field(default=False, kw_only=True)
     """DETECTOR_RELEASE_ANALYSIS: ``true`` judges releases where a policy sets ``releaseAnalysis``. Needs Prometheus."""
+    detector_change_analysis: bool = field(default=False, kw_only=True)
+    """DETECTOR_CHANGE_ANALYSIS: ``true`` extends release analysis to every recorded change on a service's path."""
     gitops_repositories: str | None = field(default=None, kw_only=True)
     """GITOPS_REPOSITORIES: JSON list of the repositories that the executor may use, each with its namespaces."""
     gitops_credentials_dir: Path | None = field(default=None, kw_only=True)
@@ -301,6 +303,7 @@ class Settings:
             ),
             detector_helm_releases=one_of("DETECTOR_HELM_RELEASES", "false", "true") == "true",
             detector_release_analysis=one_of("DETECTOR_RELEASE_ANALYSIS", "false", "true") == "true",
+            detector_change_analysis=one_of("DETECTOR_CHANGE_ANALYSIS", "false", "true") == "true",
             notify_format=notify,
             notify_links=_build_console_link(text("CONSOLE_URL"))
             | _parse_pairs("NOTIFY_LINKS", text("NOTIFY_LINKS"), "Dashboard=https://grafana.example/d/1"),

@@ -5,7 +5,11 @@ from __future__ import annotations
 from contextlib import suppress
 
 from incident_commander.api import kinds
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import ClusterError, MetricsUnavailable, NotDelivered
+from incident_commander.history.changes.memory import Memory
+from incident_commander.scanner.detection._changes.feed import JournalFeed
+from incident_commander.scanner.detection._changes.watch import ChangeWatch
 from incident_commander.scanner.detection._release_watch import ReleaseWatch, get_seconds_to_next_look
 from incident_commander.scanner.detection.detector import Detector
 from incident_commander.scanner.detection.store import WATCHED_KINDS, ObjectStore
@@ -19,8 +23,10 @@ _RELEASES = ("", "releases")
 
 
 class _DetectorProcess:
-    def __init__(self, detector: Detector, ready: set[tuple[str, str]], watch: ReleaseWatch | None) -> None:
-        self._watch = watch
+    def __init__(
+        self, detector: Detector, ready: set[tuple[str, str]], watch: ReleaseWatch | None, changes: ChangeWatch | None
+    ) -> None:
+        self._watch, self._changes = watch, changes
         ready.update([_RELEASES] if watch else [])
         self._detector, self._ready, self._is_restored = detector, ready, False
         ready.update((namespace, "") for namespace in detector.store.namespaces)
@@ -35,20 +41,31 @@ class _DetectorProcess:
             for watched in self._watch.namespaces:
                 with suppress(ClusterError, MetricsUnavailable, NotDelivered):
                     await self._watch.reconcile(watched)
+            if self._changes:
+                with suppress(ClusterError, MetricsUnavailable, NotDelivered):
+                    await self._changes.reconcile()
             return get_seconds_to_next_look(self._detector.clock.now())
         return await self._detector.reconcile(namespace)
 
 
-def add_detector(engine: Engine, submit: Receiver, *, judges_releases: bool = False) -> None:
+def add_detector(
+    engine: Engine, submit: Receiver, *, judges_releases: bool = False, judges_changes: bool = False
+) -> None:
     """Start a detector whose store follows the simulated API server."""
     world, store = engine.world, ObjectStore()
-    watched = (*WATCHED_KINDS, *([kinds.CONFIG_MAP] if judges_releases else []))
+    watched = (
+        *WATCHED_KINDS,
+        *([kinds.CONFIG_MAP] if judges_releases else []),
+        *([kinds.JOB] if judges_changes else []),
+    )
 
     def build() -> _DetectorProcess:
         cluster = world.cluster(service_account(DETECTOR))
         detector = Detector(store, cluster, world.clock, submit, world.alertmanager.list_silences)
         watch = ReleaseWatch(detector, world.metrics(service_account(DETECTOR))) if judges_releases else None
-        return _DetectorProcess(detector, engine.components[DETECTOR].ready, watch)
+        feed = JournalFeed(Memory(cluster, world.clock.now, OPERATOR_NAMESPACE), OPERATOR_NAMESPACE)
+        changes = ChangeWatch(watch, feed) if watch and judges_changes else None
+        return _DetectorProcess(detector, engine.components[DETECTOR].ready, watch, changes)
 
     def follow(event: WatchEvent) -> None:
         if event.kind not in watched:

@@ -128,6 +128,7 @@ class RehearsedSystem:
         reverts_objects: bool = False,
         retention: Retention = DEFAULT_RETENTION,
         fix_proposals: bool = False,
+        change_analysis: bool = False,
     ) -> None:
         self.fix_proposals = fix_proposals
         self._retention = retention
@@ -173,7 +174,7 @@ class RehearsedSystem:
         self.engine.receiver = self.receive
         judges_releases = any(entry.spec.release_analysis is not ReleaseAnalysis.DISABLED for entry in policies)
         if judges_releases or any(entry.spec.detection is Detection.WATCH for entry in policies):
-            add_detector(self.engine, self.receive, judges_releases=judges_releases)
+            add_detector(self.engine, self.receive, judges_releases=judges_releases, judges_changes=change_analysis)
 
     def incidents(self, namespace: str | None = None) -> list[Incident]:
         """Return the stored Incidents of one namespace or of all."""

@@ -3,6 +3,7 @@
 import pytest
 
 from charts.helm import HelmError
+from incident_commander.history.changes.watched import WRITERS, store_names
 from incident_commander.settings import Settings
 from tests.chart.test_console import render
 
@@ -51,3 +52,18 @@ def test_release_analysis_adds_prometheus_and_no_write_but_events():
     )
     rules = manifests["ClusterRole/incident-commander-detector"]["rules"]
     assert [rule["resources"] for rule in rules if {*rule["verbs"]} - {"list", "watch"}] == [["events"], ["incidents"]]
+
+
+def test_change_analysis_adds_only_jobs_and_the_journals():
+    values = "detector.enabled=true,detector.ignoreSilences=true,detector.releaseAnalysis=true,prometheus.url=http://p"
+    for missing in ("detector.releaseAnalysis=false", "changes.enabled=false"):
+        with pytest.raises(HelmError, match=r"changeAnalysis requires"):
+            render(values, "detector.changeAnalysis=true", missing)
+    before, after = render(values), render(values, "detector.changeAnalysis=true")
+    (container,) = after["Deployment/detector"]["spec"]["template"]["spec"]["containers"]
+    settings = Settings.from_environment({env["name"]: env["value"] for env in container["env"] if "value" in env})
+    assert settings.detector_change_analysis
+    old, new = (manifests["ClusterRole/incident-commander-detector"]["rules"] for manifests in (before, after))
+    assert [(rule["resources"], rule["verbs"]) for rule in new if rule not in old] == [(["jobs"], ["list", "watch"])]
+    rules = after["Role/incident-commander-detector"]["rules"]
+    assert [(rule["verbs"], rule["resourceNames"]) for rule in rules] == [(["get"], [*store_names(w)]) for w in WRITERS]

@@ -22,7 +22,7 @@ class Comparison:
     """One source's counts with and without the release, and each signal's behaviour before it."""
 
     def __init__(self, release: Release, traffic: Traffic, *, is_caller: bool = False) -> None:
-        self.is_indirect = is_caller or traffic.is_probe
+        self.is_indirect = is_caller or traffic.is_probe or bool(release.path)
         self.release, self.traffic, step = release, traffic, traffic.step
         self.first = first = max(0, traffic.locate(release.at.timestamp()))
         self.completed = release.completed_at.timestamp() if release.completed_at else math.inf

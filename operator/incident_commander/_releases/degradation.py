@@ -39,7 +39,9 @@ _MIN_OUTAGE_FAILURES, _MIN_FAILED_PROBES = 10, 3
 _MAX_QUIET_ERROR_RATIO = 0.05
 """A series with more errors than this before the release can reach any level by itself."""
 _MIN_INDIRECT_SECONDS, _MIN_INDIRECT_ERROR_RATIO, _MIN_INDIRECT_SLOWDOWN = 120, 0.15, 3
-"""Each caller and probe adds its own bursts and drift, so only a longer and larger degradation counts there."""
+"""Each caller, probe and service on a path adds its own bursts and drift, so a degradation must be larger there."""
+_MIN_PATH_ERROR_FACTOR = 20
+"""Chronic errors can drift to ten times their level, and every change has several services on its path."""
 _MAX_DIP_RATIO = 0.1
 _SMOOTHED_REQUESTS = 1024
 
@@ -133,12 +135,13 @@ def _is_steady(comparison: Comparison, norm: Norm, level: float, start: int, end
 
 
 def _is_large(comparison: Comparison, norm: Norm, start: int, end: int) -> bool:
-    """Return True if a regression at a caller or probe is enough to blame the release."""
+    """Return True if a regression at a caller, a probe or a service on a path is large enough to report."""
     level, seconds = comparison.new.sample(norm.signal, start, end).level, (end - start) * comparison.traffic.step
     if norm.signal is Signal.LATENCY:
         is_slow = level >= _MIN_INDIRECT_SLOWDOWN * norm.usual.level
         return is_slow and seconds >= SUSTAINED_SECONDS
-    return _is_quiet(comparison) and level >= _MIN_INDIRECT_ERROR_RATIO and seconds >= _MIN_INDIRECT_SECONDS
+    floor = max(_MIN_INDIRECT_ERROR_RATIO, _MIN_PATH_ERROR_FACTOR * norm.usual.level if comparison.release.path else 0)
+    return _is_quiet(comparison) and level >= floor and seconds >= _MIN_INDIRECT_SECONDS
 
 
 def _find_outage(comparison: Comparison, norm: Norm, end: int) -> int | None:

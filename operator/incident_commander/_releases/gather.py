@@ -7,7 +7,9 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
+from functools import partial
 
+from incident_commander._releases.calls import CallGraph
 from incident_commander._releases.judge import find_deadline, judge_release
 from incident_commander._releases.release import BASELINE, MAX_ANALYSIS, Release, list_workload_changes
 from incident_commander._releases.traffic import Caller, Dependency, Traffic, tabulate
@@ -17,10 +19,9 @@ from incident_commander.errors import Forbidden, QueryRefused
 from incident_commander.evidence._requests.discovery import read_objects, survey_sources
 from incident_commander.evidence._service.gather import read_sources
 from incident_commander.evidence._workloads.changes import Interval
-from incident_commander.evidence.dependencies import iter_calls
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
+from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
 from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object
 
 _SOURCE_OBJECTS = "request-sources"
@@ -34,10 +35,9 @@ _RIVAL_WINDOW = timedelta(minutes=2)
 
 
 async def read_evidence(
-    cluster: Cluster, workload: Object, now: datetime, history: ChangeHistory | None = None
+    cluster: Cluster, namespace: str, now: datetime, history: ChangeHistory | None = None
 ) -> Evidence:
-    """Read the objects of a workload's namespace. They serve every release in it, and are not redacted."""
-    namespace = fields.namespace(workload)
+    """Read the objects of a namespace. They serve every release in it, and are not redacted."""
     objects = {_SOURCE_OBJECTS: await read_objects(cluster, namespace)}
     for kind in (*LONG_RUNNING_KINDS, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.POD, kinds.SERVICE):
         objects[kind.resource] = await cluster.list(kind, namespace)
@@ -47,9 +47,12 @@ async def read_evidence(
     return Evidence(None, now, objects, namespace=namespace, versions=versions)
 
 
-def keep_request_sources(evidence: Evidence, workload: Object) -> Evidence:
-    """Reduce ``read_evidence``'s result to what is needed to judge a known release, regardless of its dependencies."""
-    callers = _CallGraph(evidence).list_callers(workload)[:_MAX_CALLERS]
+def keep_request_sources(evidence: Evidence, workload: Object | None = None) -> Evidence:
+    """Reduce ``read_evidence``'s result to what is needed to judge a known release, regardless of its dependencies.
+
+    The callers of a ``workload`` are retained too.
+    """
+    callers = CallGraph(evidence).list_callers(workload)[:_MAX_CALLERS] if workload else []
     return replace(evidence, objects={_SOURCE_OBJECTS: evidence.objects[_SOURCE_OBJECTS], _CALLERS: callers})
 
 
@@ -59,7 +62,7 @@ async def analyse_release(metrics: Metrics, evidence: Evidence, release: Release
     Sends up to five queries for the workload and for each of its nearest callers, and as many for each of their
     dependencies before it reports a regression.
     """
-    now, graph, workload = evidence.captured_at, _CallGraph(evidence), release.workload
+    now, graph, workload = evidence.captured_at, CallGraph(evidence), release.workload
     sources, flaw = await _read_traffic(metrics, evidence, workload, release)
     upstream = evidence.objects.get(_CALLERS) or graph.list_callers(workload)
     callers = [await _read_caller(metrics, evidence, caller, release) for caller in upstream[:_MAX_CALLERS]]
@@ -67,16 +70,7 @@ async def analyse_release(metrics: Metrics, evidence: Evidence, release: Release
     if (analysis.verdict is not Verdict.REGRESSED and not analysis.caller) or _CALLERS in evidence.objects:
         return analysis
 
-    async def read_dependencies(callees: Iterable[Object]) -> list[Dependency]:
-        return [
-            Dependency(
-                build_target_ref(callee).short_ref,
-                (await _read_traffic(metrics, evidence, callee, release))[0],
-                _find_outage(callee, graph.topology.pods_of(callee), release, now),
-            )
-            for callee in callees
-        ]
-
+    read_dependencies = partial(_read_dependencies, metrics, evidence, graph, release)
     dependencies = await read_dependencies(graph.list_callees(workload, is_direct=True))
     analysis = judge_release(release, sources, now, dependencies, callers, flaw) if dependencies else analysis
     if not analysis.caller:
@@ -89,25 +83,32 @@ async def analyse_release(metrics: Metrics, evidence: Evidence, release: Release
     return judge_release(release, sources, now, dependencies, callers, flaw)
 
 
-class _CallGraph:
-    """The calls between a namespace's workloads. Results list the nearest first."""
+async def analyse_path_change(metrics: Metrics, evidence: Evidence, release: Release) -> Analysis:
+    """Judge one service on a change's path by its own requests. Raises ``MetricsUnavailable``.
 
-    def __init__(self, evidence: Evidence) -> None:
-        self.topology = Topology(evidence.objects)
-        self._workloads = {reference(w): w for kind in LONG_RUNNING_KINDS for w in evidence.list_objects(kind)}
-        self._calls = sorted({(link.effect, link.cause) for link in iter_calls(evidence.objects, self.topology)})
+    Sends up to five queries, and as many for each dependency outside that path before it reports a regression.
+    """
+    now, graph = evidence.captured_at, CallGraph(evidence)
+    sources, flaw = await _read_traffic(metrics, evidence, release.workload, release)
+    analysis = judge_release(release, sources, now, flaw=flaw)
+    others = [w for w in graph.list_callees(release.workload, is_direct=True) if reference(w) not in release.path]
+    if analysis.verdict is not Verdict.REGRESSED or not others:
+        return analysis
+    dependencies = await _read_dependencies(metrics, evidence, graph, release, others)
+    return judge_release(release, sources, now, dependencies, flaw=flaw)
 
-    def list_callers(self, workload: Object) -> list[Object]:
-        return self._follow(workload, [(callee, caller) for caller, callee in self._calls])
 
-    def list_callees(self, workload: Object, *, is_direct: bool = False) -> list[Object]:
-        return self._follow(workload, [call for call in self._calls if not is_direct or call[0] == reference(workload)])
-
-    def _follow(self, workload: Object, edges: Sequence[tuple[str, str]]) -> list[Object]:
-        reached = [reference(workload)]
-        for ref in reached:
-            reached += [target for source, target in edges if source == ref and target not in reached]
-        return [self._workloads[ref] for ref in reached[1:] if ref in self._workloads]
+async def _read_dependencies(
+    metrics: Metrics, evidence: Evidence, graph: CallGraph, release: Release, callees: Iterable[Object]
+) -> list[Dependency]:
+    return [
+        Dependency(
+            build_target_ref(callee).short_ref,
+            (await _read_traffic(metrics, evidence, callee, release))[0],
+            _find_outage(callee, graph.topology.pods_of(callee), release, evidence.captured_at),
+        )
+        for callee in callees
+    ]
 
 
 def _find_rival_change(evidence: Evidence, workloads: Sequence[Object], release: Release) -> float:

@@ -55,7 +55,8 @@ def judge_release(
         for traffic in watched
         for index in range(traffic.locate(release.at.timestamp()), traffic.locate(end.timestamp()))
     }
-    for at in sorted(looks) or [end.timestamp()]:
+    analysis = Analysis(Verdict.PENDING, Reason.OBSERVING, "the change may still be under way")
+    for at in _delay_looks(looks or {end.timestamp()}, release.held_until, end):
         results = [_look(comparison, at, controls) for comparison in comparisons]
         results += filter(None, (witness.look(at) for witness in witnesses))
         analysis = min(results, key=_rank, default=blind)
@@ -72,6 +73,13 @@ def judge_release(
     elif analysis.reason is Reason.OBSERVING:
         analysis = replace(analysis, reason=Reason.ROLLOUT_INCOMPLETE, message="the rollout finished too late to judge")
     return replace(analysis, verdict=Verdict.NOT_JUDGED, decided_at=deadline)
+
+
+def _delay_looks(looks: set[float], held_until: datetime | None, end: datetime) -> list[float]:
+    """Sort the looks, and replace those during a hold by one at its end. A degradation must then still last."""
+    if held_until is None:
+        return sorted(looks)
+    return sorted({max(at, held_until.timestamp()) for at in looks}) if held_until <= end else []
 
 
 def _rank(analysis: Analysis) -> tuple[bool, bool, bool]:

@@ -25,7 +25,7 @@ MAX_ANALYSIS = timedelta(minutes=30)
 _MAX_GENERATED_PREFIX_LENGTH = 58
 _MAX_APPLY_DURATION = timedelta(seconds=30)
 _DRAIN = timedelta(seconds=30)
-_CONTENTS = {ChangeKind.RESTART: Content.RESTART}
+_CONTENTS = {ChangeKind.RESTART: Content.RESTART, ChangeKind.JOB: Content.JOB}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -46,6 +46,10 @@ class Release:
     superseded_at: datetime | None = None
     excluded: tuple[Interval, ...] = ()
     """Periods that are no baseline, because they ran a release that was rolled back."""
+    held_until: datetime | None = None
+    """No verdict is reached earlier."""
+    path: frozenset[str] = frozenset()
+    """The workloads whose requests the change can affect. Empty for the workload's own release."""
 
     @property
     def content(self) -> Content:
@@ -60,6 +64,8 @@ class Release:
     @property
     def key(self) -> str:
         """An identifier that is unique among the workload's releases."""
+        if self.path:
+            return f"change-{format_time(self.at)}"
         edits = self.change.edits if self.change else ()
         revision = next((e.revision for e in reversed(edits) if e.revision and e.at == self.at), None)
         return f"revision-{revision.number}" if revision else format_time(self.at)

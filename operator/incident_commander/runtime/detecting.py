@@ -17,10 +17,13 @@ from incident_commander.errors import ClusterError, ConfigurationError, MetricsU
 from incident_commander.evidence.kube import fields
 from incident_commander.gateway.health import HealthServer
 from incident_commander.gateway.openapi import ALERTS_PATH
+from incident_commander.history.changes.memory import Memory
 from incident_commander.ports import Metrics, Object
 from incident_commander.runtime._release_metrics import ReleaseMetrics
 from incident_commander.runtime.process import Process
 from incident_commander.runtime.scanning import post_to_gateway
+from incident_commander.scanner.detection._changes.feed import JournalFeed
+from incident_commander.scanner.detection._changes.watch import ChangeWatch
 from incident_commander.scanner.detection._release_watch import ReleaseWatch, get_seconds_to_next_look
 from incident_commander.scanner.detection.detector import Detector
 from incident_commander.scanner.detection.rollbacks import HELM_RECORDS
@@ -39,6 +42,10 @@ def add_detector(process: Process) -> None:
         raise ConfigurationError(f"the detector needs {PREFIX}SCANNER_GATEWAY_URL; set it to the gateway's URL")
     if process.settings.detector_release_analysis and process.metrics is None:
         raise ConfigurationError(f"release analysis needs {PREFIX}PROMETHEUS_URL; set it to Prometheus' URL")
+    if process.settings.detector_change_analysis and not process.settings.detector_release_analysis:
+        raise ConfigurationError(
+            f"change analysis extends release analysis; set {PREFIX}DETECTOR_RELEASE_ANALYSIS=true"
+        )
     process.serve(_DetectorService(process).run)
 
 
@@ -58,6 +65,7 @@ class _DetectorService:
         )
         self._unlisted = {*WATCHED_KINDS, *([kinds.SECRET] if settings.detector_helm_releases else [])}
         self._unlisted |= {kinds.CONFIG_MAP} if settings.detector_release_analysis else set()
+        self._unlisted |= {kinds.JOB} if settings.detector_change_analysis else set()
         self._due: dict[str, datetime] = {}
         self._problems: dict[str, str] = {}
 
@@ -103,7 +111,7 @@ class _DetectorService:
     async def _follow(self, kind: kinds.Kind) -> None:
         listed: set[tuple[str, str]] = set()
         labels = HELM_RECORDS if kind == kinds.SECRET else ""
-        metadata_only = kind in (kinds.SECRET, kinds.CONFIG_MAP)
+        metadata_only = kind in (kinds.SECRET, kinds.CONFIG_MAP, kinds.JOB)
         async for event in self._cluster.follow(kind, labels=labels, metadata_only=metadata_only):
             for obj in event.objects:
                 namespace, name = fields.namespace(obj), fields.name(obj)
@@ -113,7 +121,7 @@ class _DetectorService:
                     self._store.put(kind, obj)
                 if event.type is WatchEventType.LISTED:
                     listed.add((namespace, name))
-                if kind != kinds.CONFIG_MAP:
+                if kind not in (kinds.CONFIG_MAP, kinds.JOB):
                     self._enqueue([namespace] if namespace else self._store.namespaces)
             if event.type is WatchEventType.ALL_LISTED:
                 self._finish_list(kind, listed)
@@ -141,8 +149,11 @@ class _DetectorService:
                 await asyncio.sleep(0)  # Most evaluations do no I/O, and would block the watches and probes.
 
     async def _watch_releases(self, metrics: Metrics) -> None:
-        """Judge releases in a loop of their own, so that a slow Prometheus delays no other detection."""
+        """Judge releases and changes in a loop of their own, so that a slow Prometheus delays no other detection."""
+        settings = self._process.settings
         watch = ReleaseWatch(self._detector, metrics, ReleaseMetrics(self._process.registry).record)
+        journals = Memory(self._cluster, self._clock.now, settings.namespace)
+        changes = ChangeWatch(watch, JournalFeed(journals, settings.namespace))
         while not await self._attempt("regressions", watch.restore()):
             await self._clock.sleep(_RETRY_SECONDS)
         while True:
@@ -150,6 +161,8 @@ class _DetectorService:
                 if not self._unlisted:
                     await self._attempt(f"releases in {namespace}", watch.reconcile(namespace))
                 await asyncio.sleep(0)
+            if settings.detector_change_analysis and not self._unlisted:
+                await self._attempt("changes", changes.reconcile())
             await self._clock.sleep(get_seconds_to_next_look(self._clock.now()))
 
     async def _restore(self) -> None:

@@ -42,6 +42,12 @@ rules:
   - apiGroups: [argoproj.io]
     resources: [rollouts]
     verbs: [list, watch]
+  {{- if (.Values.detector).changeAnalysis }}
+  # A Job is a change that the journals do not record.
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [list, watch]
+  {{- end }}
   {{- if (.Values.detector).releaseAnalysis }}
   # Gateways name their request metrics after routes.
   - apiGroups: [gateway.networking.k8s.io]
@@ -85,4 +91,39 @@ subjects:
   - kind: ServiceAccount
     name: detector
     namespace: {{ .Release.Namespace }}
+{{- if .Values.detector.changeAnalysis }}
+---
+# The journals show the changes of all other kinds, so the detector needs no access to those objects.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: incident-commander-detector
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "incident-commander.labels" . | nindent 4 }}
+rules:
+  {{- range $role := splitList " " (include "incident-commander.journals" .) }}
+  # The journal of agent {{ $role }}.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: {{ include "incident-commander.journalParts" $role }}
+    verbs: [get]
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: incident-commander-detector
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "incident-commander.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: incident-commander-detector
+subjects:
+  - kind: ServiceAccount
+    name: detector
+    namespace: {{ .Release.Namespace }}
+{{- end }}
 {{- end }}

@@ -1,6 +1,9 @@
 {{- if and (.Values.detector).releaseAnalysis (not (and .Values.detector.enabled .Values.prometheus.url)) }}
 {{- fail "detector.releaseAnalysis requires detector.enabled and prometheus.url" }}
 {{- end }}
+{{- if and (.Values.detector).changeAnalysis (not (and .Values.detector.releaseAnalysis .Values.changes.enabled)) }}
+{{- fail "detector.changeAnalysis requires detector.releaseAnalysis and changes.enabled" }}
+{{- end }}
 {{- if (.Values.detector).enabled }}
 {{- $url := printf "%s://gateway.%s:%v" (include "incident-commander.gatewayScheme" . | lower) .Release.Namespace .Values.gateway.service.port }}
 {{- $env := list
@@ -10,6 +13,9 @@
   (dict "name" "INCIDENT_COMMANDER_DETECTOR_HELM_RELEASES" "value" (toString .Values.detector.readHelmReleases)) }}
 {{- if .Values.detector.releaseAnalysis }}
 {{- $env = append $env (dict "name" "INCIDENT_COMMANDER_DETECTOR_RELEASE_ANALYSIS" "value" "true") }}
+{{- end }}
+{{- if .Values.detector.changeAnalysis }}
+{{- $env = append $env (dict "name" "INCIDENT_COMMANDER_DETECTOR_CHANGE_ANALYSIS" "value" "true") }}
 {{- end }}
 {{- if not .Values.detector.ignoreSilences }}
 {{- $alertmanager := required "detector.enabled requires notifications.alertmanagerUrl to honour silences; without Alertmanager, set detector.ignoreSilences" .Values.notifications.alertmanagerUrl }}

@@ -89,7 +89,7 @@ class _Status:
     async def _read(self) -> tuple[Evidence, Object]:
         ctx = self._ctx
         workload = await ctx.cluster.get(self._kind, ctx.namespace, self._name)
-        evidence = await read_evidence(ctx.cluster, workload, ctx.now())
+        evidence = await read_evidence(ctx.cluster, ctx.namespace, ctx.now())
         if not evidence.was_collected(kinds.CONFIG_MAP):  # An edit would get the previous release's verdict.
             raise Forbidden(f"listing configmaps in namespace {ctx.namespace} is forbidden")
         return evidence, workload

@@ -43,6 +43,11 @@ class Regression:
         """The identity of the alert."""
         return self.alert.fingerprint, self.alert.starts_at
 
+    @property
+    def had_pods(self) -> bool:
+        """Whether the workload had pods when it regressed. Otherwise their absence is the failure, not its end."""
+        return "pods" in self.alert.annotations
+
     @classmethod
     def parse(cls, alert: Alert) -> Regression:
         """Read an alert. Raises ``ValueError`` if the detector cannot have sent it."""
@@ -70,7 +75,8 @@ def build_regression(
 ) -> Regression:
     """Build the alert for a verdict. It starts when the verdict was reached, so a restart builds the same one."""
     signal = analysis.signal or Signal.ERRORS
-    changed = f" to {build_target_ref(release.workload).short_ref}" if analysis.caller else ""
+    written = release.change.main_edit.object if release.change and release.path else build_target_ref(release.workload)
+    changed = f" to {written.short_ref}" if analysis.caller or release.path else ""
     symptom = Symptom(
         DetectedFailure.REGRESSION,
         workload.object,

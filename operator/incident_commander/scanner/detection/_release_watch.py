@@ -2,20 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 
 import structlog
 
-from incident_commander._releases.gather import analyse_release, keep_request_sources, read_evidence
+from incident_commander._releases.gather import (
+    analyse_path_change,
+    analyse_release,
+    keep_request_sources,
+    read_evidence,
+)
 from incident_commander._releases.release import MAX_ANALYSIS, Release, list_releases
 from incident_commander._releases.traffic import MIN_STEP_SECONDS
 from incident_commander._releases.verdict import Analysis, Reason, Verdict
 from incident_commander.api import kinds
 from incident_commander.api.detection import REQUEST_SOURCE_LABEL, is_regression
-from incident_commander.api.incident import AlertStatus
+from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.policy import ReleaseAnalysis
 from incident_commander.errors import AlreadyExists, ClusterError, MetricsUnavailable, NotDelivered
 from incident_commander.evidence._requests.counts import read_counts
@@ -37,7 +42,7 @@ from incident_commander.scanner.detection.rollbacks import has_canary_analysis, 
 from incident_commander.scanner.detection.store import WORKLOAD_KINDS
 from incident_commander.scanner.detection.workloads import Workload, list_workloads
 
-_WINDOW = MAX_ANALYSIS + timedelta(minutes=5)
+WINDOW = MAX_ANALYSIS + timedelta(minutes=5)
 """Includes time to record a verdict from the last look."""
 _MAX_ALERT_AGE = timedelta(days=1)
 """A regression that lasts this long has become the baseline."""
@@ -114,7 +119,7 @@ class ReleaseWatch:
             except MetricsUnavailable as error:
                 errors.append(error)
                 continue
-            evidence = evidence or await read_evidence(self.detector.cluster, workload.object, now)
+            evidence = evidence or await read_evidence(self.detector.cluster, namespace, now)
             try:
                 pending = await self._judge(workload, workloads, evidence, progress)
                 progress.pending = (
@@ -135,19 +140,20 @@ class ReleaseWatch:
         for workload in workloads:
             obj, uid = workload.object, fields.text(workload.object, "metadata", "uid")
             edited_at = max(filter(None, map(edits.get, obj.get("configMaps", ()))), default=None)
-            if not any(at and workload.now - at <= _WINDOW for at in (workload.released_at, edited_at)):
+            if not any(at and workload.now - at <= WINDOW for at in (workload.released_at, edited_at)):
                 continue
             progress = self._progress.setdefault(namespace, {})[uid] = previous.get(uid) or _Progress()
             revisions = [revision.number for revision in workload.revisions[:1]]
             # A replaced pod may be the first to load an edit.
             changes = (revisions, edited_at, edited_at and {*map(fields.name, workload.serving)})
-            if changes == progress.settled_for or self._get_setting(workload) is ReleaseAnalysis.DISABLED:
+            if changes == progress.settled_for or self.get_setting(workload) is ReleaseAnalysis.DISABLED:
                 continue
             may_abort = len(workload.new_pods) < len(workload.pods) and is_canary_running(workload, workloads)
             if not may_abort and not has_canary_analysis(obj, others):
                 yield workload, changes, progress
 
-    def _get_setting(self, workload: Workload) -> ReleaseAnalysis:
+    def get_setting(self, workload: Workload) -> ReleaseAnalysis:
+        """Return what the policies ask for this workload."""
         policies = self.detector.store.read("").get(kinds.REMEDIATION_POLICY.resource, ())
         return select_release_analysis(workload.object, list(map(parse_stored_policy, policies)))
 
@@ -156,7 +162,7 @@ class ReleaseWatch:
         if pending is None or pending.stored != stored:
             return False
         sources = replace(pending.sources, captured_at=now)
-        return {(await self._analyse(sources, release)).verdict for release in pending.releases} == {Verdict.PENDING}
+        return {(await self.analyse(sources, release)).verdict for release in pending.releases} == {Verdict.PENDING}
 
     async def _judge(
         self, workload: Workload, workloads: Sequence[Workload], evidence: Evidence, progress: _Progress
@@ -164,17 +170,17 @@ class ReleaseWatch:
         """Record the workload's new verdicts, and return the releases that have none yet."""
         live = evidence.find(_get_kind(workload), evidence.namespace, fields.name(workload.object))
         live, pending = live or await self._read_live(workload), []
-        for release in list_releases(evidence, live, _WINDOW) if live else ():
+        for release in list_releases(evidence, live, WINDOW) if live else ():
             if release.key in progress.recorded or _is_own_or_undated(release):
                 continue
-            analysis = await self._analyse(evidence, release)
+            analysis = await self.analyse(evidence, release)
             if analysis.verdict is Verdict.PENDING:
                 pending.append(release)
                 continue
             is_current = release.superseded_at is None and (release.change is None or release.change.is_current)
             if analysis.verdict is Verdict.REGRESSED and is_current:
                 await self._raise_alert(workload, workloads, release, analysis)
-            await self._record(release, analysis)
+            await self.record(release, analysis)
             progress.recorded.add(release.key)
         return pending
 
@@ -183,24 +189,35 @@ class ReleaseWatch:
     ) -> None:
         """Alert on the workload whose series regressed, as a rule would. For a caller, both must have opted in."""
         callers = [w for w in workloads if build_target_ref(w.object).short_ref == analysis.caller]
-        if self._get_setting(released) is ReleaseAnalysis.ENABLED:
+        if self.get_setting(released) is ReleaseAnalysis.ENABLED:
             for affected in callers if analysis.caller else [released]:
-                regression = build_regression(affected, release, analysis, self.detector.cluster_labels)
-                await self._update_alert(self._track(regression), [affected])
+                await self.alert(affected, release, analysis)
 
-    async def _analyse(self, evidence: Evidence, release: Release) -> Analysis:
+    async def alert(self, affected: Workload, release: Release, analysis: Analysis) -> None:
+        """Send a regression's alert if the workload's policy and the silences allow it, and track it until recovery."""
+        regression = build_regression(affected, release, analysis, self.detector.cluster_labels)
+        await self._update_alert(self._track(regression), [affected])
+
+    def has_alerted(self, workloads: Iterable[Workload], since: datetime) -> bool:
+        """Return True if one of the workloads has an ongoing regression that was found since then."""
+        alerts = [regression.alert for regression in self._regressions.values() if regression.alert.starts_at >= since]
+        return any(_is_about(alert, workload) for workload in workloads for alert in alerts)
+
+    async def analyse(self, evidence: Evidence, release: Release) -> Analysis:
+        """Judge a release or a change on a path. Raises ``MetricsUnavailable`` while a verdict is still possible."""
         try:
-            return await analyse_release(self.metrics, evidence, release)
+            return await (analyse_path_change if release.path else analyse_release)(self.metrics, evidence, release)
         except MetricsUnavailable:
             if evidence.captured_at < release.at + MAX_ANALYSIS:
                 raise
             return Analysis(Verdict.NOT_JUDGED, Reason.MISSING_DATA, "its queries failed; see the detector's log")
 
-    async def _record(self, release: Release, analysis: Analysis) -> None:
-        target = build_target_ref(release.workload)
+    async def record(self, release: Release, analysis: Analysis) -> None:
+        """Record a verdict as an Event on the judged workload, unless that exists. Raises ``ClusterError``."""
+        target, subject = build_target_ref(release.workload), "Change" if release.path else "Release"
         event = build_object_event(
             target.to_json(),
-            f"Release{analysis.verdict}",
+            f"{subject}{analysis.verdict}",
             f"{release.description} at {release.at:%H:%M}Z: {describe_analysis(analysis)}",
             key=f"{target.uid}/{release.key}",
             now=self.detector.clock.now(),
@@ -208,8 +225,9 @@ class ReleaseWatch:
         )
         with suppress(AlreadyExists):
             await self.detector.cluster.create(kinds.EVENT, target.namespace, event)
-            _log.info("Release judged", workload=str(target), verdict=analysis.verdict, reason=analysis.reason)
-            self.on_verdict(analysis)
+            _log.info(f"{subject} judged", workload=str(target), verdict=analysis.verdict, reason=analysis.reason)
+            if not release.path:
+                self.on_verdict(analysis)
 
     def _track(self, regression: Regression) -> Regression:
         return self._regressions.setdefault(regression.key, regression)
@@ -217,11 +235,10 @@ class ReleaseWatch:
     async def _update_alert(self, regression: Regression, workloads: Sequence[Workload]) -> None:
         """Send, withhold or resolve a regression's alert. Disabling the analysis does not resolve a sent one."""
         detector, alert, now = self.detector, regression.alert, self.detector.clock.now()
-        named = (w for w in workloads if alert.labels.get(w.object["kind"].lower()) == fields.name(w.object))
         if (
-            (workload := next(named, None)) is None
-            or not desired_pods(workload.object)
-            or not (regression.is_sent or self._get_setting(workload) is ReleaseAnalysis.ENABLED)
+            (workload := next((w for w in workloads if _is_about(alert, w)), None)) is None
+            or (regression.had_pods and not desired_pods(workload.object))
+            or not (regression.is_sent or self.get_setting(workload) is ReleaseAnalysis.ENABLED)
             or now - alert.starts_at > _MAX_ALERT_AGE
             or await self._has_recovered(regression, workload, now)
         ):
@@ -251,6 +268,11 @@ class ReleaseWatch:
         """Read a workload with its pod template, which the store omits."""
         namespace, selector = fields.namespace(workload.object), f"metadata.name={fields.name(workload.object)}"
         return next(iter(await self.detector.cluster.list(_get_kind(workload), namespace, fields=selector)), None)
+
+
+def _is_about(alert: Alert, workload: Workload) -> bool:
+    named = alert.labels["namespace"], alert.labels.get(workload.object["kind"].lower())
+    return named == (fields.namespace(workload.object), fields.name(workload.object))
 
 
 def _get_kind(workload: Workload) -> kinds.Kind:

@@ -64,7 +64,9 @@ def trim_object(kind: kinds.Kind, obj: Object) -> Object:
         return kind.body(metadata=_pick(metadata, *_METADATA), spec=_trim_pod_spec(spec), status=_trim_status(status))
     if kind == kinds.CONFIG_MAP:
         edit = last_alteration(kind.body(metadata=metadata))
-        return {"metadata": _pick(metadata, "name"), "editedAt": edit and edit.at}
+        return {"metadata": _pick(metadata, "name", "resourceVersion"), "editedAt": edit and edit.at}
+    if kind == kinds.JOB:
+        return {"metadata": _pick(metadata, "name", "uid", "creationTimestamp", "ownerReferences")}
     annotations = fields.strings(metadata, "annotations")
     sources = read_by(fields.mapping(spec, "template", "spec")) if kind in WORKLOAD_KINDS else {}
     return kind.body(

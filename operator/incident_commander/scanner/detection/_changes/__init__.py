@@ -1,0 +1,1 @@
+"""Change analysis: judge every recorded change by the requests of the services on its path."""
