@@ -38,6 +38,8 @@ _LINK_SCOPE = Scope(
     (*WORKLOAD_KINDS, kinds.SERVICE, kinds.ENDPOINT_SLICE, kinds.INGRESS, kinds.CONFIG_MAP), logs=False, metrics=False
 )
 """Enough to find most links, at a fraction of the cost of all evidence."""
+_MAX_PROBES = 3
+"""A check that times out on a busy node may work at the next try."""
 Links = dict[str, str | None]
 """For each changed object of another workload, its link to the failure. None if only a log could show one."""
 
@@ -66,8 +68,11 @@ class FixPlanner:
         Raises ``Refusal`` unless the fix is allowed, reversible, measurable and related to the Incident.
         """
         plan, rulebook = await self.build_plan(incident, proposal, now, issued_at)
-        measurement = describe_measurement(plan, await self.probe_checks(incident, plan, now))
-        if not measurement.measurable:
+        for _ in range(_MAX_PROBES):
+            measurement = describe_measurement(plan, await self.probe_checks(incident, plan, now))
+            if measurement.measurable:
+                break
+        else:
             raise Refusal(VoteReason.NOT_MEASURABLE, f"the fix could not be verified: {measurement.message}")
         others = list_other_objects(plan, rulebook.situations)
         is_vote, scope = incident.status.phase is Phase.VOTING, self.source.restrict(replace(_LINK_SCOPE, logs=True))

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
+from incident_commander.api._fix_proposal import FixProposalStatus, FixVerdict
 from incident_commander.api.incident import Attempt, PastRound, RoundDecision, StepOutcome
-from incident_commander.api.reasons import Reason
+from incident_commander.api.reasons import Reason, VoteReason
 
 MAX_EXPIRED_ROUNDS = 2
 """Number of expired rounds after which a Runbook is skipped.
@@ -19,6 +20,27 @@ OUT_OF_DATE = frozenset(
     {Reason.PLAN_STALE, Reason.CHANGED_SINCE, Reason.RUNBOOK_DIFFERS, Reason.CLAIMED, Reason.NOT_APPROVED}
 )
 """Executor refusals after which the same Runbook may be planned again."""
+
+FAILED_READS = frozenset(
+    {VoteReason.DRY_RUN_UNKNOWN, VoteReason.OBJECT_UNKNOWN, VoteReason.SYMPTOM_UNKNOWN, VoteReason.NOT_MEASURABLE}
+)
+"""Votes that a failed read can cause. A round that only they decide expires, so that it is repeated."""
+_UNJUDGED = {
+    *FAILED_READS,
+    Reason.PROPOSAL_TIMED_OUT,
+    Reason.QUORUM_NOT_REACHED,
+    Reason.EXECUTION_TIMED_OUT,
+    Reason.FAILURE_CHANGED,
+    "ProposalExpired",
+}
+
+
+def is_unjudged(status: FixProposalStatus) -> bool:
+    """Return True if a proposed fix ended without a judgement, so that proposing it again is no repeat.
+
+    A recorded intent to write gives another verdict than Refused.
+    """
+    return status.verdict is FixVerdict.REFUSED and status.reason in _UNJUDGED
 
 
 def list_final_rounds(history: Sequence[PastRound]) -> list[PastRound]:

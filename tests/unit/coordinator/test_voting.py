@@ -64,6 +64,13 @@ class TestVoting:
         assert board.step(vote_envelopes=votes).requeue_seconds == pytest.approx(seconds)
         assert board.step(vote_envelopes=votes, now=later(seconds)).status.phase is Phase.EXECUTING
 
+    @pytest.mark.parametrize(("reason", "decision"), [("DryRunUnknown", "Expired"), ("CauseUnknown", "Rejected")])
+    def test_a_round_that_failed_reads_decide_is_repeated(self, reason: str, decision: str) -> None:
+        board = Board()
+        board.voting()
+        board.step(vote_envelopes=board.ballots(3, abstain=3, reason=reason))
+        assert board.status.consensus.history[0].decision == decision
+
     def test_three_of_six_is_not_a_quorum(self) -> None:
         board = Board()
         board.voting()

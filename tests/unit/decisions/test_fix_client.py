@@ -45,6 +45,21 @@ async def test_new_attempt_is_idempotent_even_after_the_first_is_deleted() -> No
     assert await submit(cluster, after=first) == second != first
 
 
+@pytest.mark.parametrize(
+    ("verdict", "reason", "count"),
+    [
+        ("Refused", "ProposalTimedOut", 2),
+        ("Refused", "NotMeasurable", 2),
+        ("Refused", "ExecutionTimedOut", 2),
+        ("Unverified", "ExecutionTimedOut", 1),
+        ("Refused", "AboveBound", 1),
+    ],
+)
+async def test_a_fix_that_timed_out_before_any_write_is_no_repeat(verdict: str, reason: str, count: int) -> None:
+    cluster = FixCluster(finish(verdict, reason=reason))
+    assert len({await submit(cluster), await submit(cluster)}) == count
+
+
 @pytest.mark.parametrize(("seconds", "failing", "count"), [(60, "db", 1), (60, "web", 2), (301, "db", 2)])
 async def test_later_outage_gets_a_new_proposal(seconds: int, failing: str, count: int) -> None:
     cluster = FixCluster(finish("Remediated"))

@@ -12,9 +12,12 @@ from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.guards._proposal_incident import read_incident_policy, require_available
+from incident_commander.planning.tried import is_unjudged
 from incident_commander.ports import Cluster
 
 _RETRIED_VERDICTS = {FixVerdict.UNDONE, FixVerdict.REFUSED}
+_MAX_TIMEOUTS = 2
+"""How many fixes may end without a judgement before they count as attempts."""
 _USER_DECISIONS = (Reason.REJECTED, Reason.APPROVAL_EXPIRED, Reason.CLAIMED)
 
 
@@ -56,6 +59,8 @@ def is_attempt_due(incident: Incident, fixes: Sequence[FixProposal], author: str
     """Return True for a first attempt, or if the latest investigation's fix was undone or refused."""
     own = {fix.metadata.name: fix.status.verdict for fix in fixes if fix.spec.author == author}
     counts, latest = Counter(own.values()), incident.status.investigation
+    unjudged = sum(fix.spec.author == author and is_unjudged(fix.status) for fix in fixes)
+    counts[FixVerdict.REFUSED] -= min(unjudged, _MAX_TIMEOUTS)
     if counts.keys() - _RETRIED_VERDICTS or any(fix.status.verdict is FixVerdict.REJECTED for fix in fixes):
         return False
     is_due = latest is None or latest.at < (incident.status.started_at or latest.at) or latest.fix_proposal in own

@@ -66,10 +66,12 @@ def request_second_opinion(view: View) -> Transition | None:
 
 
 def _has_tried_all_proposers(view: View) -> bool:
-    """Return True if each proposer has had a turn, or two after a failed round, which can replace an honest one."""
+    """Return True if each proposer has had a turn, or two after a failed round or for a proposed fix.
+
+    A failed round can replace an honest proposer. A proposed fix has its own turns, and delays no page.
+    """
     status = view.incident.status
-    replacements = sum(
-        entry.reason == Reason.PROPOSER_REPLACED and (status.started_at is None or entry.at >= status.started_at)
-        for entry in status.timeline
-    )
-    return replacements + 1 >= len(PROPOSERS) * (2 if status.consensus.history else 1)
+    proposed = [entry.at for entry in status.timeline if entry.reason == Reason.FIX_PROPOSED and status.fix_proposal]
+    since = proposed[-1] if proposed else status.started_at
+    replacements = sum(e.reason == Reason.PROPOSER_REPLACED and e.at >= (since or e.at) for e in status.timeline)
+    return replacements + 1 >= len(PROPOSERS) * (2 if status.consensus.history or proposed else 1)

@@ -43,6 +43,7 @@ from incident_commander.guards.chain import TEMPORARY_REASONS
 from incident_commander.planning._approval.permissions import explain_unchecked_permission, list_required_permissions
 from incident_commander.planning._symptoms import apply_plan_target
 from incident_commander.planning.policy import needs_approval
+from incident_commander.planning.tried import FAILED_READS
 
 
 def open_round(view: View, draft: Draft, plan: Plan) -> Transition:
@@ -255,7 +256,9 @@ def _recommend(view: View, draft: Draft, plan: Plan) -> Transition:
 def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], result: Tally) -> Transition:
     """Record a vote that did not approve the plan as Stale, Rejected or Expired, then replan or escalate."""
     consensus = view.incident.status.consensus
-    rejected = result.decision is RoundDecision.REJECTED
+    unread = sum(v.decision is not Decision.APPROVE and v.reason in FAILED_READS for v in votes)
+    possible = result.approvals + len(result.missing) + unread
+    rejected = result.decision is RoundDecision.REJECTED and not (unread and possible >= consensus.quorum)
     against = [f"{v.role} ({v.reason})" for v in votes if v.decision is not Decision.APPROVE]
     rejections = [v for v in votes if v.decision is Decision.REJECT]
     doubts = _list_doubts(votes)
@@ -277,7 +280,7 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     reason = Reason.PLAN_STALE if stale else Reason.QUORUM_REJECTED if rejected else Reason.QUORUM_NOT_REACHED
     draft.condition(ConditionType.CONSENSUS_REACHED, False, reason, message)
     draft.record(reason, message, warning=True)
-    dissent = sum(v.decision is not Decision.APPROVE and v.reason not in TEMPORARY_REASONS for v in votes)
+    dissent = sum(v.decision is not Decision.APPROVE and v.reason not in TEMPORARY_REASONS for v in votes) - unread
     return replan_or_escalate(view, draft, reason, message, outvoted=dissent > consensus.faults)
 
 

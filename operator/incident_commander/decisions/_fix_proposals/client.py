@@ -26,6 +26,7 @@ from incident_commander.decisions.errors import DecisionRefused, PermissionMissi
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, NotFound, Throttled, Unavailable
 from incident_commander.evidence.kube import fields
 from incident_commander.history.changes._queries.encryption import decrypt
+from incident_commander.planning.tried import is_unjudged
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 
 PROPOSER_ROLE = "incident-proposer"
@@ -203,11 +204,11 @@ async def _find_latest(cluster: Cluster, namespace: str, spec: FixProposalSpec) 
 
 
 async def _is_retry(cluster: Cluster, earlier: FixProposal, now: datetime, after: str | None) -> bool:
-    """Return False if the same fix is a new attempt: on request, after the retry window, or for a later Incident."""
+    """Return False if the same fix is a new attempt: on request, after a timeout or a while, or in a new Incident."""
     if not is_settled(earlier):
         return True
     finished_at = earlier.status.finished_at or now
-    if after == earlier.metadata.name or now - finished_at > RETRY_WINDOW:
+    if after == earlier.metadata.name or is_unjudged(earlier.status) or now - finished_at > RETRY_WINDOW:
         return False
     if earlier.spec.incident or not earlier.status.incident:
         return True
