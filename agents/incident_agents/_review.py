@@ -9,8 +9,9 @@ from decimal import Decimal
 
 from incident_agents._rulebook import Rulebook
 from incident_agents.agent import Ballot, Case
+from incident_agents.diagnosis._attribution.confirmation import confirm_change
 from incident_agents.diagnosis._attribution.outages import find_outages
-from incident_agents.diagnosis.engine import build_case
+from incident_agents.diagnosis.engine import build_case, build_hypothesis
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
 from incident_agents.diagnosis.symptoms.health import is_starting
 from incident_agents.diagnosis.vote import focus_on_plan
@@ -51,6 +52,7 @@ ABSOLUTE_TOLERANCES = {"cpu": 0, "memory": 0, "maxReplicas": 1}
 """Parameters that hold a measured quantity, with the absolute difference allowed for rounding."""
 _SYMPTOM_NOT_VISIBLE = (VoteReason.CAUSE_UNKNOWN, VoteReason.NOTHING_TO_COMPARE, VoteReason.WAITING_IS_BETTER)
 """Votes that mean only that pods and resource usage look normal, which a measured symptom overrides."""
+_LACKS_EVIDENCE = MISSING_EVIDENCE_REASONS | {"NoTarget", VoteReason.CAUSE_NOT_SUPPORTED}
 _NO_SYMPTOM = (VoteReason.SYMPTOM_GONE, VoteReason.SYMPTOM_UNKNOWN, VoteReason.SYMPTOM_PREDICTED)
 
 
@@ -62,6 +64,11 @@ class Review:
     read_logs: bool
     incomplete: Hypothesis | None = None
     """The agent's own hypothesis, if the logs that it has not read could resolve the objection."""
+
+    @property
+    def disputes_plan(self) -> bool:
+        """Whether there is an objection that a user's approval would not resolve."""
+        return self.objection is not None and self.objection.reason != VoteReason.APPROVAL_NEEDED
 
     def build_ballot(self) -> Ballot | None:
         """Return the objection as a vote, if there is one."""
@@ -121,6 +128,27 @@ def adopt_logged_hypothesis(case: Case, plan: Plan, own: Review, *, relies_on_re
     if own.incomplete is None or logged is None or not (relies_on_readers or plan.rests_on_logs):
         return None
     return logged.model_copy(update={"facts": logged.facts | own.incomplete.facts})
+
+
+def confirm_reported_change(case: Case, plan: Plan, evidence: Evidence) -> Hypothesis | None:
+    """Rebuild the reported HarmfulChange from the voter's own journal, if it also sees the target fail."""
+    reported, target = case.diagnosis(), case.incident.spec.target_ref
+    suspects = filter_by_plan_object(plan, reported.hypotheses if reported else (), case)
+    suspect = next((hypothesis for hypothesis in suspects if hypothesis.cause is plan.cause), None)
+    if suspect is None or target is None or not assess_relevance(evidence, plan.object).relevant:
+        return None
+    with closing(build_case(evidence, case.incident, case.now)) as lookups:
+        is_failing = has_application_alert(lookups, target) or has_failing_pods(evidence, target)
+        finding = confirm_change(lookups, plan, suspect) if is_failing or find_outages(lookups) else None
+        return finding and build_hypothesis(finding.shorten())
+
+
+def abstain_without_logs(case: Case, plan: Plan, review: Review) -> Review:
+    """Turn a rejection into an abstention if the logs behind the plan could have answered it."""
+    is_logged = plan.cause is Cause.HARMFUL_CHANGE or find_logged_hypothesis(plan, case.diagnosis()) is not None
+    if review.objection is None or not is_logged or review.objection.reason not in _LACKS_EVIDENCE:
+        return review
+    return replace(review, objection=replace(review.objection, decision=Decision.ABSTAIN))
 
 
 def add_log_facts(

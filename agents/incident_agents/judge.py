@@ -14,10 +14,12 @@ from collections.abc import Sequence
 from incident_agents._proposed.planner import FixPlanner
 from incident_agents._review import (
     Review,
+    abstain_without_logs,
     add_log_facts,
     adopt_edit_validity,
     adopt_logged_hypothesis,
     compare_with_candidates,
+    confirm_reported_change,
     decide_vote,
     mark_incomplete,
     review_diagnosis,
@@ -30,6 +32,7 @@ from incident_agents.log_evidence import (
 )
 from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import merge_runbooks
+from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import RUNBOOK
 from incident_commander.api.plan import Plan
 from incident_commander.api.runbook import Runbook
@@ -76,7 +79,11 @@ class Judge:
             return await self._fixes.review(case, plan, plan.fix_proposal)
         own = await self._check_own_evidence(case, plan)
         logged = adopt_logged_hypothesis(case, plan, own, relies_on_readers=self._relies_on_readers)
-        return own if logged is None else await self._rederive_plan(case, plan, logged, read_logs=False)
+        if self._relies_on_readers and plan.cause is Cause.HARMFUL_CHANGE and own.disputes_plan:
+            evidence, _ = await self._source.diagnosis(case.incident, changes=True, narrow=False)
+            logged = confirm_reported_change(case, plan, evidence)
+        review = own if logged is None else await self._rederive_plan(case, plan, logged, read_logs=False)
+        return abstain_without_logs(case, plan, review) if self._relies_on_readers else review
 
     async def needs_logs(self, case: Case, plan: Plan) -> bool:
         """Return True if this agent sees the failure, but the plan depends on cited logs that it cannot read."""

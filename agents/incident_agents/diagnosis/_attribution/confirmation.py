@@ -1,0 +1,45 @@
+"""Let a voter without logs confirm a revert from its own change journal, and leave the link to the log readers."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+from incident_agents.diagnosis._attribution.findings import build_change_finding, identify_change
+from incident_agents.diagnosis._attribution.reversals import plan_revert
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding
+from incident_commander.api.plan import Plan
+from incident_commander.api.statement import CitationKind, Hypothesis
+from incident_commander.evidence._workloads.changes import Change, list_all_changes
+from incident_commander.planning._change_steps import SUSPECTED_CHANGE
+
+_LOOKBACK = timedelta(hours=24)
+_DOUBT = "only the logs link the change to the failure"
+
+
+def confirm_change(case: Case, plan: Plan, reported: Hypothesis) -> Finding | None:
+    """Return a finding that always needs approval, if the voter's own reads show the reported change.
+
+    The change must precede the symptom. It must also reach the failing workloads, unless a cited log shows that.
+    """
+    written, name = [str(step.target) for step in plan.steps], reported.facts.get(SUSPECTED_CHANGE, "")
+    edits = [e for change in list_all_changes(case.evidence, _LOOKBACK) for e in change.edits]
+    edits = sorted((e for e in edits if str(e.object) in written), key=lambda e: (e.at, e.kind.value, str(e.object)))
+    starts = [n for n, edit in enumerate(edits) if f"{name} ".startswith(f"{identify_change(Change((edit,)))} ")]
+    workload, is_logged = case.by_ref.get(str(plan.object)), any(c.kind is CitationKind.LOG for c in reported.evidence)
+    for change in (Change(tuple(edits[n:end])) for n in starts[-1:] for end in range(n + 1, len(edits) + 1)):
+        is_tied = is_logged or not (change.workloads | change.callers).isdisjoint(case.near_refs | case.target_refs)
+        own = {str(write.target) for write in plan_revert(case, change, workload).writes}
+        is_whole = own.issuperset(str(step.target) for step in plan.steps if not step.replaces_stuck_pod)
+        if is_tied and is_whole and change.at <= (case.symptom_at or case.now):
+            return build_change_finding(
+                case,
+                change,
+                confidence=reported.confidence,
+                summary=change.description,
+                evidence=(),
+                measured=False,
+                doubt=_DOUBT,
+                workload=workload,
+            )
+    return None
