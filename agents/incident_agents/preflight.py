@@ -19,6 +19,7 @@ from weakref import WeakValueDictionary
 
 import structlog
 
+from incident_agents._proposed.backends import require_measured_backends
 from incident_agents._proposed.warm_up import require_warmed_up
 from incident_agents._rulebook import Rulebook
 from incident_agents._symptom_matches import match_symptoms
@@ -244,6 +245,8 @@ class RulebookReader:
             fix = await self.translate_fix(incident, proposal)
             reverted = [ref for ref, step in zip(fix.targets, proposal.spec.steps, strict=True) if step.revert]
             derived, rulebook = await self._derive(incident, [fix], [fix.runbook], (), now, issued_at, reverted)
+            for plan in derived.plans:
+                await require_measured_backends(self._cluster, self._metrics, plan, rulebook.situations, now)
             if self._metrics and derived.plans:
                 await require_warmed_up(self._cluster, self._metrics, incident, derived.plans[0], now)
             return replace(derived, plans=tuple(map(rulebook.apply_step_policies, derived.plans))), rulebook

@@ -50,15 +50,16 @@ async def test_rollback_outlasts_an_outage_of_the_database(has_state, monkeypatc
     assert await shop.system.engine.run(seconds=300, until=lambda: any(map(is_ready, shop.pods())))
 
 
-async def test_serving_pods_whose_config_map_is_gone_are_replaced_only_with_approval():
+async def test_serving_pods_whose_config_map_is_gone_are_not_replaced():
     cores = 0.1
     shop = Shop(lambda _: Behaviour(cpu_cores=cores, has_steady_cpu=True), kinds.STATEFUL_SET, replicas=3)
     await shop.system.engine.run(seconds=120)
     cores = 1.0
     shop.world.kubelet.reconsider(shop.web.repository)
     shop.world.api.delete(kinds.CONFIG_MAP, "shop", "web")
-    await until(shop.system, Phase.AWAITING_APPROVAL)
-    assert "cannot start without ConfigMap/web" in shop.system.incidents()[0].status.plan.approval_reason
+    await until(shop.system, Phase.ESCALATED)
+    status = shop.system.incidents()[0].status
+    assert ("CannotStart" in [plan.reason for plan in status.rejected_plans], status.execution.attempts) == (True, [])
 
 
 def test_release_that_still_reads_the_broken_config_keeps_the_pause():

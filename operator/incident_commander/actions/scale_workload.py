@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander.actions._restore.zero_replicas import has_other_backends, require_may_start
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.fields import pointer
 from incident_commander.actions.steps import build_patch_step, check, parse_whole_number, require_related
@@ -14,14 +15,18 @@ from incident_commander.evidence.kube import fields
 
 
 class ScaleWorkload(Action):
-    """Parameter ``replicas``. Refused for workloads managed by an autoscaler."""
+    """Parameter ``replicas``. Refused for workloads managed by an autoscaler.
+
+    Scaling from or to zero needs an approver who may patch the workload. Only a stateless Deployment, such as a canary,
+    is scaled to zero, and only if each of its Services has at least as many other ready pods.
+    """
 
     name = ActionName.SCALE_WORKLOAD
     takes = Parameters(needed=("replicas",))
     kinds = frozenset({"Deployment", "StatefulSet"})
 
     def step(self, request: StepRequest) -> Step:
-        """Build the scale step. Refuse HPA-managed or stopped workloads, and counts outside the policy's limits."""
+        """Build the scale step. Refuse HPA-managed workloads, and counts outside the policy's limits."""
         target = check(request)
         replicas, current = parse_whole_number(request, "replicas"), desired_pods(target)
         hpas = require_related(request.situation, kinds.HORIZONTAL_POD_AUTOSCALER)
@@ -32,9 +37,9 @@ class ScaleWorkload(Action):
                 " this; use PatchHPA on it",
             )
         if current == 0:
-            raise Refusal("ScaledToZero", f"{reference(target)} is scaled to zero, which is assumed to be intentional")
+            require_may_start(request.situation)
         floor = -(-current * request.bounds.min_healthy_percent // 100)
-        if replicas < max(1, floor):
+        if replicas < max(1, floor) and not (replicas == 0 and has_other_backends(request.situation)):
             raise Refusal(
                 "BelowHealthyFloor",
                 f"{replicas} replicas are fewer than {max(1, floor)}, which is"
@@ -49,6 +54,6 @@ class ScaleWorkload(Action):
         return build_patch_step(
             request,
             values={pointer("spec", "replicas"): replicas},
-            risk=Risk.LOW if replicas > current else Risk.MEDIUM,
+            risk=Risk.LOW if replicas > current > 0 else Risk.MEDIUM,
             summary=f"scale {reference(target)} from {current} to {replicas} replicas",
         )

@@ -6,6 +6,7 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 
+from incident_commander.actions._patch.effects import is_stopped_by
 from incident_commander.api import kinds
 from incident_commander.api.detection import are_all_detected, is_regression
 from incident_commander.api.incident import Attempt, Check, Incident
@@ -152,6 +153,7 @@ def list_workloads(incident: Incident, plan: Plan, attempt: Attempt) -> list[Tar
     local = [
         ref for ref in others if ref and ref.kind in MEASURED_KINDS and ref.namespace == incident.metadata.namespace
     ]
+    local = [ref for ref in local if not is_stopped_by(plan, ref)]
     return [attempt.before.workload, *local] if attempt.before else local
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from functools import cached_property
 from typing import Any
@@ -39,6 +39,10 @@ class ObjectChange:
 
     version: Version
     before: Version | None
+    revert_ids: tuple[str, ...] = field(default=(), compare=False)
+    """The IDs that a revert must name, including its own. Empty unless ``check_commands`` has previewed it."""
+    refusal: str = field(default="", compare=False)
+    """Why that preview was refused."""
 
     @property
     def ref(self) -> str:
@@ -80,7 +84,7 @@ class ObjectChange:
         if self.version.kind in (kinds.NAMESPACE, kinds.NODE) and self.change_type in ("Created", "Deleted"):
             return f"a revert never creates or deletes a {self.version.kind.kind}"
         reason = self.unavailable
-        return "" if reason is None or reason is Unavailable.WITHHELD else reason.explanation
+        return self.refusal if reason is None or reason is Unavailable.WITHHELD else reason.explanation
 
     @property
     def revert_command(self) -> str:
@@ -88,13 +92,14 @@ class ObjectChange:
         if self.obstacle:
             return ""
         scope = ["-n", self.version.namespace] if self.version.namespace else []
-        return shlex.join(["kubectl", "incident", "revert", self.id, *scope])
+        return shlex.join(["kubectl", "incident", "revert", *(self.revert_ids or [self.id]), *scope])
 
     def restrict_to(self, namespace: str | None) -> ObjectChange:
         """Return the change as all users of a namespace may see it: without the content of shared objects and RBAC."""
         if not is_shared(self.version.kind, self.version.namespace, namespace):
             return self
-        return ObjectChange(withhold_content(self.version), self.before and withhold_content(self.before))
+        before, refusal = self.before and withhold_content(self.before), self.refusal and "its preview is refused"
+        return ObjectChange(withhold_content(self.version), before, self.revert_ids, refusal)
 
     @property
     def change_type(self) -> str:

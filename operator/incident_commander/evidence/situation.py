@@ -27,6 +27,7 @@ from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import Source, get_sources, pod_spec, read_by, skip_identical_replicas
 from incident_commander.evidence.kube.owners import MAX_OWNER_DEPTH, Objects, Owner, find_controller, selects
+from incident_commander.evidence.kube.pods import exposes_port
 from incident_commander.evidence.kube.revisions import list_revisions
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.evidence.rescalings import may_be_manually_scaled
@@ -123,6 +124,7 @@ async def read_situation(
     skipped = await _select_non_callers(cluster, obj, related, with_config) if defers_pods else []
     if defers_pods:
         related[kinds.POD.resource] = await cluster.list(kinds.POD, namespace, labels=format_exclusion(skipped))
+    other_backends = await _read_other_backends(cluster, obj, related) if kind == kinds.DEPLOYMENT else []
     if history is not None:
         callers = await _read_callers(cluster, obj, related, skipped, with_config) if with_callers else []
         related[history.resource] = _select_owned(related[history.resource], [obj])
@@ -160,6 +162,7 @@ async def read_situation(
         resize_offered=resize,
         versions=versions,
         callers=callers,
+        other_backends=other_backends,
         config_maps=[kinds.CONFIG_MAP.body(metadata=config["metadata"]) for config in config_maps],
         config_versions={
             fields.name(config): await _read_versions(changes, kinds.CONFIG_MAP, config) or ()
@@ -204,6 +207,22 @@ async def _read_custom_resource(cluster: Cluster, kind: Kind, target: TargetRef)
 def _list_own_services(workload: Object, listed: Objects) -> list[Object]:
     labels = fields.strings(workload, "spec", "template", "metadata", "labels")
     return [s for s in listed[kinds.SERVICE.resource] if selects(fields.strings(s, "spec", "selector"), labels)]
+
+
+async def _read_other_backends(cluster: Cluster, deployment: Object, listed: Objects) -> list[Object]:
+    """Return the other Deployments with ready pods that every Service of this one also sends traffic to."""
+    services = _list_own_services(deployment, listed)
+    ports = [port.get("targetPort") for service in services for port in fields.items(service, "spec", "ports")]
+    names = {
+        owner.name
+        for other in (listed[kinds.REPLICA_SET.resource] if services else ())
+        if fields.integer(other, "status", "readyReplicas") and (owner := find_controller(other))
+        if owner.kind == kinds.DEPLOYMENT.kind and owner.name != fields.name(deployment)
+        if len(_list_own_services(other, {kinds.SERVICE.resource: services})) == len(services)
+        if all(exposes_port(fields.mapping(other, "spec", "template"), port) for port in ports if isinstance(port, str))
+    }
+    others = await cluster.list(kinds.DEPLOYMENT, fields.namespace(deployment)) if names else []
+    return [kinds.DEPLOYMENT.body(**other) for other in others if fields.name(other) in names]
 
 
 async def _select_non_callers(cluster: Cluster, workload: Object, listed: Objects, with_config: bool) -> list[Object]:

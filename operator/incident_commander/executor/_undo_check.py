@@ -6,11 +6,13 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
 
+from incident_commander.actions._patch.effects import stops_workload
 from incident_commander.actions.json_patch import is_untouched
 from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import is_done, written_address
 from incident_commander.api._decision_table import find_row
 from incident_commander.api._effect import WorkloadState
+from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord, Verification
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Verb
@@ -47,8 +49,19 @@ _JUDGED = (CheckResult.PASS, CheckResult.FAIL)
 
 
 def find_workload(incident: Incident, plan: Plan) -> TargetRef | None:
-    """Return the workload whose pods the plan changes or is meant to fix, or None."""
-    refs = (*(step.target for step in plan.steps if step.verb is Verb.PATCH), plan.object, incident.spec.target_ref)
+    """Return the workload whose pods the plan changes or is meant to fix, or None.
+
+    A fix that stops one backend of a Service is measured on a backend that takes its traffic.
+    """
+    dependants = (plan.blast_radius.dependants if plan.blast_radius else None) or ()
+    takeovers = (
+        TargetRef(api_version=step.target.api_version, kind=entry.kind, namespace=entry.namespace, name=entry.name)
+        for step in filter(stops_workload, plan.steps)
+        for entry in dependants
+        if entry.dependency is Dependency.BACKEND
+    )
+    patched = (step.target for step in plan.steps if step.verb is Verb.PATCH)
+    refs = (*takeovers, *patched, plan.object, incident.spec.target_ref)
     return next((ref for ref in refs if ref is not None and ref.kind in MEASURED_KINDS), None)
 
 

@@ -14,11 +14,10 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import RunbookStep
 from incident_commander.api.statement import Hypothesis
-from incident_commander.ports import Version
 
 MEASURED_HARM = "measuredHarm"
 LAST_WORKING_STATE, FAILURE_LINK, SUSPECTED_CHANGE = "lastWorkingState", "failureLink", "suspectedChange"
-NEXT_REMEDY = "nextRemedy"
+NEXT_REMEDY, REVERT_EFFECTS, UNUSUAL_EDIT = "nextRemedy", "revertEffects", "unusualEdit"
 MIN_BULK_WORKLOADS = 3
 """The same edit of this many workloads is one change, which gets one plan."""
 FACT_BY_ACTION: Mapping[ActionName, str] = {
@@ -40,9 +39,9 @@ class Reversal(NamedTuple):
     """The stored form of ``parameters``."""
 
     @classmethod
-    def restore(cls, target: TargetRef, before: Version | None, after: Version | None) -> Reversal:
-        """Return the write that takes back everything between two recorded versions. None means absent."""
-        return cls(ActionName.REVERT_CHANGE, target, str(Span.between(before, after)))
+    def restore(cls, target: TargetRef, span: Span) -> Reversal:
+        """Return the write that takes back everything between two recorded versions."""
+        return cls(ActionName.REVERT_CHANGE, target, str(span))
 
     @classmethod
     def retry(cls, workload: TargetRef) -> Reversal:

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 
+from incident_commander.actions._patch.effects import stops_workload
 from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.action import Situation
 from incident_commander.actions.json_patch import preview_patch
@@ -70,6 +71,8 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
     if step.action is ActionName.SET_FIELD:
         return StepImpact(find_operands(target, related))
     dependants = [*find_dependants(target, related), *_find_new_backends(step, situation), *situation.callers]
+    if stops_workload(step) and plan.cause is not Cause.HARMFUL_CHANGE:  # That plan's object is the failing workload.
+        dependants += (Dependant(workload, Dependency.BACKEND) for workload in situation.other_backends)
     written = {str(other.target) for other in plan.steps if other.verb is not Verb.NONE}
     if step.action is ActionName.ISOLATE_POD:  # The pod keeps its data, but its controller starts another.
         pending = list_pending_config(step, situation, written)

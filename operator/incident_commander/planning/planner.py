@@ -58,6 +58,7 @@ from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.preconditions import require
 from incident_commander.planning.prevention import extend_verification, require_no_obstacle
 from incident_commander.planning.provenance import BY_FACT, eviction_name
+from incident_commander.planning.replacement._startable import require_startable
 from incident_commander.planning.stakes import require_confidence
 from incident_commander.planning.stuck_pods import list_stuck_pods
 from incident_commander.ports import Object
@@ -173,7 +174,8 @@ def derive_candidates(
             plan = derive(incident, advised, runbook, situations, policy, now)
             check(plan)
         except Refusal as refusal:
-            declined.append(Declined(name, refusal.reason, str(refusal), refusal.summary))
+            if refusal.reason != "NotEdited":  # A revert does not apply to an object that no client changed.
+                declined.append(Declined(name, refusal.reason, str(refusal), refusal.summary))
             continue
         plans.append((hypothesis, runbook, plan))
     plans.sort(key=lambda p: (-p[0].confidence, -p[1].spec.priority, _RISKS.index(p[2].risk), p[2].runbook))
@@ -381,6 +383,7 @@ def derive(
     plan = extend_verification(incident, plan)
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
     require_data_kept(plan, hypothesis, situations, policy)
+    require_startable(list_writes(plan, situations))
     if plan.is_proposed_fix:
         require_reversible(plan)
         require_volumes_kept(list_writes(plan, situations))

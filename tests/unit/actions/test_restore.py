@@ -162,7 +162,7 @@ def test_only_users_revert_shared_objects_and_access():
 def test_a_change_to_many_workloads_fits_in_one_hypothesis():
     versions = record(DEPLOYMENT, workload(), workload("web:2"))
     refs = [TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name=f"web-{n}") for n in range(20)]
-    reversals = [Reversal.restore(ref, *versions) for ref in refs]
+    reversals = [Reversal.restore(ref, Span.between(*versions)) for ref in refs]
     hypothesis = Hypothesis(
         cause=Cause.HARMFUL_CHANGE, object=refs[0], confidence=60, summary="s", facts=encode_reversals(reversals)
     )

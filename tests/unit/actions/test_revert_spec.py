@@ -258,3 +258,13 @@ def test_what_kubectl_apply_itself_broke_comes_back_from_the_journals(target, be
     situation = Situation(target, pods(app="stock"), versions=applied_since(target, before))
     step = CATALOGUE[REVERT].plan(situation, {}, bounds=Bounds(), issued_at=NOW, step_name="revert")
     assert {op.path.removeprefix("/spec/"): json.loads(op.value) for op in step.operations} == before
+
+
+@pytest.mark.parametrize(("at", "reason"), [(APPLIED, "NotEdited"), (EDITED, "NothingRemembered")])
+def test_the_journals_are_blamed_only_for_an_object_that_was_edited(at: str, reason: str) -> None:
+    target = service(at=at)
+    del target["metadata"]["annotations"]
+    only = Version(kinds.SERVICE, "shop", "stock", "uid-stock", NOW, "", get_content(kinds.SERVICE, target), "digest")
+    with pytest.raises(Refusal) as refused:
+        CATALOGUE[REVERT].plan(Situation(target, versions=[only]), {}, bounds=Bounds(), issued_at=NOW, step_name="s")
+    assert refused.value.reason == reason

@@ -4,6 +4,7 @@ import pytest
 
 from incident_commander.actions.action import Bounds
 from incident_commander.api.plan import ActionName, Op, Risk
+from incident_commander.planning._approval.permissions import find_required_permission
 from incident_commander.ports import Object
 from tests.unit.actions.workloads import hpa, plan, refusal, workload
 
@@ -26,7 +27,6 @@ def test_replicas_are_replaced_and_remembered() -> None:
         (3, "0", "BelowHealthyFloor"),
         (3, "1", "BelowHealthyFloor"),
         (3, "21", "AboveBound"),
-        (0, "3", "ScaledToZero"),
         (3, "many", "BadParameter"),
         (3, "", "MissingParameter"),
     ],
@@ -46,3 +46,20 @@ def test_an_autoscaled_workload_is_refused() -> None:
 
 def test_not_knowing_about_autoscalers_is_a_refusal() -> None:
     assert refusal(SCALE, workload(), {}, replicas="5") == "NotObserved"
+
+
+def test_a_start_from_zero_needs_an_approver_who_may_patch_the_workload() -> None:
+    start, growth = (plan(SCALE, workload(spec={"replicas": now}), NO_HPA, replicas="3") for now in (0, 1))
+    assert (find_required_permission(start).verb, find_required_permission(growth)) == ("patch", None)
+
+
+@pytest.mark.parametrize(
+    ("spec", "scalers", "reason"),
+    [
+        ({}, [hpa()], "ScaledByHPA"),
+        ({"persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"}}, [], "KeepsData"),
+    ],
+)
+def test_a_start_from_zero_is_refused(spec: Object, scalers: list[Object], reason: str) -> None:
+    related = {"horizontalpodautoscalers.autoscaling": scalers}
+    assert refusal(SCALE, workload(spec={"replicas": 0, **spec}), related, replicas="3") == reason

@@ -189,7 +189,7 @@ def test_advice_names_a_changed_value_that_is_redacted():
     shop.edit(kinds.CONFIG_MAP, content, content)
     shop.versions[0] = replace(shop.versions[0], redacted=True, changed_redactions=("/data/TOKEN",))
     facts = derive_facts(shop)
-    assert facts["remedy"].endswith("redacted in the change journals: data.TOKEN")
+    assert facts["remedy"].endswith("the previous values of ConfigMap/web are redacted: data.TOKEN")
     assert facts.keys().isdisjoint({"editedObjects", "revertCommand"})
 
 
@@ -232,3 +232,19 @@ def test_write_that_the_journal_has_yet_to_store_is_a_suspect(labelled_at):
     workload = write_config([(labelled_at, "helm", "8"), (890, "helm", "1")])
     del workload.evidence.versions[0]
     assert find_config_edit(workload).at == at(890)
+
+
+def test_edit_that_was_already_undone_gets_no_command():
+    shop = Namespace(mounted=True)
+    shop.edit_config()
+    shop.versions.insert(0, replace(shop.versions[1], at=at(60)))
+    facts = derive_facts(shop)
+    assert (facts.keys() & {"editedObjects", "revertCommand"}, "kubectl" in facts["remedy"]) == (set(), False)
+
+
+def test_repeated_edit_is_offered_instead_of_refused():
+    shop = Namespace(mounted=True)
+    shop.edit_config()
+    shop.versions.append(replace(shop.versions[0], at=at(2 * LONG_AGO)))
+    facts = derive_facts(shop)
+    assert (facts["unusualEdit"], ".." in facts["editedObjects"]) == ("true", True)

@@ -49,7 +49,7 @@ def env(**values):
     return {"env": [{"name": name, "value": value} for name, value in values.items()]}
 
 
-def derive_revert(target, related, policy, *, confidence=90, measured=True):
+def derive_revert(target, related, policy, *, confidence=90, measured=True, **known):
     ref = build_target_ref(target)
     write = (
         Reversal(ActionName.ROLLBACK_ROLLOUT, ref, "1")
@@ -58,7 +58,7 @@ def derive_revert(target, related, policy, *, confidence=90, measured=True):
     )
     facts = encode_reversals([write]) | {"previousHealthy": "true"} | ({"measuredHarm": "true"} if measured else {})
     hypothesis = Hypothesis(cause=Cause.HARMFUL_CHANGE, object=ref, confidence=confidence, summary="", facts=facts)
-    plan = derive(Incident(), hypothesis, RUNBOOK, {str(ref): Situation(target, related)}, policy, NOW)
+    plan = derive(Incident(), hypothesis, RUNBOOK, {str(ref): Situation(target, related, **known)}, policy, NOW)
     require_provenance(Incident(), plan, RUNBOOK)
     return plan
 
@@ -216,3 +216,20 @@ def test_a_selector_that_only_grew_around_stateless_pods_is_no_database_switch(p
 def test_an_image_can_be_a_maintenance_switch(old, new, is_switch):
     before, after = ({"containers": [{"name": "web", "image": image}]} for image in (old, new))
     assert find_sensitive_edit(before, after, SERVICES) == ("a maintenance switch" if is_switch else None)
+
+
+@pytest.mark.parametrize(
+    ("renamed", "is_sensitive"), [({"DB_HOST": "main"}, False), (None, False), ({"DB_HOST": "next"}, True)]
+)
+def test_a_renamed_config_map_involves_a_database_only_if_its_address_differs(renamed, is_sensitive):
+    target, related = roll_out(*({"envFrom": [{"configMapRef": {"name": name}}]} for name in ("db-1", "db-2")))
+    switched = {"db-1": {"DB_HOST": "main"}} | ({"db-2": renamed} if renamed else {})
+    missing = [] if renamed else ["ConfigMap/db-2"]
+    plan = derive_revert(target, related, OPT_IN, switched_config=switched, missing_objects=missing)
+    assert ("a database address" in (plan.approval_reason or "")) is is_sensitive
+
+
+def test_a_rollback_to_pods_that_cannot_start_is_refused():
+    target, related = roll_out(*({"envFrom": [{"configMapRef": {"name": name}}]} for name in ("old", "new")))
+    with pytest.raises(Refusal, match="could not start without ConfigMap/old"):
+        derive_revert(target, related, OPT_IN, missing_objects=["ConfigMap/old"])

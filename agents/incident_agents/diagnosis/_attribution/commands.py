@@ -4,20 +4,24 @@ from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from incident_agents.diagnosis._attribution.reversals import Revert
 from incident_agents.diagnosis.case import group_by
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents.diagnosis.remedy import Remedy
+from incident_commander.actions._restore.preview import Preview
+from incident_commander.actions._restore.table import ChangeType, Method, get_rules
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
+from incident_commander.evidence.collect.gaps import format_names
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.ports import Object
 
 COMMAND_FACTS = ("revertCommand", "revertCommand2", "revertCommand3")
+_MAX_NAMES = 4
 _MAX_IDS = 10
 """As many as fit in one fact beside the namespace."""
 
@@ -37,29 +41,44 @@ def list_revert_commands(revert: Revert, home: str | None) -> list[str]:
     ]
 
 
+def describe_effects(revert: Revert) -> str:
+    """Name every object that the commands change, as in ``creates ConfigMap/web, restores Deployment/web``."""
+    effects = [f"{_get_verb(preview)} {preview.target.short_ref}" for preview in revert.previews]
+    effects += (f"restarts {name}" for name in dict.fromkeys(revert.restarts))
+    texts = (format_names(effects, count) for count in range(len(effects), 0, -1))
+    return next((text for text in texts if len(text) <= MAX_FACT_LENGTH), "")
+
+
 def advise_revert(change: Change, revert: Revert, commands: Sequence[str], *, measured: bool) -> Remedy:
     """Advise ``kubectl incident revert``, or plain commands for a change that the journals lack."""
-    main, namespace = change.main_edit, change.main_edit.object.namespace or ""
+    main = change.main_edit.object
     if change.kind is ChangeKind.RESTART:
         action = "The restart changed no setting; look for a moved image tag, a changed Secret or lost state"
-        return Remedy(action, command=_format_kubectl("logs", main.object))
+        return Remedy(action, command=_format_kubectl("logs", main))
+    if not revert.is_needed:
+        return Remedy(f"The change to {main.short_ref} leaves nothing to revert")
     condition = "" if measured else " if no other cause is found"
-    recorded = Remedy(
-        f"Revert the change to {main.object.short_ref}{condition}",
-        command=" && ".join(commands),
-        target=str(main.object),
-    )
-    if commands and len(recorded) <= MAX_FACT_LENGTH:
-        return recorded
-    if commands:
-        return Remedy("Revert the change, starting with", command=commands[0], target=recorded.target)
-    if revert.obstacles and not revert.writes and main.verb != "created":
-        return Remedy(
-            f"Restore {main.object.short_ref} manually{condition}: {revert.obstacles[0]}", target=recorded.target
-        )
+    options = _iter_recorded_advice(revert, commands) if commands else _iter_plain_advice(change, revert)
+    remedies = [Remedy(text.replace("{if}", condition), command=command, target=str(main)) for text, command in options]
+    return next((remedy for remedy in remedies if len(remedy) <= MAX_FACT_LENGTH), remedies[-1])
+
+
+def _iter_recorded_advice(revert: Revert, commands: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield the advice and its command, each shorter than the one before."""
+    names = [preview.target.short_ref for preview in revert.previews]
+    yield f"Revert the change to {format_names(names, _MAX_NAMES)}{{if}}", " && ".join(commands)
+    yield f"Revert the change to {format_names(names, 1)}{{if}}", " && ".join(commands)
+    yield "Revert the change, starting with", commands[0]
+
+
+def _iter_plain_advice(change: Change, revert: Revert) -> Iterator[tuple[str, str]]:
+    """Yield the advice and its command for a change that ``kubectl incident revert`` refuses, best first."""
+    main, namespace = change.main_edit, change.main_edit.object.namespace or ""
     if main.helm_release and main.author == "helm" and change.is_current:
-        command = shlex.join(("helm", "rollback", main.helm_release, "-n", namespace))
-        return Remedy(f"Roll back the Helm upgrade{condition}", command=command, target=str(main.object))
+        yield "Roll back the Helm upgrade{if}", shlex.join(("helm", "rollback", main.helm_release, "-n", namespace))
+    if revert.obstacles and not revert.writes and main.verb != "created":
+        yield f"Restore {main.object.short_ref} manually{{if}}: {revert.obstacles[0]}", ""
+        return
     edits = [_format_revert(edit) for edit in reversed(change.edits) if edit.revision is None]
     rollouts = [
         _format_kubectl("rollout undo", target, f"--to-revision={revision}")
@@ -68,14 +87,17 @@ def advise_revert(change: Change, revert: Revert, commands: Sequence[str], *, me
         for action, target, revision in revert.writes
         if action is not ActionName.REVERT_CHANGE
     ]
-    action = "Revert the change" if edits else "Roll back the release"
-    remedy = Remedy(action + condition, command=" && ".join((*edits, *rollouts)), target=str(main.object))
-    if all(edits) and remedy.command and len(remedy) <= MAX_FACT_LENGTH:
-        return remedy
-    action = (
-        f"Restore {main.object.short_ref}{' and replace the pods' if rollouts else ''}{condition}. To see what changed"
-    )
-    return Remedy(action, command=shlex.join(("kubectl", "incident", "changes", "-n", namespace)), target=remedy.target)
+    is_complete = {str(preview.target) for preview in revert.previews} <= set(map(str, change.objects))
+    if all(edits) and is_complete and (edits or rollouts):
+        yield "Revert the change{if}" if edits else "Roll back the release{if}", " && ".join((*edits, *rollouts))
+    action = f"Restore {main.object.short_ref}{' and replace the pods' if rollouts else ''}{{if}}. To see what changed"
+    yield action, shlex.join(("kubectl", "incident", "changes", "-n", namespace))
+
+
+def _get_verb(preview: Preview) -> str:
+    if preview.span.change_type is ChangeType.CREATED:
+        return "deletes" if get_rules(preview.target.kind).removal is Method.DELETE else "stops"
+    return "creates" if preview.span.change_type is ChangeType.DELETED else "restores"
 
 
 def _format_revert(edit: ObjectEdit) -> str:

@@ -5,9 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from incident_agents.diagnosis._attribution.commands import COMMAND_FACTS, advise_revert, list_revert_commands
+from incident_agents.diagnosis._attribution.commands import (
+    COMMAND_FACTS,
+    advise_revert,
+    describe_effects,
+    list_revert_commands,
+)
 from incident_agents.diagnosis._attribution.effects import list_differences
 from incident_agents.diagnosis._attribution.reversals import plan_revert
+from incident_agents.diagnosis._attribution.ways_back import Way
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH, Finding, build_workload_finding
 from incident_agents.diagnosis.reasons.migrations import ROLL_FORWARD_REMEDY, describe_migration
@@ -19,7 +25,13 @@ from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence.kube.mounts import pod_spec
 from incident_commander.evidence.kube.pods import all_containers
 from incident_commander.evidence.migrators import runs_migration_tool
-from incident_commander.planning._change_steps import MEASURED_HARM, SUSPECTED_CHANGE, encode_reversals
+from incident_commander.planning._change_steps import (
+    MEASURED_HARM,
+    REVERT_EFFECTS,
+    SUSPECTED_CHANGE,
+    UNUSUAL_EDIT,
+    encode_reversals,
+)
 
 
 def build_change_finding(
@@ -47,6 +59,8 @@ def build_change_finding(
     commands = () if "migrated" in migrations else list_revert_commands(revert, case.evidence.namespace)
     facts = {
         **dict(zip(COMMAND_FACTS, commands, strict=False)),
+        REVERT_EFFECTS: describe_effects(revert) if commands else "",
+        UNUSUAL_EDIT: "true" if Way.RESTORE_IF_APPROVED in revert.ways else "",
         MEASURED_HARM: "true" if measured else "",
         **(writes if fits else {}),
         "inexactRevert": next(iter(revert.deviations), ""),

@@ -7,6 +7,7 @@ from dataclasses import replace
 from decimal import Decimal
 
 from incident_commander.actions._patch.merge import iter_leaves, refuse_patch
+from incident_commander.actions._restore.zero_replicas import require_may_start
 from incident_commander.actions.action import StepRequest
 from incident_commander.actions.scale_workload import ScaleWorkload
 from incident_commander.api.quantity import parse_quantity
@@ -29,7 +30,9 @@ def require_bounds(request: StepRequest, before: Object, after: Object) -> None:
                 raise refuse_patch(f"{where} must be a whole number")
             if value > max(old.get(label, 0), request.bounds.max_replicas):
                 raise _refuse_excess(where, value, request.bounds.max_replicas, "maxReplicas")
-            if label == "spec.replicas" and old[label]:
+            if label == "spec.replicas" and not old[label]:
+                require_may_start(request.situation)
+            elif label == "spec.replicas":
                 scale = ScaleWorkload()
                 scale.step(replace(request, action=scale, parameters={"replicas": str(value)}))
             elif label == "spec.maxReplicas":

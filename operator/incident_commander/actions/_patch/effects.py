@@ -6,7 +6,8 @@ import re
 from collections.abc import Iterator
 
 from incident_commander.actions.fields import decode, pointer
-from incident_commander.api.plan import ActionName, Step
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import ActionName, Plan, Step
 
 _EQUIVALENTS = {
     ActionName.SCALE_WORKLOAD: "/spec/replicas",
@@ -38,12 +39,27 @@ def only_resizes(step: Step) -> bool:
     return list_effects(step) - {ActionName.SCALE_WORKLOAD} == {ActionName.SET_RESOURCES}
 
 
+def starts_workload(step: Step) -> bool:
+    """Return True if the step scales a workload up from zero."""
+    return any((field.path, field.value) == ("/spec/replicas", "0") for field in step.pre_image)
+
+
+def stops_workload(step: Step) -> bool:
+    """Return True if the step scales a workload to zero."""
+    return any((operation.path, operation.value) == ("/spec/replicas", "0") for operation in step.operations)
+
+
+def is_stopped_by(plan: Plan | None, workload: TargetRef | None) -> bool:
+    """Return True if the plan scales the workload to zero, so that only other backends can show its effect."""
+    return plan is not None and any(str(step.target) == str(workload) for step in filter(stops_workload, plan.steps))
+
+
 def is_low_risk(step: Step) -> bool:
     """Return True if the step only restarts or replaces pods, or changes replicas, CPU, memory or HPA bounds.
 
-    Starting a stopped workload is not low-risk, because it runs code that may have been stopped on purpose.
+    Stopping a workload is not low-risk. Nor is starting one, which runs code that may have been stopped on purpose.
     """
-    if any((field.path, field.value) == ("/spec/replicas", "0") for field in step.pre_image):
+    if starts_workload(step) or stops_workload(step):
         return False
     if step.action is ActionName.GITOPS_PROPOSAL and not step.is_patch:
         return step.parameters.get("action") in _LOW_RISK

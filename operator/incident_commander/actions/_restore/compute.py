@@ -86,12 +86,14 @@ class Restore:
         spec = fields.mapping(self.result, "spec")
         is_new_service = self.method is Method.CREATE and self.kind.kind == "Service"
         lacks_endpoints = is_new_service and not spec.get("selector") and spec.get("type") != "ExternalName"
+        is_resumed = self.kind == kinds.CRON_JOB and "/spec/suspend" in self.values and not spec.get("suspend")
         hazards = [
             f"not restored: {format_paths(self.skipped)}" if self.skipped else "",
             "those keys will be missing, so waiting pods may start with default settings" if lacks_keys else "",
             "the deletion may have been deliberate" if self.method is Method.CREATE else "",
             get_rules(self.kind.kind).hazards.get(self.method, ""),
             "it has no selector, so its endpoints are not rebuilt" if lacks_endpoints else "",
+            "a run that it missed may start immediately" if is_resumed else "",
         ]
         return list(filter(None, hazards))
 
@@ -167,6 +169,13 @@ def format_paths(paths: Sequence[str]) -> str:
     names = [".".join(map(jsonpointer.unescape, path.split("/")[1:])) for path in paths[:4]]
     more = f" and {len(paths) - len(names)} more" if len(paths) > len(names) else ""
     return ", ".join(name.removeprefix("spec.template.spec.") for name in names) + more
+
+
+def refuse_missing_keys(name: str, paths: Sequence[str]) -> RestoreRefused:
+    """Return the refusal for a deleted ConfigMap that is of no use without its redacted keys."""
+    keys = format_paths([path.removeprefix("/data") for path in paths])
+    message = f"key {keys} of {name} is missing from the change journal, which does not store credentials"
+    return RestoreRefused(Obstacle.REDACTED, message)
 
 
 def _require_restorable(kind: Kind, name: str, recorded: Sequence[Version], change: ChangeType) -> None:
@@ -252,8 +261,10 @@ def _recreate(kind: Kind, name: str, last: Version) -> Restore:
     ]
     if not required:
         _drop(manifest, redacted)
-    if required or (fields.mapping(last.content, "data") and not manifest["data"]):
-        raise RestoreRefused(Obstacle.REDACTED, f"the last manifest of {name} is redacted", required or redacted)
+    if required:
+        raise RestoreRefused(Obstacle.REDACTED, f"the last manifest of {name} is redacted", required)
+    if fields.mapping(last.content, "data") and not manifest["data"]:
+        raise refuse_missing_keys(name, redacted)
     return Restore(kind, Method.CREATE, None, manifest, skipped=redacted)
 
 

@@ -5,13 +5,26 @@ Signed plans of earlier releases hold these exact operations, so the fields and 
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import copy
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from datetime import datetime
 
+import jsonpointer
+
+from incident_commander.actions._restore.compute import Restore
+from incident_commander.actions._restore.diff import diff_fields, is_within
+from incident_commander.actions._restore.last_scaling import SCALED, is_plain_scaling
 from incident_commander.actions._restore.preconditions import PRECONDITIONS, find_reader, get_field_name
 from incident_commander.actions.action import Situation, StepRequest
-from incident_commander.actions.edits import find_values_before_edit, last_edit, reverts_working_edit
-from incident_commander.actions.fields import ABSENT, pointer, read
+from incident_commander.actions.edits import (
+    MAX_EDIT_AGE,
+    find_previous_version,
+    find_values_before_edit,
+    last_edit,
+    reverts_working_edit,
+)
+from incident_commander.actions.fields import ABSENT, pointer, read, same
 from incident_commander.actions.steps import build_patch_step, require_parameter
 from incident_commander.api import kinds
 from incident_commander.api.plan import Risk, Step
@@ -19,11 +32,12 @@ from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.authors import last_alteration
 from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.redaction.markers import has_marker
 from incident_commander.evidence.redaction.objects import redact_object, redact_value
 from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.ports import Object
+from incident_commander.ports import Object, Version
 
 _SELECTOR = pointer("spec", "selector")
 _MIN_REPLICAS_PATH, _MAX_REPLICAS_PATH = pointer("spec", "minReplicas"), pointer("spec", "maxReplicas")
@@ -46,7 +60,7 @@ def revert_spec(request: StepRequest) -> Step:
     if kind not in KINDS:
         raise Refusal("KindNotSupported", f"reverting {reference(target)} needs a step with actOn: Change")
     situation = _prepare_config_map(request) if kind == "ConfigMap" else request.situation
-    changed = find_values_before_edit(situation, lambda version: _read_revertible_fields(target, version))
+    changed = _find_edited_values(situation, request.issued_at)
     if not changed:
         raise Refusal(Reason.NO_OP, f"{reference(target)} has no edited fields to revert")
     edit, at = last_edit(target, changed, request.issued_at)
@@ -59,6 +73,39 @@ def revert_spec(request: StepRequest) -> Step:
         risk=Risk.MEDIUM,
         summary=f"revert what {edit} changed in {reference(target)}: {', '.join(map(get_field_name, changed))}",
     )
+
+
+def is_plain_edit(restore: Restore, versions: Sequence[Version], now: datetime) -> bool:
+    """Return True if a step without versions accepts the object's last edit, and takes back all its settings."""
+    target, kind = restore.live or {}, restore.kind.kind
+    versions = [replace(versions[0], content=get_content(restore.kind, target)), *versions[1:]]
+    if kind in SCALED:
+        return is_plain_scaling(restore, versions, now)
+    try:
+        situation = Situation(target, versions=versions)
+        before = find_previous_version(situation, lambda version: _read_revertible_fields(target, version))
+    except Refusal:
+        return False
+    covered = _read_revertible_fields(target, before)
+    # A list without item names differs as a whole, so compare what the step would leave.
+    result = copy.deepcopy(target)
+    for path, value in covered.items():
+        if value is not ABSENT and read(target, path) is not ABSENT:
+            jsonpointer.set_pointer(result, path, value)
+    remaining, _ = diff_fields("", result, restore.result)
+    settings = [path for path in remaining if not is_within(path, "/metadata", *covered)]
+    return not settings and any(not same(path, read(target, path), value) for path, value in covered.items())
+
+
+def _find_edited_values(situation: Situation, now: datetime) -> dict[str, object]:
+    """Return the previous values. Raises ``Refusal``, with ``NotEdited`` if nothing shows a recent edit at all."""
+    target, edit = situation.target, last_alteration(situation.target)
+    try:
+        return find_values_before_edit(situation, lambda version: _read_revertible_fields(target, version))
+    except Refusal:
+        if len(situation.versions or ()) == 1 and (edit is None or now - edit.at > MAX_EDIT_AGE):
+            raise Refusal("NotEdited", f"{reference(target)} was not edited within the last day") from None
+        raise
 
 
 def _prepare_config_map(request: StepRequest) -> Situation:

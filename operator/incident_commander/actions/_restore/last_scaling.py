@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from datetime import datetime
+
+from incident_commander.actions._restore.compute import Restore
 from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.authorship import last_writer
 from incident_commander.actions.edits import find_previous_version, reverts_working_edit
@@ -18,6 +22,7 @@ from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.kube.owners import find_controller
 from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.evidence.rescalings import ACCIDENTAL_SCALE_WINDOW, MANUAL_FIELD_MANAGERS
+from incident_commander.ports import Version
 
 SCALED = frozenset({"Deployment", "StatefulSet"})
 _REPLICAS = pointer("spec", "replicas")
@@ -67,6 +72,18 @@ def revert_replicas(request: StepRequest) -> Step:
         risk=Risk.MEDIUM,
         summary=f"scale {reference(target)} back from {current_replicas} to {replicas} replicas",
     )
+
+
+def is_plain_scaling(restore: Restore, versions: Sequence[Version], now: datetime) -> bool:
+    """Return True for a first, recent change between two counts of a running workload without claims."""
+    target = restore.live or {}
+    try:
+        before = find_previous_version(Situation(target, versions=versions), desired_pods)
+    except Refusal:
+        return False
+    others = [d for d in diff_values(before, versions[0].content) if not d.path.startswith("metadata.labels")]
+    is_recent = now - versions[0].at <= ACCIDENTAL_SCALE_WINDOW
+    return len(others) == 1 and is_recent and 0 not in map(desired_pods, (before, target)) and not has_claims(target)
 
 
 def _require_manual_scaling(situation: Situation, *, allow_manifests: bool) -> None:

@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from incident_commander.actions import objects, rollouts
 from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused, compute_restore, format_paths
 from incident_commander.actions._restore.diff import MAX_CHANGED_FIELDS, is_within
-from incident_commander.actions._restore.span import VERSIONS, Span, get_span
-from incident_commander.actions._restore.table import Method, Reverter, find_reverter, get_rules
+from incident_commander.actions._restore.span import VERSIONS, Span, get_span, recreates_target
+from incident_commander.actions._restore.table import OWNERSHIP_PREFIXES, Method, Reverter, find_reverter, get_rules
+from incident_commander.actions._restore.zero_replicas import require_may_start
 from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.edits import MAX_EDIT_AGE
 from incident_commander.actions.fields import pointer, read
@@ -50,6 +51,9 @@ def build_restore_step(request: StepRequest) -> Step:
         raise Refusal("ChangedLongAgo", f"{name} was changed more than a day ago; use kubectl incident revert")
     restore = _compute(span, situation)
     _require_replica_bounds(restore, name, request.bounds.max_replicas)
+    if _REPLICAS in restore.values and read(target, _REPLICAS) == 0:
+        require_may_start(situation)
+        _require_no_note(span, situation)
     summary = _SUMMARIES[restore.method].format(name=name, fields=format_paths(list(restore.values)))
     summary = f"{summary} ({'; '.join(restore.hazards)})"[:1024] if restore.hazards else summary
     marker = objects.compute_step_marker(request)
@@ -83,10 +87,10 @@ def build_retry_step(request: StepRequest) -> Step:
     return build_patch_step(request, values=values, risk=Risk.LOW, summary=summary)
 
 
-def explain_doubt(step: Step, situation: Situation) -> str:
+def explain_doubt(step: Step, situation: Situation, steps: Sequence[Step] = ()) -> str:
     """Return why a step may not bring back the recorded state's behaviour, or an empty string.
 
-    Another step of the plan may supply what is missing, so this calls for approval instead of a refusal.
+    ``steps`` are the plan's steps, which may create what is missing.
     """
     if (span := get_span(step)) is None:
         return ""
@@ -100,7 +104,7 @@ def explain_doubt(step: Step, situation: Situation) -> str:
     if restore.kind in (kinds.INGRESS, kinds.HTTP_ROUTE):
         existing = set(map(fields.name, situation.related.get(kinds.SERVICE.resource, ())))
         missing = {f"Service/{backend}" for backend in list_backend_names(result) - existing}
-    if missing:
+    if missing := missing - {other.target.short_ref for other in steps if recreates_target(other)}:
         return f"the restored {name} refers to {min(missing)}, which does not exist"
     if restore.kind == kinds.SERVICE and (selector := fields.strings(result, "spec", "selector")):
         ready = filter(pods.is_ready, situation.related.get(kinds.POD.resource, ()))
@@ -134,6 +138,16 @@ def _require_replica_bounds(restore: Restore, name: str, limit: int) -> None:
         if restored > max(current, limit):
             message = f"{key} of {name} was {restored}, and the policy allows {limit} (spec.limits.maxReplicas)"
             raise Refusal("AboveBound", message)
+
+
+def _require_no_note(span: Span, situation: Situation) -> None:
+    """Raise ``Refusal`` (``StoppedOnPurpose``) if the edit that stopped a workload also annotated it."""
+    before, after = (
+        fields.strings(version and version.content, "metadata", "annotations")
+        for version in span.select(situation.versions or ())
+    )
+    if notes := [key for key in after.keys() - before.keys() if not key.startswith(OWNERSHIP_PREFIXES)]:
+        raise Refusal("StoppedOnPurpose", f"the edit that stopped {reference(situation.target)} added {min(notes)}")
 
 
 def _require_recorded(restore: Restore, situation: Situation) -> None:

@@ -584,7 +584,7 @@ class Cause(enum.StrEnum):
         object="top controller, or the edited Service or route",
         facts=(
             "measuredHarm editedObjects releasedWorkloads restartedWorkloads inexactRevert changedBy remedy doubt "
-            "lastWorkingState failureLink suspectedChange revertCommand nextRemedy"
+            "lastWorkingState failureLink suspectedChange revertCommand revertEffects unusualEdit nextRemedy"
         ),
         explains=(
             "CrashAfterRollout ConfigurationChanged ReplicasChanged ApplicationError AppNotAnswering DependencyDown "

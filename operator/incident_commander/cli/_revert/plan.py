@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import datetime
 
-from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused, compute_restore
-from incident_commander.actions._restore.diff import diff_fields
+from incident_commander.actions._restore.combine import combine_changes
+from incident_commander.actions._restore.compute import Restore, RestoreRefused
 from incident_commander.actions._restore.table import Method
 from incident_commander.actions.ownership import OwnershipKind, get_ownership
 from incident_commander.actions.rollouts import require_rolling
@@ -18,7 +18,7 @@ from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, mounts, pods
-from incident_commander.evidence.kube.owners import Objects, list_pods, scale_target
+from incident_commander.evidence.kube.owners import Objects, list_pods
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
 from incident_commander.planning.blast_radius import StepImpact, find_data_folder
 from incident_commander.planning.data import require_no_data_loss
@@ -44,26 +44,8 @@ def get_subject(restore: Restore) -> Object:
     return restore.live or restore.result or {}
 
 
-def combine_changes(live: Object | None, changes: Sequence[ObjectChange], objects: Objects) -> Restore:
-    """Return one write that reverts an object's changes, given newest first. Raises ``RestoreRefused``."""
-    kind, name = changes[0].version.kind, changes[0].ref
-    scaled = (scale_target(hpa, objects) for hpa in objects.get(kinds.HORIZONTAL_POD_AUTOSCALER.resource, ()))
-    # An autoscaler owns the replica count, but does not scale up from zero.
-    is_scaled = live is not None and desired_pods(live) and name in [reference(obj) for obj in scaled if obj]
-    keep = ["/spec/replicas"] if is_scaled else []
-    restore = compute_restore(kind, live, changes[0].before, changes[0].version, keep=keep)
-    for change in changes[1:]:
-        earlier = compute_restore(kind, restore.result, change.before, change.version, keep=keep)
-        if restore.result is None:
-            raise RestoreRefused(Obstacle.CHANGED_SINCE, f"revert the creation and deletion of {name} separately")
-        values, pins = diff_fields("", live, earlier.result) if live and earlier.result else ({}, [])
-        method, skipped = earlier.method if live else Method.CREATE, [*restore.skipped, *earlier.skipped]
-        restore = replace(earlier, method=method, live=live, values=values, pins=pins, skipped=skipped)
-    return restore
-
-
 def find_blocking_ids(
-    live: Object | None, requested: Sequence[ObjectChange], history: Sequence[ObjectChange], objects: Objects
+    live: Object | None, requested: Sequence[ObjectChange], history: Sequence[ObjectChange], *, is_autoscaled: bool
 ) -> list[str]:
     """Return the IDs of the later changes that a refused revert must include. Empty if including them does not help."""
     newest = {change.id: change for change in reversed(history)}  # A repeated edit's ID means its last occurrence.
@@ -72,7 +54,7 @@ def find_blocking_ids(
 
     def can_revert(extra: set[str]) -> bool:
         try:
-            combine_changes(live, [change for change in candidates if change.id in own | extra], objects)
+            combine_changes(live, [c for c in candidates if c.id in own | extra], is_autoscaled=is_autoscaled)
         except RestoreRefused:
             return False
         return True

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
+from incident_commander.actions._restore.combine import combine_changes, has_autoscaler
 from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused
 from incident_commander.actions._restore.table import Method
 from incident_commander.actions.fields import read
@@ -154,12 +155,15 @@ async def _compute_writes(
             live = version.kind.body(**await ctx.cluster.get(version.kind, version.namespace, version.name))
         if is_undo and live and fields.text(live, "metadata", "uid") != version.uid:
             raise ctx.build_error("it is not the object in the undo file", "check the cluster and --context")
+        is_autoscaled = has_autoscaler(ref, objects)
         try:
-            restores.append(plan.combine_changes(live, own, objects))
+            restores.append(combine_changes(live, own, is_autoscaled=is_autoscaled))
         except RestoreRefused as refusal:
             if refusal.obstacle is not Obstacle.NOTHING_TO_CHANGE:
                 advice = f"nothing was written; `{ctx.program} changes {ctx.flag()}` shows the object's history"
-                if later := plan.find_blocking_ids(live, own, list_edits(history.get(ref, ())), objects):
+                if later := plan.find_blocking_ids(
+                    live, own, list_edits(history.get(ref, ())), is_autoscaled=is_autoscaled
+                ):
                     command = " ".join([ctx.program, "revert", *(change.id for change in changes), *later, ctx.flag()])
                     advice = f"nothing was written; to also revert the later {', '.join(later)}, run `{command}`"
                 raise ctx.build_error(str(refusal), advice) from refusal

@@ -43,11 +43,12 @@ class ChangesView:
 
 
 def summarize_edit(edit: ObjectChange) -> str:
-    """Summarise a change and its first two fields on one line."""
+    """Summarise a change and its first two fields on one line, followed by the command that reverts it."""
     differences = [str(difference) for difference in edit.differences]
     more = f", and {len(differences) - 2} more" if len(differences) > 2 else ""
     fields = edit.explain_missing_diff() or ", ".join(differences[:2]) + more
-    return f"{edit.ref} {_describe_edit(edit)}{f': {fields}' if fields else ''}"
+    summary = f"{edit.ref} {_describe_edit(edit)}{f': {fields}' if fields else ''}"
+    return f"{summary}. To revert it: {edit.revert_command}" if edit.revert_command else summary
 
 
 def _describe_edit(edit: ObjectChange) -> str:

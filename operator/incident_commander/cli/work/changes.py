@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 from difflib import get_close_matches
 
+from incident_commander.actions._restore.preview import check_commands
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.cli.options import Output
@@ -50,9 +51,10 @@ async def print_changes(
     start = ctx.now() - period
     is_overview = object_filter is None and output is Output.TABLE
     versions, notes, _ = await _read_timeline(ctx, namespace, start, operator_namespace, all_rbac=not is_overview)
+    entries = check_commands(list_edits(versions, start))
     if object_filter is not None:
-        versions = _filter_versions(ctx, versions, object_filter)
-    entries = list_edits(versions, start)
+        selected = set(map(get_key, _filter_versions(ctx, versions, object_filter)))
+        entries = [entry for entry in entries if get_key(entry.version) in selected]
     if output is not Output.TABLE:
         print_data(ctx.out, {"changes": [edit.to_json() for edit in entries], "notes": list(notes)}, output)
         return

@@ -67,7 +67,7 @@ class FixTools:
         {"spec": {"template": {"spec": {"containers": [{"name": "web", "image": "web:2"}]}}}}}].
         To edit a ConfigMap file, patch {"key": "app.yml", "old": "port: 80", "new": "port: 81"}; old is whole
         unredacted lines that occur once.
-        Never send a credential or a REDACTED marker. Scaling to zero or weakening a probe is not a fix.
+        Never send a credential or a REDACTED marker. Weakening a probe is not a fix. Scale only a canary to zero.
         """
         spec = FixRequest(steps=steps, reason="Preview", incident=incident, checks=checks).to_spec(self.author)
         preview = await client.preview_fix(self.cluster, namespace, spec, clock=self.clock)

@@ -29,6 +29,8 @@ class Situation:
     """The target's versions from ``ChangeHistory.versions``, or None if they were not read."""
     callers: Sequence[Dependant] = ()
     """Workloads that call the target through one of its Services."""
+    other_backends: Sequence[Object] = ()
+    """The other Deployments with ready pods that all Services of a Deployment select. Read with its callers."""
     config_maps: Sequence[Object] = ()
     """Metadata of the ConfigMaps that the target's pods read."""
     secret_edits: Mapping[str, datetime] = field(default_factory=dict)

@@ -10,6 +10,7 @@ from datetime import datetime, timedelta
 
 from pydantic import ValidationError
 
+from incident_commander.actions._restore.preview import check_commands
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident
@@ -129,7 +130,7 @@ class Reader:
         since = self.now() - period
         with require_role(f"ClusterRole {VIEWER_ROLE} in namespace {namespace}"):
             versions, notes, _ = await self._read_timeline(namespace, since)
-        return build_namespace_changes(list_edits(versions, since), notes)
+        return build_namespace_changes(check_commands(list_edits(versions, since)), notes)
 
     async def _read_timeline(self, namespace: str | None, since: datetime) -> Timeline:
         journal = AttributedHistory(self.cluster, self.now, self.operator_namespace)

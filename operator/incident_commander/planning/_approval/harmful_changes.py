@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from itertools import pairwise
 
 from incident_commander.actions._restore.last_scaling import SCALED
@@ -38,10 +39,11 @@ def explain_sensitive_edit(write: Write) -> str | None:
         return None
     situation, services = write.situation, write.situation.related.get(kinds.SERVICE.resource, ())
     edits = [(write.after, write.before), *_list_crossed_edits(write)]
-    settings = ((_read_settings(old, situation), _read_settings(new, situation)) for old, new in edits)
-    categories = (find_sensitive_edit(old, new, services) for old, new in settings)
+    categories = (find_sensitive_edit(*_read_both_settings(old, new, situation), services) for old, new in edits)
     if category := _find_sensitive_target(write) or next(filter(None, categories), None):
         return f"the plan reverts an edit of {write.step.target} that involves {category}, which may be deliberate"
+    if deleted := _list_deleted_config(write.after, situation) - _list_deleted_config(write.before, situation):
+        return f"{min(deleted)} was deleted, so its settings cannot be compared with those that replaced them"
     return None
 
 
@@ -115,6 +117,18 @@ def _find_sensitive_target(write: Write) -> str | None:
     if is_database_service(target) or (selector != current.get("selector") and switches_data(selector, backends)):
         return "a database address"
     return "access control" if any(restored.get(name) != current.get(name) for name in _EXPOSURE_FIELDS) else None
+
+
+def _list_deleted_config(obj: Object | None, situation: Situation) -> set[str]:
+    sources = read_by(pod_spec(read_template(obj)))
+    return {f"ConfigMap/{name}" for kind, name in sources if kind == kinds.CONFIG_MAP} & {*situation.missing_objects}
+
+
+def _read_both_settings(old: Object | None, new: Object | None, situation: Situation) -> tuple[Object, Object]:
+    """Return the settings around an edit. Beside a ConfigMap that does not exist, every key would look changed."""
+    if _list_deleted_config(old, situation) != _list_deleted_config(new, situation):
+        situation = replace(situation, switched_config={})
+    return _read_settings(old, situation), _read_settings(new, situation)
 
 
 def _read_settings(obj: Object | None, situation: Situation) -> Object:

@@ -6,11 +6,11 @@ it unless the list covers the certified plan. Neither check depends on anything 
 
 from __future__ import annotations
 
-from incident_commander.actions._patch.effects import is_low_risk
-from incident_commander.actions._restore.span import needs_approver
+from incident_commander.actions._patch.effects import is_low_risk, starts_workload, stops_workload
+from incident_commander.actions._restore.span import get_span, needs_approver
 from incident_commander.api import kinds
 from incident_commander.api.incident import Approval, Permission
-from incident_commander.api.plan import Plan, Step, Verb
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.errors import Refusal
 
 
@@ -22,7 +22,7 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
     proposed = plan.fix_proposal if plan else None
     is_risky = plan is not None and plan.is_proposed_fix and not is_low_risk(step)
     is_restricted = is_risky or (proposed is not None and approver == proposed.author)
-    if step.verb is Verb.NONE or not (is_restricted or needs_approver(step)):
+    if step.verb is Verb.NONE or not (is_restricted or needs_approver(step) or _crosses_zero(step)):
         return None
     ref = step.target
     if (kind := kinds.find_kind(ref.api_version, ref.kind)) is None:
@@ -32,6 +32,12 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
     verb = Verb.DELETE if step.verb is Verb.EVICT else step.verb
     resource = f"{kind.plural}/{step.subresource}" if step.subresource and verb is Verb.PATCH else kind.plural
     return Permission(verb=verb.lower(), group=kind.group, resource=resource, namespace=ref.namespace or "", name=name)
+
+
+def _crosses_zero(step: Step) -> bool:
+    """Return True if the step starts or stops a workload, other than by reverting its last scaling."""
+    is_chosen = step.action is ActionName.SCALE_WORKLOAD or get_span(step) is not None
+    return is_chosen and (starts_workload(step) or stops_workload(step))
 
 
 def find_undo_permission(step: Step, plan: Plan | None = None) -> Permission | None:

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from incident_commander.actions._restore.span import needs_approver
 from incident_commander.actions.action import Situation
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Hypothesis
 from incident_commander.planning._approval.permissions import find_required_permission
 from incident_commander.planning._approval.writes import Source, Write, find_source
-from incident_commander.planning._change_steps import MEASURED_HARM
+from incident_commander.planning._change_steps import MEASURED_HARM, UNUSUAL_EDIT
 from incident_commander.planning.stakes import explain_low_confidence
 
 _NEEDS_OPT_IN = "an automatic return to the last working state needs spec.restoreLastWorkingState in the policy"
@@ -49,6 +48,13 @@ def explain_inexact_revert(plan: Plan, hypothesis: Hypothesis) -> str | None:
     return None
 
 
+def explain_unusual_edit(plan: Plan, hypothesis: Hypothesis) -> str | None:
+    """State that no opt-in covers the reverted edit."""
+    if plan.only_asks or UNUSUAL_EDIT not in hypothesis.facts:
+        return None
+    return "the edit may be deliberate, and an edit of this kind, or a repeated one, is never reverted automatically"
+
+
 def explain_recorded_version(write: Write) -> str | None:
     """Name the opt-in that a restore from the change journal needs, unless no policy could automate it."""
     never_automatic = find_required_permission(write.step, write.plan)
@@ -58,7 +64,7 @@ def explain_recorded_version(write: Write) -> str | None:
 def explain_last_working_state(plan: Plan, hypothesis: Hypothesis) -> str | None:
     """Name the opt-in that a proven return to the last working state needs."""
     is_offer = "lastWorkingState" in hypothesis.facts and not plan.only_asks
-    never_automatic = explain_missing_proof(plan, hypothesis) or any(map(needs_approver, plan.steps))
+    never_automatic = explain_missing_proof(plan, hypothesis) or any(map(find_required_permission, plan.steps))
     return _NEEDS_OPT_IN if is_offer and not never_automatic else None
 
 

@@ -52,6 +52,7 @@ _DOMAIN = compile_lazily(r"(?<!\S)[a-z0-9-]+\.(?:com|net|org|io|dev|cloud)(?!\S)
 """A bare domain, which looks like a file name to the address parser."""
 _SETTING_NAME = compile_lazily(r"\w[\w.-]*")
 _CONTAINER_LISTS = frozenset({"containers", "initContainers"})
+_CONFIG_REFERENCES = frozenset({"configMap", "configMapRef", "configMapKeyRef"})
 _MAX_DEPTH = 16
 
 
@@ -94,6 +95,8 @@ def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Ob
     text = f"{name} {old} | {name} {new}"
     if category := next((category for category, pattern in _CATEGORIES.items() if pattern.search(text)), None):
         return category
+    if change.key == "name" and not _CONFIG_REFERENCES.isdisjoint(context):
+        return None  # The name of a ConfigMap is no address. Its data is compared instead.
     by_name = {fields.name(service): service for service in services}
     hosts = change.list_changed_hosts(namespace)
     hosts |= {re.split(r"[\s=]", value)[-1].strip("\"',;") for value in (change.old, change.new)} & by_name.keys()

@@ -71,7 +71,8 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     WriteRule(
         "ApproverPermissions",
         "The step reverts a creation or a deletion, or a change to a NetworkPolicy, ResourceQuota or LimitRange, "
-        "or it comes from a FixProposal or a standing Runbook and is not low-risk.",
+        "or it scales a workload from or to zero, or it comes from a FixProposal or a standing Runbook and is "
+        "not low-risk.",
         lambda w: permissions.explain_required_approver(w.step, w.plan),
     ),
     WriteRule(
@@ -151,11 +152,16 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "The plan reverts only a part of the change, or also discards a later release.",
         lambda d: proof.explain_inexact_revert(d.plan, d.hypothesis),
     ),
+    PlanRule(
+        "UnusualEdit",
+        "The reverted edit was repeated, stopped a workload, or set a field such as a Service's `externalName`.",
+        lambda d: proof.explain_unusual_edit(d.plan, d.hypothesis),
+    ),
     WriteRule(
         "IncompleteRestore",
         "A changed value is redacted, the restored object refers to a missing backend or configuration, or a "
         "workload with volume claims is scaled.",
-        lambda w: explain_doubt(w.step, w.situation),
+        lambda w: explain_doubt(w.step, w.situation, w.plan.steps),
     ),
     WriteRule(
         "SharedConfig",

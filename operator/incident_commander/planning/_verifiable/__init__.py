@@ -6,7 +6,8 @@ import re
 from collections.abc import Mapping
 from datetime import datetime
 
-from incident_commander.actions._patch.effects import is_low_risk
+from incident_commander.actions._patch.effects import is_low_risk, stops_workload
+from incident_commander.actions._restore.zero_replicas import has_other_backends
 from incident_commander.actions.action import Situation
 from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.errors import Refusal
@@ -27,7 +28,7 @@ _PROBE_STRENGTHS = {"tcpSocket": 1, "exec": 2, "httpGet": 3, "grpc": 3}
 def require_verifiable(plan: Plan, situations: Mapping[str, Situation]) -> None:
     """Raise ``Refusal`` if a proposed fix stops the application or edits the monitoring that would judge it."""
     for step in plan.steps:
-        if step.verb is Verb.PATCH and (effect := _describe_hiding(step, situations[str(step.target)].target)):
+        if step.verb is Verb.PATCH and (effect := _describe_hiding(step, situations[str(step.target)])):
             raise Refusal(
                 "HidesSymptom",
                 f"the change to {step.target.short_ref} {effect}, so no measurement could show that it works. "
@@ -67,8 +68,9 @@ def _map_probes(workload: Object) -> dict[str, Object]:
     return {fields.text(container, "name"): fields.mapping(container, "readinessProbe") for container in containers}
 
 
-def _describe_hiding(step: Step, target: Object) -> str:
-    if any((op.path, op.value) == ("/spec/replicas", "0") for op in step.operations):
+def _describe_hiding(step: Step, situation: Situation) -> str:
+    target = situation.target
+    if stops_workload(step) and not has_other_backends(situation):
         return "scales it to zero"
     if is_low_risk(step):
         return ""

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 import jsonpatch
 
+from incident_commander.actions._restore.span import recreates_target
 from incident_commander.actions.action import Situation
 from incident_commander.actions.fields import decode, pointer
 from incident_commander.api import kinds
@@ -28,7 +29,8 @@ def list_missing_references(steps: Sequence[Step], situation: Situation, stopped
     members = map(pod_spec, stopped) if fields.items(situation.target, "spec", "volumeClaimTemplates") else ()
     volumes = (volume for holder in (spec, *members) for volume in fields.items(holder, "volumes"))
     claims = (f"PersistentVolumeClaim/{fields.text(v, 'persistentVolumeClaim', 'claimName')}" for v in volumes)
-    absent = {*situation.missing_objects, *_iter_reported_secrets(situation)}
+    created = {step.target.short_ref for step in steps if recreates_target(step)}
+    absent = {*situation.missing_objects, *_iter_reported_secrets(situation)} - created
     missing = absent.intersection(claims)
     for use in _list_required_uses(spec):
         name = f"{use.kind.kind}/{use.name}"

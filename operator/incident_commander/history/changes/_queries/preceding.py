@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
+from incident_commander.actions._restore.preview import check_commands
 from incident_commander.api.incident import Incident
 from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.history.audience import select_visible_edits
@@ -31,7 +32,7 @@ def select_preceding_changes(versions: Sequence[Version], incident: Incident) ->
     scope, opened = get_change_scope(incident), opened_at(incident)
     if scope is None or opened is None:
         return []
-    before = [edit for edit in list_edits(versions, scope[1]) if edit.version.at <= opened]
+    before = [edit for edit in check_commands(list_edits(versions, scope[1])) if edit.version.at <= opened]
     target, recent = str(incident.spec.target_ref), (get_onset(incident) or opened) - _NEAR_ONSET
     visible = select_visible_edits(before, incident)
     created = [edit.version for edit in visible if edit.ref == target and edit.change_type == "Created"]

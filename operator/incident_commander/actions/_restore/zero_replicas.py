@@ -1,0 +1,32 @@
+"""The conditions under which an approver may start a stopped workload, or stop one backend of a Service."""
+
+from __future__ import annotations
+
+from incident_commander.actions.action import Situation
+from incident_commander.api import kinds
+from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.rollouts import desired_pods
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.owners import find_controller
+from incident_commander.evidence.kube.storage import has_claims
+
+
+def require_may_start(situation: Situation) -> None:
+    """Raise ``Refusal`` if an autoscaler or owner stopped the workload, or if undoing its start would delete volumes.
+
+    An HPA without an owner, and with a minimum of one or more, is inactive at zero replicas.
+    """
+    target, scalers = situation.target, situation.related.get(kinds.HORIZONTAL_POD_AUTOSCALER.resource, ())
+    deciders = [owner.kind for obj in (target, *scalers) if (owner := find_controller(obj))]
+    deciders += [reference(hpa) for hpa in scalers if fields.integer(hpa, "spec", "minReplicas") == 0]
+    if deciders:
+        raise Refusal("StoppedOnPurpose", f"{deciders[0]} decides how many replicas {reference(target)} has")
+    if fields.text(target, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete":
+        raise Refusal("KeepsData", f"undoing the start of {reference(target)} would delete its volumes")
+
+
+def has_other_backends(situation: Situation) -> bool:
+    """Return True if the Deployment is stateless, and each of its Services has at least as many other ready pods."""
+    ready = sum(fields.integer(peer, "status", "readyReplicas") or 0 for peer in situation.other_backends)
+    return 0 < desired_pods(situation.target) <= ready and not has_claims(situation.target)
