@@ -140,7 +140,7 @@ def confirm_reported_change(case: Case, plan: Plan, evidence: Evidence) -> Hypot
     with closing(build_case(evidence, case.incident, case.now)) as lookups:
         is_failing = has_application_alert(lookups, target) or has_failing_pods(evidence, target)
         finding = confirm_change(lookups, plan, suspect) if is_failing or find_outages(lookups) else None
-        return finding and build_hypothesis(finding.shorten())
+        return build_hypothesis(finding.shorten()) if finding else None
 
 
 def abstain_without_logs(case: Case, plan: Plan, review: Review) -> Review:
