@@ -132,14 +132,14 @@ def adopt_logged_hypothesis(case: Case, plan: Plan, own: Review, *, relies_on_re
 
 def confirm_reported_change(case: Case, plan: Plan, evidence: Evidence) -> Hypothesis | None:
     """Rebuild the reported HarmfulChange from the voter's own journal, if it also sees the target fail."""
-    reported, target = case.diagnosis(), case.incident.spec.target_ref
-    suspects = filter_by_plan_object(plan, reported.hypotheses if reported else (), case)
+    reported, target = case.diagnosis() or Diagnosis(hypotheses=[]), case.incident.spec.target_ref
+    suspects = filter_by_plan_object(plan, reported.hypotheses, case)
     suspect = next((hypothesis for hypothesis in suspects if hypothesis.cause is plan.cause), None)
     if suspect is None or target is None or not assess_relevance(evidence, plan.object).relevant:
         return None
     with closing(build_case(evidence, case.incident, case.now)) as lookups:
         is_failing = has_application_alert(lookups, target) or has_failing_pods(evidence, target)
-        finding = confirm_change(lookups, plan, suspect) if is_failing or find_outages(lookups) else None
+        finding = confirm_change(lookups, plan, suspect, reported) if is_failing or find_outages(lookups) else None
         return build_hypothesis(finding.shorten()) if finding else None
 
 

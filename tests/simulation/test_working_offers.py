@@ -93,6 +93,11 @@ async def test_scaling_back_from_zero_needs_an_approver_who_could_do_it(blame):
     assert read_spec(site)["replicas"] == 0
 
 
+async def test_the_runbook_for_a_scale_to_zero_asks_the_same_approver():
+    status = await Site().run(stop)
+    assert [permission.verb for permission in status.approval.permissions] == ["patch"]
+
+
 def stop_for_keda(site):
     owner = {"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledObject", "name": "api", "uid": "1", "controller": True}
     spec = {"scaleTargetRef": kinds.DEPLOYMENT.body(name="api"), "minReplicas": 1, "maxReplicas": 3}
@@ -183,12 +188,29 @@ async def test_config_map_with_a_password_gets_no_offer_and_names_the_key(change
     assert "incident revert" not in status.message
 
 
-async def test_voters_without_logs_confirm_a_deletion_from_their_own_journal(blame):
-    blame("Service/api", needs_logs=True)
-    site = build_site()
-    status = await site.run(lambda s: s.delete(kinds.SERVICE))
-    assert any(vote.decision == "Approve" for vote in status.consensus.votes if vote.role not in LOG_READERS)
-    await site.approve("RevertChange Service/api")
+async def test_voters_without_logs_confirm_a_deletion_that_only_a_log_links():
+    def fail_lookups(site):
+        for _, container in site.world.kubelet.running():
+            container.behaviour = replace(container.behaviour, upstreams=())  # No metric shows the call.
+        site.delete(kinds.SERVICE)
+        site.fail_requests('ERROR Get "http://api/x": dial tcp: lookup api on 10.96.0.10:53: no such host', name="web")
+        for _, container in site.world.kubelet.running():
+            container.behaviour = replace(container.behaviour, error_ratio=0)
+
+    def alert(site):
+        labels = {"alertname": "WebErrors", "namespace": "shop", "deployment": "web"}
+        firing = {"fingerprint": "1" * 16, "status": "firing", "labels": labels}
+        firing["startsAt"] = f"{site.world.clock.now():%FT%TZ}"
+        target = kinds.DEPLOYMENT.body(namespace="shop", name="web")
+        site.create(kinds.INCIDENT, "down", spec={"severity": "Critical", "targetRef": target, "alerts": [firing]})
+
+    site = build_site(address={"ZONE": "east"})
+    await site.system.engine.run(seconds=700)
+    status = await site.run(fail_lookups, alert, pause=30)
+    assert (status.phase, list_writes(status)) == (Phase.AWAITING_APPROVAL, ["RevertChange Service/api"]), describe(
+        status
+    )
+    assert status.consensus.round == 1
 
 
 async def test_voters_without_logs_abstain_on_a_change_that_nothing_ties_to_the_failure(blame):

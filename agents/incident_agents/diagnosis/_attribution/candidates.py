@@ -19,6 +19,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence._symptoms.calls import iter_implied_calls
 from incident_commander.evidence._workloads.backends import list_backend_names
+from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit, list_all_changes
 from incident_commander.evidence._workloads.dependents import build_stub
 from incident_commander.evidence._workloads.ownership import selects_template
@@ -117,6 +118,9 @@ def _iter_implied_callers(case: Case, edit: ObjectEdit) -> Iterator[str]:
     """Yield the callers that have no address in their settings. The edit may have cut them out of the call graph."""
     local = [workload for workload in case.workloads if workload.namespace == edit.object.namespace]
     last = edit.recorded.before if edit.recorded is not None else None
+    for workload in local if (edit.kind, edit.verb) == (ChangeKind.SERVICE, "deleted") else ():
+        logged = (parse_service_host(e.address.host, workload.namespace) for e in case.connection_errors[workload.ref])
+        yield from [workload.ref] if (workload.namespace, edit.object.name) in logged else ()
     if edit.kind is ChangeKind.ROUTE:
         yield from (workload.ref for workload in local if _serves_routes(workload))
     elif last and (edit.kind is ChangeKind.SERVICE or (edit.kind, edit.verb) == (ChangeKind.WORKLOAD, "deleted")):

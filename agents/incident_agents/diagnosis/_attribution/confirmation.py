@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from datetime import timedelta
 
 from incident_agents.diagnosis._attribution.findings import build_change_finding, identify_change
@@ -9,7 +10,7 @@ from incident_agents.diagnosis._attribution.reversals import plan_revert
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_commander.api.plan import Plan
-from incident_commander.api.statement import CitationKind, Hypothesis
+from incident_commander.api.statement import CitationKind, Diagnosis, Hypothesis
 from incident_commander.evidence._workloads.changes import Change, list_all_changes
 from incident_commander.planning._change_steps import SUSPECTED_CHANGE
 
@@ -17,18 +18,21 @@ _LOOKBACK = timedelta(hours=24)
 _DOUBT = "only the logs link the change to the failure"
 
 
-def confirm_change(case: Case, plan: Plan, reported: Hypothesis) -> Finding | None:
+def confirm_change(case: Case, plan: Plan, reported: Hypothesis, diagnosis: Diagnosis) -> Finding | None:
     """Return a finding that always needs approval, if the voter's own reads show the reported change.
 
-    The change must precede the symptom. It must also reach the failing workloads, unless a cited log shows that.
+    The change must precede the symptom. It must also reach the failing workloads, unless a log line that the
+    ``diagnosis`` cites names the changed object.
     """
     written, name = [str(step.target) for step in plan.steps], reported.facts.get(SUSPECTED_CHANGE, "")
     edits = [e for change in list_all_changes(case.evidence, _LOOKBACK) for e in change.edits]
     edits = sorted((e for e in edits if str(e.object) in written), key=lambda e: (e.at, e.kind.value, str(e.object)))
     starts = [n for n, edit in enumerate(edits) if f"{name} ".startswith(f"{identify_change(Change((edit,)))} ")]
-    workload, is_logged = case.by_ref.get(str(plan.object)), any(c.kind is CitationKind.LOG for c in reported.evidence)
+    lines = (cited.value for h in diagnosis.hypotheses for cited in h.evidence if cited.kind is CitationKind.LOG)
+    workload, logged = case.by_ref.get(str(plan.object)), set(re.findall(r"[\w-]+", " ".join(lines)))
     for change in (Change(tuple(edits[n:end])) for n in starts[-1:] for end in range(n + 1, len(edits) + 1)):
-        is_tied = is_logged or not (change.workloads | change.callers).isdisjoint(case.near_refs | case.target_refs)
+        is_reached = (change.workloads | change.callers) & (case.near_refs | case.target_refs)
+        is_tied = is_reached or change.main_edit.object.name in logged
         own = {str(write.target) for write in plan_revert(case, change, workload).writes}
         is_whole = own.issuperset(str(step.target) for step in plan.steps if not step.replaces_stuck_pod)
         if is_tied and is_whole and change.at <= (case.symptom_at or case.now):

@@ -22,7 +22,7 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
     proposed = plan.fix_proposal if plan else None
     is_risky = plan is not None and plan.is_proposed_fix and not is_low_risk(step)
     is_restricted = is_risky or (proposed is not None and approver == proposed.author)
-    if step.verb is Verb.NONE or not (is_restricted or needs_approver(step) or _crosses_zero(step)):
+    if step.verb is Verb.NONE or not (is_restricted or needs_approver(step) or _crosses_zero(step, plan)):
         return None
     ref = step.target
     if (kind := kinds.find_kind(ref.api_version, ref.kind)) is None:
@@ -34,10 +34,10 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
     return Permission(verb=verb.lower(), group=kind.group, resource=resource, namespace=ref.namespace or "", name=name)
 
 
-def _crosses_zero(step: Step) -> bool:
-    """Return True if the step starts or stops a workload, other than by reverting its last scaling."""
-    is_chosen = step.action is ActionName.SCALE_WORKLOAD or get_span(step) is not None
-    return is_chosen and (starts_workload(step) or stops_workload(step))
+def _crosses_zero(step: Step, plan: Plan | None) -> bool:
+    """Return True if the step starts or stops a workload. A policy may let the revert of a last scaling run alone."""
+    is_asked = step.action is ActionName.SCALE_WORKLOAD or get_span(step) or (plan and plan.approval_reason)
+    return bool(is_asked) and (starts_workload(step) or stops_workload(step))
 
 
 def find_undo_permission(step: Step, plan: Plan | None = None) -> Permission | None:
