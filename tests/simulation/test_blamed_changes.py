@@ -120,11 +120,16 @@ async def test_release_that_exhausts_its_pool_after_minutes_is_rolled_back_inste
     assert_offer(status, ROLLBACK)
 
 
-def run_job(*args):
+def run_job(*args, annotations=None):
     def create(site):
         container = {"name": "job", "image": f"{site.api.repository}:1", "args": [*args]}
         template = {"spec": {"restartPolicy": "Never", "containers": [container]}}
-        site.create(kinds.JOB, "rename", spec={"template": template})
+        site.create(
+            kinds.JOB,
+            "rename",
+            spec={"template": template},
+            metadata={"name": "rename", "annotations": annotations or {}},
+        )
 
     return create
 
@@ -138,6 +143,13 @@ async def test_job_at_the_onset_is_named_instead_of_the_release_before_it(host, 
         after(22, lambda s: s.fail_requests(line)),
     )
     assert ("Job/rename" in status.hypotheses[0].summary, status.execution.attempts) == (is_named, []), describe(status)
+
+
+async def test_hook_of_a_release_does_not_prevent_its_rollback():
+    hook = run_job("curl", "http://api", annotations={"helm.sh/hook": "post-upgrade"})
+    status = await Site().run(lambda s: s.release(image=f"{s.api.repository}:2"), hook, pause=3)
+    assert "Job/rename" not in describe(status)
+    assert status.hypotheses[0].facts["measuredHarm"] == "true", describe(status)
 
 
 async def test_suspended_cron_job_is_resumed_when_its_output_goes_stale():
@@ -197,6 +209,16 @@ async def test_edit_that_the_scheduler_reports_is_proven(edit):
     assert (status.phase, list_writes(status)) == (Phase.VERIFYING, [RESTORE]), describe(status)
 
 
+async def test_taint_of_another_pool_is_not_blamed_for_a_lack_of_capacity():
+    site = Site()
+    site.world.add_node("gpu", cpu="1")
+    status = await site.run(
+        lambda s: s.patch(kinds.NODE, "gpu", None, spec={"taints": [TAINT]}),
+        lambda s: s.release(resources={"requests": {"cpu": "20"}, "limits": {"cpu": "20"}}),
+    )
+    assert "Node/gpu" not in describe(status)
+
+
 async def test_recreation_with_a_replica_that_does_not_fit_is_offered_although_one_serves():
     def recreate(site):
         site.delete(kinds.DEPLOYMENT)
@@ -216,6 +238,7 @@ async def test_error_that_quotes_a_value_selects_one_of_two_close_changes():
         pause=8,
     )
     assert_offer(status, ROLLBACK)
+    assert "moon-7" not in status.hypotheses[0].facts["failureLink"], "the value could be a secret"
 
 
 async def test_blip_before_a_release_does_not_clear_it():

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from incident_agents.diagnosis._attribution.effects import is_new_client
 from incident_agents.diagnosis._attribution.failures import Undated
-from incident_agents.diagnosis._attribution.links import iter_links, iter_neighbour_links
+from incident_agents.diagnosis._attribution.links import iter_links, list_data_peers
 from incident_agents.diagnosis._attribution.suspect import Observation
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
@@ -36,7 +36,9 @@ def observe_alert(case: Case, failure: Undated, change: Change, findings: Sequen
     yield from iter_links(case, change, failure.path, findings)
     if change.workloads & failure.path and not is_new_client(case, change.main_edit):
         yield Link.PATH, ""
-    yield from iter_neighbour_links(case, change, failure.path)
+    if failure.alerts and list_data_peers(case, change, failure.path):
+        note = "only the timing and the data that they share link them"
+        yield from ((Link.NEIGHBOUR, note), (Harm.INDIRECT, ""), (Alternative.NONE, ""))
     if change.main_edit.is_shared:
         yield Reach.MISFITS, "only one workload is known to fail"
     is_open = any(_needs_explanation(case, alert, change) for alert in failure.alerts)

@@ -19,6 +19,9 @@ from incident_commander.ports import Object
 
 _DESCRIPTIVE = re.compile(r"metadata\.(?!annotations\.[^/]+/)|spec\.clusterIP")
 """Controllers read only annotations with a prefix."""
+_NODE_LIFECYCLE = re.compile(r"spec\.unschedulable|node\.kubernetes\.io/|ClusterAutoscaler|karpenter\.sh/")
+"""Cordons, node conditions and the removal of a node have their own causes and fixes."""
+_HOOK_ANNOTATIONS = frozenset({"helm.sh/hook", "argocd.argoproj.io/hook"})
 _CAPACITY = re.compile(r"[rR]eplicas$|\.(?:limits|hard|max)\.|Seconds$|failureThreshold$")
 _OPTIONAL = re.compile(r"\.env(?:\[[^\]]+\])?$|^data\.\S+$")
 
@@ -89,8 +92,8 @@ def is_inert(case: Case, edit: ObjectEdit) -> bool:
     entry = edit.recorded
     if entry is None or entry.unavailable or (entry.version.redacted and entry.version.changed_redactions != ()):
         return False
-    if edit.kind is ChangeKind.NODE:  # Cordons and node conditions have their own causes and fixes.
-        return all("unschedulable" in d.path or "node.kubernetes.io/" in repr(d) for d in entry.differences)
+    if edit.kind is ChangeKind.NODE:
+        return all(_NODE_LIFECYCLE.search(repr(difference)) for difference in entry.differences)
     if edit.kind is ChangeKind.QUOTA:
         return is_minor(Change((edit,)))
     if edit.kind in (ChangeKind.SERVICE, ChangeKind.ROUTE):
@@ -109,6 +112,8 @@ def _is_unused_addition(case: Case, edit: ObjectEdit) -> bool:
             readers = (case.by_ref[ref].object for ref in edit.workloads & case.by_ref.keys())
             uses = (use for reader in readers for use in list_uses(pod_spec(reader)) if use.needed)
             return any((use.kind, use.name) == (kinds.CONFIG_MAP, edit.object.name) for use in uses)
+        case ChangeKind.JOB:  # A hook is a part of its release, which is the suspect.
+            return not _HOOK_ANNOTATIONS.isdisjoint(fields.strings(created, "metadata", "annotations"))
         case ChangeKind.AUTOSCALER:
             messages = (fields.text(event, "message") for event in case.events(str(edit.object), "SuccessfulRescale"))
             return not any("below target" in text or "above Spec.MaxReplicas" in text for text in messages)

@@ -37,7 +37,6 @@ from incident_commander.evidence.kube.storage import list_claim_writers
 from incident_commander.evidence.logs._errors import is_below_warning
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
-from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.ports import Object
 
 LOGGED_EFFECTS = {
@@ -50,22 +49,16 @@ _FIELD_BY_CAUSE = {
     Cause.BAD_COMMAND: r"\.command",
     Cause.PROBE_MISCONFIGURED: "Probe",
     Cause.MEMORY_LIMIT_TOO_LOW: r"\.limits\.memory",
+    Cause.UNSCHEDULABLE_AFFINITY: r"\.(?:nodeSelector|affinity|topologySpread|hostPort|hostNetwork|replicas$)",
+    Cause.UNSCHEDULABLE_RESOURCES: r"\.resources(?:\.requests(?:\.\w+)?)?$|\.replicas$",
 }
-"""Causes that the kubelet reports about one field of the pod template."""
-_FIELD_BY_PHRASE = {
-    "node affinity/selector": r"\.nodeSelector|\.affinity(?:$|\.nodeAffinity)",
-    "affinity rules": r"\.affinity|\.replicas$",
-    "topology spread": r"\.topologySpreadConstraints|\.replicas$",
-    "free ports": r"\.host(?:Port|Network)|\.replicas$",
-    "Insufficient cpu": r"\.resources(?:\.requests(?:\.cpu)?)?$|\.replicas$",
-    "Insufficient memory": r"\.resources(?:\.requests(?:\.memory)?)?$|\.replicas$",
-}
-"""The scheduler's reasons, and the fields that each is about."""
+"""Causes that the kubelet or the scheduler reports about certain fields of a workload."""
 _USED_UP = {
     Cause.DATABASE_CONNECTIONS_EXHAUSTED: "their database connections",
     Cause.RESOURCE_LIMIT_REACHED: "a limit of their process",
 }
 _WORD = re.compile(r"\w[\w./-]{2,}\w")
+_IN_QUOTES, _WHOLE_WORD = r"[\"'`]{}[\"'`]", r"(?<![\w.-]){}(?![\w-])"
 _HOST_OPTION = re.compile(r"(?:^|\s)(?:-h|--host)[ =]([a-z0-9-]+)(?!\S)")
 _RECENT_LINES, _MAX_MESSAGE_LENGTH = 50, 400
 _GATEWAY_ERROR = re.compile(r'(?:status(?:_?code)?"?[:=] ?"?|HTTP/[\d.]+" )50[24]\b', re.IGNORECASE)
@@ -88,17 +81,17 @@ def iter_reports(
     case: Case, breakdown: Breakdown, change: Change, findings: Sequence[Finding]
 ) -> Iterator[Observation]:
     """Yield a proof for each edited field or value that the scheduler or the kubelet reports about the failing pods."""
-    workload, text = breakdown.workload, _read_reports(case, breakdown.failing)
-    own = [finding.cause for finding in findings[:1] if str(finding.object) == workload.ref]
+    workload = breakdown.workload
+    cause = next((finding.cause for finding in findings[:1] if str(finding.object) == workload.ref), Cause.UNKNOWN)
+    field, text = _FIELD_BY_CAUSE.get(cause), _read_reports(case, breakdown.failing, cause)
     for edit in change.edits:
         is_reached = str(edit.object) == workload.ref or edit.kind is ChangeKind.NODE
         for difference in list_differences(edit) if is_reached and edit.kind is not ChangeKind.SCALING else ():
-            reported = [_FIELD_BY_CAUSE[c] for c in own if c in _FIELD_BY_CAUSE and not is_addition(difference)]
-            reported += (field for phrase, field in _FIELD_BY_PHRASE.items() if phrase in text)
-            if any(re.search(field, difference.path) for field in reported) and not _is_reduced_request(difference):
+            if field and re.search(field, difference.path) and _is_stricter(difference):
                 yield Link.PROOF, f"Kubernetes reports the changed {difference.key} as the problem"
-            if value := _find_quoted_value(difference, text):
-                yield Link.PROOF, f"Kubernetes reports {value}, which it changed"
+            is_plain_setting = is_addition(difference) or difference.key == "value"
+            if not is_plain_setting and _is_quoted(difference, text):
+                yield Link.PROOF, "Kubernetes reports a value that it changed as the problem"
 
 
 def iter_logged_links(case: Case, change: Change, path: Set[str], findings: Sequence[Finding]) -> Iterator[Observation]:
@@ -108,9 +101,8 @@ def iter_logged_links(case: Case, change: Change, path: Set[str], findings: Sequ
     logged = filter(None, (measure_failures(case, case.by_ref[ref]) for ref in sorted(changed)))
     cited = (*(c for failing in logged for c in failing.citations), *(c for finding in own for c in finding.evidence))
     text = "\n".join(extract_message(c.value, _MAX_MESSAGE_LENGTH) for c in cited if c.kind is CitationKind.LOG)
-    for difference in (difference for edit in change.edits for difference in list_differences(edit)):
-        if value := _find_quoted_value(difference, text):
-            yield Link.LOGGED, f"its errors quote {value}, which it changed"
+    if any(_is_quoted(difference, text) for edit in change.edits for difference in list_differences(edit)):
+        yield Link.LOGGED, "its errors quote a value that it set"
     for finding in own if change.kind is ChangeKind.RELEASE and not is_minor(change) else ():
         if finding.cause in _USED_UP:
             yield Link.LOGGED, f"its pods have since used up {_USED_UP[finding.cause]}"
@@ -141,18 +133,28 @@ def iter_neighbour_links(case: Case, change: Change, path: frozenset[str]) -> It
 
 @cached_per_case
 def list_used_workloads(case: Case, change: Change, path: frozenset[str]) -> frozenset[str]:
-    """Return the workloads on the path that a started or stopped one calls, or whose volumes it writes.
+    """Return the workloads on the path that a started or stopped one calls, or with which it shares data."""
+    client = _find_client(case, change, path)
+    return _list_callees(case, client) & path | list_data_peers(case, change, path) if client else frozenset()
+
+
+def list_data_peers(case: Case, change: Change, path: frozenset[str]) -> frozenset[str]:
+    """Return the workloads on the path whose volumes a started or stopped one writes.
 
     A Job with a workload's Secret is assumed to use the same external database.
     """
-    edit, client = change.main_edit, case.by_ref.get(str(change.main_edit.object))
-    if client is None or client.ref in path or not (is_new_client(case, edit) or is_stop(edit)):
+    if (client := _find_client(case, change, path)) is None:
         return frozenset()
     inputs = _list_claims(client) if any(map(list_claim_writers, client.pods)) else set()
-    inputs |= _list_secrets(client) if edit.kind is ChangeKind.JOB else set()
+    inputs |= _list_secrets(client) if change.kind is ChangeKind.JOB else set()
     local = (w for w in case.workloads if w.ref in path and w.namespace == client.namespace)
-    sharing = {w.ref for w in local if inputs & (_list_claims(w) | _list_secrets(w))}
-    return _list_callees(case, client) & path | sharing
+    return frozenset(w.ref for w in local if inputs & (_list_claims(w) | _list_secrets(w)))
+
+
+def _find_client(case: Case, change: Change, path: frozenset[str]) -> Workload | None:
+    edit = change.main_edit
+    is_client = str(edit.object) not in path and (is_new_client(case, edit) or is_stop(edit))
+    return case.by_ref.get(str(edit.object)) if is_client else None
 
 
 def _iter_links(case: Case, edit: ObjectEdit, workload: Workload, findings: Sequence[Finding]) -> Iterator[str]:
@@ -189,29 +191,31 @@ def _iter_links(case: Case, edit: ObjectEdit, workload: Workload, findings: Sequ
             yield f"{workload.short_ref} logs errors that such a change causes"
 
 
-def _read_reports(case: Case, failing: Sequence[Object]) -> str:
-    """Return why the pods do not run. Recent schedulers do not name a taint, so the nodes' taints are added."""
-    conditions = [fields.condition(pod, "PodScheduled") for pod in failing]
+def _read_reports(case: Case, failing: Sequence[Object], cause: Cause) -> str:
+    """Return why the pods do not run. The scheduler has a reason for every node, and may not name a taint."""
+    if cause is Cause.UNSCHEDULABLE_TAINT:
+        tolerated = {fields.text(t, "key") for pod in failing for t in fields.items(pod, "spec", "tolerations")}
+        nodes = case.evidence.list_objects(kinds.NODE)
+        taints = {fields.text(taint, "key") for node in nodes for taint in fields.items(node, "spec", "taints")}
+        return repr(sorted(taints - tolerated))
+    conditions = [fields.condition(pod, "PodScheduled") for pod in failing if cause is Cause.UNSCHEDULABLE_VOLUME]
     states = [fields.mapping(c.status, "state", "waiting") for pod in failing for c in pods.containers(pod)]
     events = [event for pod in failing for event in case.events(pod, "FailedMount")]
     # These name the pod and its image whatever the problem is.
     specific = (o for o in (*conditions, *states, *events) if not re.search("BackOff|Image", fields.text(o, "reason")))
-    text = "\n".join(fields.text(report, "message") for report in specific)
-    nodes = case.evidence.list_objects(kinds.NODE) if "untolerated taint" in text else ()
-    return " ".join((text, *(repr(fields.text(t, "key")) for n in nodes for t in fields.items(n, "spec", "taints"))))
+    return "\n".join(fields.text(report, "message") for report in specific)
 
 
-def _find_quoted_value(difference: Difference, text: str) -> str:
-    """Return a word that only one side of the edit has. A plain word or number must be in quotation marks."""
+def _is_quoted(difference: Difference, text: str) -> bool:
+    """Return True if the text has a word that the edit introduced. A plain word or number must be in quotes."""
     if difference.key == "image" or "metadata." in difference.path:
-        return ""
+        return False
     before, after = (set(_WORD.findall(" ".join(_iter_values(side)))) for side in (difference.before, difference.after))
-    for word in sorted(before ^ after if "tolerations" in difference.path else after - before):
-        is_plain = word.isalpha() or word.isdigit()
-        pattern = r"[\"'`]{}[\"'`]" if is_plain else r"(?<![\w.-]){}(?![\w-])"
-        if re.search(pattern.format(re.escape(word)), text) and mask_field([], word) == word:
-            return word
-    return ""
+    words = before - after if "tolerations" in difference.path else after - before
+    patterns = (
+        (_IN_QUOTES if word.isalpha() or word.isdigit() else _WHOLE_WORD, word) for word in words if word in text
+    )
+    return any(re.search(pattern.format(re.escape(word)), text) for pattern, word in patterns)
 
 
 def _iter_values(value: object) -> Iterator[str]:
@@ -222,10 +226,12 @@ def _iter_values(value: object) -> Iterator[str]:
         yield str(value)
 
 
-def _is_reduced_request(difference: Difference) -> bool:
+def _is_stricter(difference: Difference) -> bool:
+    """Return True if the edit asks for more replicas or resources, or does more than add a setting or raise a limit."""
     before, after = (fields.quantity(difference._asdict(), side) for side in ("before", "after"))
-    is_demand = ".requests." in difference.path or difference.key == "replicas"
-    return is_demand and before is not None and (after or 0) < before
+    if ".requests." in difference.path or difference.key == "replicas":
+        return (after or 0) > (before or 0)
+    return not is_addition(difference)
 
 
 def _list_claims(workload: Workload) -> set[Source]:

@@ -56,20 +56,22 @@ def is_earlier_restriction(suspect: Suspect, other: Suspect) -> bool:
         return False
     # Times have a resolution of one second, so a restriction that came with the release counts as earlier.
     is_earlier = suspect.change.at <= request.at + _MAX_JOURNAL_SKEW and other.facts.timing is Timing.AT_ONSET
-    return is_earlier and _is_written(breakdown, request) and (bool(other.link) or _has_to_fit(breakdown, request))
+    return (
+        is_earlier and _is_written(breakdown, request) and _has_to_fit(breakdown, request, is_linked=bool(other.link))
+    )
 
 
 def _is_written(breakdown: Breakdown, change: Change) -> bool:
     return breakdown.workload.ref in map(str, change.objects)
 
 
-def _has_to_fit(breakdown: Breakdown, change: Change) -> bool:
+def _has_to_fit(breakdown: Breakdown, change: Change, *, is_linked: bool = False) -> bool:
     """Return True for a release or scale-up that asks for more than the pods that work."""
     workload = breakdown.workload
     if any(has_lowered_limit(workload, pod) for pod in breakdown.failing):
         return False
     asks_for_more = any(_RESTRICTED.search(d.path) for edit in change.edits for d in list_differences(edit))
-    return asks_for_more or (bool(workload.ready) and not is_minor(change))
+    return is_linked or asks_for_more or (bool(workload.ready) and not is_minor(change))
 
 
 def _date(case: Case, breakdown: Breakdown, change: Change) -> Timing:

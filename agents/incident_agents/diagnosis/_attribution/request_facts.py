@@ -17,7 +17,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.topology.callers import known_services
-from incident_commander.evidence._attribution.facts import Harm, Link, Reach, Timing
+from incident_commander.evidence._attribution.facts import Alternative, Harm, Link, Reach, Timing
 from incident_commander.evidence._attribution.timing import PROPAGATION_SECONDS, compare_with_step, is_loaded_by_pods
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence.kube import fields
@@ -39,7 +39,8 @@ def observe_requests(
         return
     rollouts = list(_iter_rollouts(case, outage, change))
     if any(_has_only_new_pods_affected(*rollout) for rollout in rollouts):
-        yield from ((Timing.AT_ONSET, ""), (Link.PROOF, "only the new pods are affected"), (Reach.FITS, ""))
+        yield Link.PROOF, "only the new pods are affected"
+        yield from ((Timing.AT_ONSET, ""), (Reach.FITS, ""), (Alternative.NONE, ""))
     yield from _iter_timing(outage, change, timing, rollouts)
     yield from iter_links(case, change, outage.path - broken, findings)
     is_on_path = _is_on_path(case, outage, change)

@@ -110,7 +110,7 @@ def _is_whole_explanation(case: Case, suspect: Suspect) -> bool:
         return suspect.rule is Rule.RESTART or is_last_edit(case, suspect.change)
     is_direct = suspect.facts.timing is Timing.AT_ONSET and suspect.facts.link not in Link.NEIGHBOUR | Link.NONE
     is_outage = isinstance(suspect.failure, Outage) and suspect.decision.is_suspected
-    is_disputed = suspect.facts.alternative is Alternative.FINDING
+    is_disputed = suspect.facts.alternative in Alternative.FINDING | Alternative.LIKELY | Alternative.CERTAIN
     return is_outage and is_direct and not is_disputed and is_last_edit(case, suspect.change)
 
 
@@ -119,9 +119,9 @@ def _is_effect(case: Case, suspect: Suspect, finding: Finding, *, is_offer: bool
     change, is_on_path = suspect.change, bool(finding.affected & suspect.failure.path)
     if not is_offer:
         return is_on_path
-    is_released = finding.facts.get("recentRollout") == "true"
     if change.kind is ChangeKind.JOB:
-        return is_on_path and (is_released or finding.cause is Cause.APPLICATION_ERROR)
+        return is_on_path and finding.cause is Cause.APPLICATION_ERROR
+    is_released = finding.facts.get("recentRollout") == "true"
     inputs = (edit for edit in change.edits if edit.kind in _POD_INPUTS and str(finding.object) in edit.workloads)
     is_exposed = bool(suspect.link and change.kind in _POD_INPUTS) or suspect.includes_earlier_setting
     return is_about_lost_backend(case, change, finding) or (is_released and is_exposed and any(inputs))

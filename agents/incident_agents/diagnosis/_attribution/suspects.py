@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 
 from incident_agents.diagnosis._attribution.alert_facts import observe_alert
 from incident_agents.diagnosis._attribution.candidates import is_bulk_edit, is_undo, list_candidates, merge_changes
@@ -40,8 +41,11 @@ def list_suspects(case: Case, findings: Sequence[Finding]) -> list[Suspect]:
     for failure in failures:
         compared = (_compare(case, failure, change, confident, broken) for change in list_candidates(case))
         recent = [s.observe(_describe(case, s)) for s in compared if s.facts.timing is not Timing.OUTLIVED]
+        restricted = [s for s in recent if s.link and any(is_earlier_restriction(s, other) for other in recent)]
+        recent = [suspect for suspect in recent if suspect not in restricted]
+        fitting = list(filter(_fits, recent))
         # Not every voter reads logs, so they never clear a rival or prove a change.
-        weighed = (suspect.observe(_iter_rivals(suspect, recent)) for suspect in recent)
+        weighed = (suspect.observe(_iter_rivals(suspect, fitting)) for suspect in recent)
         suspects += (suspect.observe(_read_logs(case, suspect, confident)) for suspect in weighed)
     return sorted(suspects, key=_rank, reverse=True)
 
@@ -49,16 +53,18 @@ def list_suspects(case: Case, findings: Sequence[Finding]) -> list[Suspect]:
 def choose_suspect(case: Case, suspects: Sequence[Suspect]) -> Suspect | None:
     """Return the best suspect, together with the changes that may equally be at fault and must be reverted with it.
 
-    A voter without logs may rank the changes differently. It confirms any that its own evidence does not clear.
+    A voter without logs may rank the changes differently. It confirms one that its own evidence puts on the path and
+    does not clear.
     """
     suspected = [suspect for suspect in suspects if suspect.decision.is_suspected]
-    widened = [_widen(case, suspect, suspected) for suspect in suspected]
     status = case.incident.status if case.incident is not None else None
     reported = status.hypotheses if status is not None and status.phase in (Phase.PLANNING, Phase.VOTING) else ()
-    names = {h.facts.get(SUSPECTED_CHANGE) for h in reported if h.confidence >= CONFIDENCE_THRESHOLD}
-    listed = (s.observe([(Link.LOGGED, _REPORTED)]) for s in suspects if s.decision is Decision.LIST)
-    confirmed = (s for s in (*widened, *suspected, *listed) if identify_change(s.change) in names)
-    return next(confirmed, next(iter(widened), None))
+    names = {h.facts.get(SUSPECTED_CHANGE) for h in reported if h.confidence >= CONFIDENCE_THRESHOLD} - {None}
+    unread = (s for s in suspects if s.facts.link is Link.PATH and not case.evidence.logs)
+    assumed = (suspect.observe([(Link.LOGGED, _REPORTED)]) for suspect in unread)
+    candidates = chain((_widen(case, s, suspected) for s in suspected), suspected, assumed) if names else ()
+    confirmed = (s for s in candidates if s.decision.is_suspected and identify_change(s.change) in names)
+    return next(chain(confirmed, (_widen(case, suspect, suspected) for suspect in suspected)), None)
 
 
 def find_runner_up(case: Case, best: Suspect, suspects: Sequence[Suspect]) -> Change | None:
@@ -126,25 +132,23 @@ def _is_left_to_verification(case: Case, change: Change) -> bool:
     return status.phase is Phase.VERIFYING and any(written.intersection(map(str, fix.objects)) for fix in fixes)
 
 
-def _iter_rivals(suspect: Suspect, suspects: Sequence[Suspect]) -> Iterator[Observation]:
-    """Yield how the other changes around the same failure weaken this one."""
-    for other in (other for other in suspects if other is not suspect):
-        edit = other.change.main_edit
-        if is_earlier_restriction(suspect, other):
-            yield Timing.OUTLIVED, ""
+def _iter_rivals(suspect: Suspect, fitting: Sequence[Suspect]) -> Iterator[Observation]:
+    """Yield another change at the onset. Any such change forbids an automatic revert, but only a suspect an offer."""
+    for other in fitting if suspect.facts.alternative in Alternative.NONE | Alternative.EFFECT else ():
         # Restarting a changed workload is no second suspect. Restarting a dependency is: it may have lost its state.
         is_reload = other.change.kind is ChangeKind.RESTART and other.change.workloads <= suspect.change.workloads
-        is_rival = _fits(other) and not is_reload and not is_earlier_restriction(other, suspect)
-        if is_rival and suspect.facts.alternative in Alternative.NONE | Alternative.EFFECT:
+        is_serious = suspect.facts.timing is Timing.AT_ONSET or other.decision.is_suspected
+        if other is not suspect and is_serious and not is_reload:
+            edit = other.change.main_edit
             yield Alternative.POSSIBLE, f"{edit.object.short_ref} was {edit.verb} at about the same time"
+            return
 
 
 def _fits(suspect: Suspect) -> bool:
     """Return True if the change could have begun the failure, whether or not it can be reverted."""
-    facts = suspect.facts
-    is_unused = facts.link is Link.NONE and (
-        facts.content in Content.CREATION | Content.JOB or not suspect.change.workloads
-    )
+    facts, change = suspect.facts, suspect.change
+    is_backend = change.workloads and change.kind not in (ChangeKind.WORKLOAD, ChangeKind.JOB)
+    is_unused = facts.link is Link.NONE and not is_backend
     is_cleared = is_unused or facts.reach is Reach.MISFITS or facts.alternative is Alternative.CERTAIN
     return facts.timing is Timing.AT_ONSET and (bool(suspect.link) or not is_cleared)
 

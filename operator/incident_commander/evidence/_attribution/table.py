@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from enum import Enum
+from functools import cache
 
 from incident_commander.api._decision_table import Row, find_row
 from incident_commander.evidence._attribution.facts import (
@@ -48,11 +49,11 @@ class Rule(Enum):
     MEASURED_AND_LINKED = "The harm began with the change, nothing else fits, and the failure points to it."
     MEASURED_RESTORE = "The harm began with the change, but timing alone does not justify restoring an earlier state."
     LINKED = "The failure points to the change, but the harm is not proven."
-    LOGGED = "The logs point to the change, but not every voter reads them."
     MISFIT = "The change cannot cause a failure of this kind or breadth."
     EXPLAINED = "The failure has another cause."
     NO_FAILURE = "Nothing is left for the change to explain."
     DORMANT = "Nothing links an old change to the failure."
+    LOGGED = "The logs point to the change, but not every voter reads them."
     MINOR = "An addition that fits badly is a coincidence."
     STOPPED = "A workload stopped just before the failure, and its users may find it in ways that no setting shows."
     UNLINKED = "The change came with the failure, but is not known to be on its path."
@@ -72,7 +73,15 @@ POINTS = Link.PROOF | Link.SYMPTOM | Link.LOGGED
 ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
     Row(Rule.NEEDLESS, Decision.IGNORE, Revert.NEEDLESS),
     Row(Rule.WRONG_TIME, Decision.IGNORE, Timing.LATER | Timing.OUTLIVED),
-    Row(Rule.JOB, Decision.NAME, Content.JOB, Timing.AT_ONSET, ~Link.NONE, ~(Alternative.LIKELY | Alternative.CERTAIN)),
+    Row(
+        Rule.JOB,
+        Decision.NAME,
+        Content.JOB,
+        Timing.AT_ONSET,
+        ~Link.NONE,
+        ~Reach.MISFITS,
+        ~(Alternative.LIKELY | Alternative.CERTAIN),
+    ),
     Row(
         Rule.RESTART,
         Decision.NAME,
@@ -85,15 +94,15 @@ ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
     ),
     Row(Rule.NO_WAY_BACK, Decision.IGNORE, Content.JOB | Content.RESTART),
     Row(Rule.PROVEN, Decision.APPLY, *_SOLE, Link.PROOF, Harm.REQUESTS | Harm.PODS),
-    Row(Rule.MEASURED, Decision.APPLY, *_SOLE, POINTS | Link.PATH, Harm.REQUESTS, Revert.DIRECT),
+    Row(Rule.MEASURED, Decision.APPLY, *_SOLE, Link.SYMPTOM | Link.LOGGED | Link.PATH, Harm.REQUESTS, Revert.DIRECT),
     Row(Rule.MEASURED_AND_LINKED, Decision.APPLY, *_SOLE, Link.SYMPTOM, Harm.REQUESTS, ~Content.ADDITION),
     Row(Rule.MEASURED_RESTORE, Decision.OFFER, *_SOLE, Link.LOGGED | Link.PATH, Harm.REQUESTS, ~Content.ADDITION),
     Row(Rule.LINKED, Decision.OFFER, Link.PROOF | Link.SYMPTOM),
     Row(Rule.MISFIT, Decision.IGNORE, Reach.MISFITS),
-    Row(Rule.LOGGED, Decision.OFFER, Link.LOGGED),
     Row(Rule.EXPLAINED, Decision.IGNORE, Alternative.CERTAIN),
     Row(Rule.NO_FAILURE, Decision.IGNORE, Harm.NONE),
     Row(Rule.DORMANT, Decision.IGNORE, Timing.DORMANT),
+    Row(Rule.LOGGED, Decision.OFFER, Link.LOGGED),
     Row(Rule.MINOR, Decision.IGNORE, Content.ADDITION, Timing.EARLIER),
     Row(Rule.STOPPED, Decision.OFFER, Content.STOP, Timing.AT_ONSET | Timing.UNDATED, Reach.FITS, _UNRIVALLED),
     Row(Rule.UNLINKED, Decision.LIST, Link.NONE, Timing.AT_ONSET, ~Content.CREATION),
@@ -106,6 +115,7 @@ ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
 )
 
 
+@cache
 def attribute_change(facts: ChangeFacts) -> Row[Rule, Decision]:
     """Return the row that decides how the change is treated."""
     return find_row(ATTRIBUTION_TABLE, facts)

@@ -116,7 +116,7 @@ def _group_edits(edits: Sequence[ObjectEdit]) -> list[set[int]]:
     for index, edit in enumerate(edits):
         linked = {
             n
-            for n, earlier in enumerate(edits[:index])
+            for n, earlier in enumerate(() if edit.kind is ChangeKind.JOB else edits[:index])
             if _is_own(earlier) == _is_own(edit) and (_is_same_apply(earlier, edit) or _is_loaded_by(earlier, edit))
         }
         joined = {index}.union(*(group for group in groups if group & linked))
