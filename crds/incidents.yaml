@@ -4228,6 +4228,10 @@ spec:
                       description: Human-readable details.
                       type: string
                       maxLength: 1024
+                    conclusion:
+                      description: Why a fix that did not pass was undone or kept, without advice. It is only displayed.
+                      type: string
+                      maxLength: 1024
                     undoChecked:
                       description: Whether the undo was seen to have restored the pre-image.
                       type: string

@@ -700,6 +700,8 @@ class Verification(Model):
     checks: Annotated[list[Check], Field(max_length=16)] = []
     """The latest result of each check."""
     message: Message = ""
+    conclusion: Text | None = None
+    """Why a fix that did not pass was undone or kept, without advice. It is only displayed."""
     undo_checked: CheckResult | None = None
     """Whether the undo was seen to have restored the pre-image."""
     effect: FixEffect | None = None

@@ -76,6 +76,11 @@ class Draft:
         self.fields.update(values)
         return self
 
+    def conclude(self, conclusion: str) -> None:
+        """Store why the verified fix was undone or kept, for the Incident's summary."""
+        if (verification := self.fields.get("verification", self.incident.status.verification)) is not None:
+            self.set(verification=verification.model_copy(update={"conclusion": conclusion[:1024]}))
+
     def condition(self, type_: ConditionType, status: bool | None, reason: Reason, message: str) -> Draft:
         """Set a condition."""
         current = self.fields.get("conditions", self.incident.status.conditions)

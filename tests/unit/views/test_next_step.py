@@ -6,10 +6,11 @@ from typing import get_type_hints
 
 import pytest
 
+from incident_commander.api._attention import FinalCheck, FinalCheckResult
 from incident_commander.api._decision_table import find_row
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
-from incident_commander.api.incident import StepOutcome
+from incident_commander.api.incident import Phase, StepOutcome, Verification
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis, RejectedPlan
 from incident_commander.cli.work.targets import TARGETS
@@ -84,3 +85,23 @@ def test_trigger_is_offered_for_the_kinds_that_it_supports(kind):
 )
 def test_a_command_in_advice_is_marked_whole(marked):
     assert mark_commands(marked.replace("`", "")) == mark_commands(marked) == marked
+
+
+def test_a_revert_names_every_object_that_it_changes():
+    effects = "restores Deployment/web, deletes MutatingWebhookConfiguration/limits"
+    offer = CHANGE.model_copy(update={"facts": CHANGE.facts | {"revertEffects": effects}})
+    assert effects in summarise(escalate(offer)).next
+    assert effects in summarise(incident(Phase.ESCALATED, hypotheses=[CRASH, offer], plan=None)).advice
+
+
+def test_the_conclusion_of_a_verification_replaces_the_status_message():
+    verification = Verification(attempt_id="1", conclusion="the fix did not help")
+    status = {"execution": applied(), "verification": verification, "message": "failed. Check the target"}
+    assert summarise(escalate(reason=Reason.VERIFICATION_FAILED, **status)).done.endswith(". The fix did not help.")
+
+
+def test_a_target_that_was_healthy_before_the_escalation_is_not_called_down():
+    down = CRASH.model_copy(update={"facts": {"controller": WEB.short_ref, "readyReplicas": "0"}})
+    check = FinalCheck(result=FinalCheckResult.HEALTHY, pods="2 of 2 ready", alerts="resolved")
+    assert "is down" in summarise(escalate(down)).problem
+    assert "may have recovered" in summarise(escalate(down, final_check=check)).problem

@@ -239,6 +239,7 @@ def follow_undo(view: View) -> Transition:
         reason, message, failed = Reason.UNDO_FAILED, attempt.message, incident.status.verification
         if failed is not None and failed.attempt_id == attempt.id and failed.result is CheckResult.FAIL:
             result = "made the service worse" if failed.effect is FixEffect.WORSE else "did not help"
+            draft.conclude(f"the fix {result}, but {message}")
             reason, message = (
                 Reason.VERIFICATION_FAILED,
                 f"the fix {result} ({failed.message[:500]}), but {message}",
@@ -314,6 +315,8 @@ def _verify_undo(view: View, draft: Draft, attempt: Attempt) -> Transition:
     )
     if is_harmful:
         message = "the fix made the service worse and was undone"
+    result = "the fix made the service worse" if is_harmful else message.removesuffix(" and was undone")
+    draft.conclude(f"{result}{lost and f', and {lost}'}{caveat}")
     if is_harmful or is_refuted:  # The diagnosis has missed something, so its other plans and advice do not apply.
         message += f" ({verification.message[:500]})"
     if lost or is_harmful or is_refuted:

@@ -52,10 +52,9 @@ _EFFECTS = {
 }
 _KEPT_BECAUSE = {
     UndoRule.IN_GIT: "It is in git, so it was not undone{revert_there}",
-    UndoRule.HELD: "The change was left in place because {claim}{offer}",
+    UndoRule.HELD: "The change was left in place because {claim}",
     UndoRule.NO_UNDO: "This custom fix has no undo",
     UndoRule.IRREVERSIBLE: "The fix cannot be undone",
-    UndoRule.HELPS: "The change was left in place; fix what remains{offer}",
 }
 
 
@@ -149,16 +148,18 @@ def _request_undo(view: View, draft: Draft, state: OutageState, failure: str) ->
     draft.condition(ConditionType.VERIFIED, False, Reason.VERIFICATION_FAILED, failure)
     draft.record(Reason.VERIFICATION_FAILED, failure, event=False)  # The undo's result or timeout emits the Event.
     result = "is not in effect" if state.change in _REVERTED else _EFFECTS[state.effect][1]
+    draft.conclude(f"the fix {result}")
     return roll_back(view, draft, f"the fix {result}: {failure[:700]}")
 
 
 def _keep_failed_fix(draft: Draft, rule: UndoRule, effect: Effect, failure: str) -> Transition:
     claim = draft.incident.spec.claim
-    reason = _KEPT_BECAUSE.get(rule, "The change was left in place{offer}").format(
+    reason = _KEPT_BECAUSE.get(rule, "The change was left in place").format(
         revert_there="" if _EFFECTS[effect][0] is FixEffect.BETTER else "; revert it there",
         claim=claim and describe_claim(claim),
-        offer=_offer_undo(draft.incident),
     )
+    draft.conclude(f"the fix {_EFFECTS[effect][1]}. {reason}{_warn_of_undo(draft.incident)}")
+    reason += "; fix what remains" * (rule is UndoRule.HELPS) + _offer_undo(draft.incident)
     draft.condition(ConditionType.VERIFIED, False, Reason.VERIFICATION_FAILED, failure)
     return escalate(draft, Reason.VERIFICATION_FAILED, f"the fix {_EFFECTS[effect][1]}: {failure[:700]}. {reason}")
 
@@ -183,6 +184,7 @@ def _finish_overwritten(draft: Draft, decision: Decision, observation: Observati
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.CHANGED_SINCE, message, resolved=False).build()
     failing = (c for c in observation.checks if c.name != CHANGE_IN_PLACE and c.result is not CheckResult.PASS)
     failures = failure.message if failure and failure.is_overdue else format_checks(failing)
+    draft.conclude(f"the target is still unhealthy. The fix was not undone because {edit}. {observation.manual_undo}")
     message = (
         f"the target is still unhealthy ({failures[:400]}). The fix was not undone because {edit}. "
         f"{observation.manual_undo or 'Review that change'}"
@@ -194,6 +196,7 @@ def _finish_inconclusive(draft: Draft, decision: Decision, doubt: str) -> Transi
     reason, phase, message = Reason.VERIFICATION_INCONCLUSIVE, Phase.CLOSED, f"{doubt}; the change was left in place"
     if decision is Decision.PAGE:
         phase = Phase.ESCALATED
+        draft.conclude(f"that fix stays applied, but could not be verified: {doubt}{_warn_of_undo(draft.incident)}")
         message = (
             f"the fix could not be verified: {doubt[:700]}; the change was left in place. "
             f"Check the target manually{_offer_undo(draft.incident)}"
@@ -207,6 +210,10 @@ def _offer_undo(incident: Incident) -> str:
     is_in_git = any(attempt.is_in_git for attempt in incident.status.execution.attempts[-1:])
     if is_in_git or not is_reversible(incident):
         return ""
-    is_manual = incident.status.plan is not None and incident.status.plan.has_manual_undo
-    note = ". This fix is never undone automatically, so check that reverting it is safe" if is_manual else ""
-    return f"{note}. To revert the change, run {incident.undo_command}"
+    return f"{_warn_of_undo(incident)}. To revert the change, run {incident.undo_command}"
+
+
+def _warn_of_undo(incident: Incident) -> str:
+    plan = incident.status.plan
+    is_manual = plan is not None and plan.has_manual_undo and is_reversible(incident)
+    return ". This fix is never undone automatically, so check that reverting it is safe" if is_manual else ""

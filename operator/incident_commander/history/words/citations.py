@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
 from incident_commander.api.stored_text import parse_series_ref
@@ -10,6 +12,7 @@ from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.ports.recording import UNNAMED
 
 _MAX_QUOTE_LENGTH, _MIN_OVERLAP = 300, 30
+_REQUEST_LINE = re.compile(r'"([A-Z]+ \S{1,100}) HTTP/[\d.]+"')
 
 
 def describe_source(citation: Citation) -> str:
@@ -36,8 +39,9 @@ def describe_source(citation: Citation) -> str:
 def quote_error(citation: Citation) -> str:
     """Quote a cited message without its timestamp and logger. A failed request keeps its status."""
     message, status = extract_message(citation.value, len(citation.value)), parse_http_status(citation.value)
-    if status and status not in message and not has_error_wording(message):
-        return f"a request that failed with HTTP status {status}"
+    request = _REQUEST_LINE.search(message)
+    if status and (request or status not in message) and not has_error_wording(message):
+        return f"a request {f'({request[1]}) ' if request else ''}that failed with HTTP status {status}"
     while (
         citation.kind is CitationKind.EVENT
         and len(message) > _MAX_QUOTE_LENGTH

@@ -51,6 +51,12 @@ def format_reverts(subject: Subject) -> str:
     return f"`{' && '.join(commands)}`" if commands else ""
 
 
+def describe_revert_effects(subject: Subject) -> str:
+    """Say what the open revert commands do to each object. Empty if the diagnosis does not record that."""
+    offer = find_revert_offer(subject)
+    return offer.facts.get("revertEffects", "") if offer else ""
+
+
 def find_next_remedy(subject: Subject) -> str:
     """Return the advice for the second suspected change, or an empty string."""
     remedies = (hypothesis.facts.get("nextRemedy") for hypothesis in subject.incident.status.hypotheses)

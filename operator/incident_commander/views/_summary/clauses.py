@@ -21,7 +21,8 @@ _SEPARATOR = re.compile(rf"""{_PARENTHESES}|"[^"]*"|`[^`]*`|(; )""")
 _VERDICT = re.compile(rf"(did not help|service worse|still unhealthy)(?: and was undone)?(?: {_PARENTHESES})?")
 _PRODUCT_OPTIONS = re.compile(r"(?<=\()(?:[A-Z]\w+:? [^(),;]+[,;] )+[A-Z]\w+:? [^(),;]+(?=\))")
 _COMMAND = re.compile(
-    r"""(?<=: )(?:kubectl|helm) (?:'[^']*'|"[^"]*"|\([^()]*\)|[^`'"()])+?(?=[.;,] |\.?$| \(|\)| (?:and|or|then) )"""
+    r"""(?:(?<=: )|(?<= run ))(?:kubectl|helm) (?:'[^']*'|"[^"]*"|\([^()]*\)|[^`'"()])+?"""
+    r"""(?=[.;,] |\.?$| \(|\)| (?:and|or|then) )"""
 )
 _CONTEXT_LENGTH, _MIN_PRODUCT_PREFIX = 8, 6
 

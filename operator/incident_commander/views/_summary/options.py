@@ -10,7 +10,12 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.history._attempts import has_undoable_change
 from incident_commander.planning._fix_proposals.draft import build_draft_command
-from incident_commander.views._summary.advice import format_reverts, list_open_reverts, list_tasks
+from incident_commander.views._summary.advice import (
+    describe_revert_effects,
+    format_reverts,
+    list_open_reverts,
+    list_tasks,
+)
 from incident_commander.views._summary.facts import Facts, Stage
 from incident_commander.views._summary.subject import Subject
 from incident_commander.views._summary.table import NextStep
@@ -48,7 +53,8 @@ def _offer_revert(step: NextStep, subject: Subject) -> str:
         remedy = subject.suspect.facts.get("remedy", "") if subject.suspect else ""
         return "" if commands[0] in remedy else remedy
     condition = "if the dependency is healthy, " if step is NextStep.CHECK_DEPENDENCY else ""
-    return f"{condition}{format_reverts(subject)} reverts the suspected change"
+    effects = describe_revert_effects(subject)
+    return f"{condition}{format_reverts(subject)} reverts the suspected change{effects and f': it {effects}'}"
 
 
 def _iter_open(step: NextStep, subject: Subject) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander.api._attention import FinalCheckResult
 from incident_commander.api._failure import OutageMode
 from incident_commander.api.incident import AlertStatus, Incident, Phase
 from incident_commander.api.reasons import Reason
@@ -13,6 +14,10 @@ from incident_commander.views._summary.subject import Subject
 
 _ROUTING_KINDS = frozenset({"Service", "Ingress"})
 _WORKLOAD_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod"})
+_FINAL_CHECKS = {
+    FinalCheckResult.READY: "its pods are ready ({pods}), but {alerts}",
+    FinalCheckResult.HEALTHY: "it may have recovered, because it was healthy just before this escalation ({pods})",
+}
 _OUTAGES = {
     OutageMode.DOWN: "it is down: all of its pods fail",
     OutageMode.DEGRADED: "it runs at reduced capacity: some of its pods fail",
@@ -34,6 +39,8 @@ def describe_problem(subject: Subject) -> list[str]:
         return [symptom, f"the symptom had ended by {end:%H:%M}Z" if measured or incident.spec.alerts else ""]
     if subject.has_unverified_recovery:
         return [symptom, "after the fix, the workload became ready and the original alert resolved"]
+    if (check := status.final_check) is not None and status.phase is Phase.ESCALATED:
+        return [symptom, _FINAL_CHECKS[check.result].format(pods=check.pods, alerts=check.alerts)]
     return [symptom, _describe_impact(incident, is_measured=bool(measured))]
 
 

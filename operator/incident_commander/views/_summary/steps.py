@@ -17,6 +17,7 @@ from incident_commander.history.words.commands import format_commands
 from incident_commander.history.words.git import describe_delivery, describe_git_follow_up
 from incident_commander.views._summary.advice import (
     advise_on,
+    describe_revert_effects,
     find_next_remedy,
     find_remainder,
     find_revert_offer,
@@ -120,6 +121,11 @@ def _start_with_status(subject: Subject) -> list[str]:
     return [f"start with {format_kubectl('describe', target)}"] if target else []
 
 
+def _follow_runbook(subject: Subject) -> list[str]:
+    advice, effects = get_runbook_advice(subject), describe_revert_effects(subject)
+    return [advice, f"the revert {effects}" if effects and list_open_reverts(subject)[0] in advice else ""]
+
+
 def _confirm_recovery(subject: Subject) -> list[str]:
     target, suspect = subject.incident.spec.target_ref, subject.suspect
     command = f": {format_kubectl('describe', target)}" if target else ""
@@ -129,8 +135,10 @@ def _confirm_recovery(subject: Subject) -> list[str]:
 def _revert_cause(subject: Subject) -> list[str]:
     """Offer the revert in the words of the diagnosis, which state how certain it is."""
     remedy = offer.facts.get("remedy", "") if (offer := find_revert_offer(subject)) else ""
+    effects = describe_revert_effects(subject)
     action, command, _ = remedy.partition(f": {list_open_reverts(subject)[0]}")
-    return [f"{action if command else 'revert the suspected change'}: {format_reverts(subject)}"]
+    action = action if command else "revert the suspected change"
+    return [f"{action}: {format_reverts(subject)}", effects and f"that {effects}"]
 
 
 def _fix_cause(subject: Subject) -> list[str]:
@@ -186,7 +194,7 @@ _WORDINGS: dict[NextStep, Callable[[Subject], list[str]]] = {
     ],
     NextStep.APPLY_PLAN: _apply_plan,
     NextStep.FIX_OTHERWISE: _fix_otherwise,
-    NextStep.FOLLOW_RUNBOOK: lambda subject: [get_runbook_advice(subject)],
+    NextStep.FOLLOW_RUNBOOK: _follow_runbook,
     NextStep.FIX_REMAINDER: lambda subject: split_clauses(f"fix what remains: {find_remainder(subject)}"),
     NextStep.CONFIRM_RECOVERY: _confirm_recovery,
     NextStep.REVERT_CAUSE: _revert_cause,

@@ -17,7 +17,7 @@ from incident_commander.history.words.headline import describe_operator_change, 
 from incident_commander.verification.cause import SERVICE_RESTORED
 from incident_commander.views._proposed_fix import describe_blind_spot, find_author
 from incident_commander.views._summary.advice import list_open_reverts
-from incident_commander.views._summary.clauses import read_status, split_clauses, strip_step_name
+from incident_commander.views._summary.clauses import mark_commands, read_status, split_clauses, strip_step_name
 from incident_commander.views._summary.subject import Subject
 from incident_commander.views.blockers import describe_blocker
 
@@ -28,6 +28,7 @@ _EXPLANATIONS: dict[str, str] = {
     Reason.SHARED_APPROVAL: "another Incident already asks for approval of the same fix",
 }
 _NO_FIX = (Reason.ESCALATION_PLANNED, Reason.NO_PLAN, Reason.CAUSE_UNKNOWN)
+_CONCLUDED = (Reason.VERIFICATION_FAILED, Reason.VERIFICATION_INCONCLUSIVE, Reason.CHANGED_SINCE, Reason.ROLLING_BACK)
 _EXPLAINED_PHASES = (Phase.PENDING, Phase.PLANNING, Phase.ROLLING_BACK)
 """Phases whose status message says why the Incident is in them."""
 
@@ -76,7 +77,15 @@ def _describe_details(subject: Subject) -> list[str]:
         ]
     is_claimed = incident.spec.claim is not None and status.phase.before_acting
     is_doubtful = status.phase is Phase.CLOSED and status.outcome in (Outcome.INCONCLUSIVE, Outcome.ROLLED_BACK)
-    return read_status(subject) if is_doubtful or (status.phase in _EXPLAINED_PHASES and not is_claimed) else []
+    return _read_conclusion(subject) if is_doubtful or (status.phase in _EXPLAINED_PHASES and not is_claimed) else []
+
+
+def _read_conclusion(subject: Subject) -> list[str]:
+    """Return why the fix was undone or kept. Earlier releases stored that only in the status message."""
+    verification = subject.incident.status.verification
+    if verification is not None and verification.conclusion and subject.reason in _CONCLUDED:
+        return split_clauses(mark_commands(subject.strip_codes(verification.conclusion)))
+    return read_status(subject)
 
 
 def _name_planned_objects(status: IncidentStatus, text: str) -> str:
@@ -101,7 +110,7 @@ def _describe_stop(subject: Subject, change: str) -> list[str]:
     if objection := find_objection(incident.status, reason):
         lead = "the executor refused the fix: " if reason == Reason.GUARD_REFUSED else ""
         return [change, *split_clauses(lead + strip_step_name(objection[1]))]
-    return _explain_missing_fix(subject, change) if reason in _NO_FIX else [change, *read_status(subject)]
+    return _explain_missing_fix(subject, change) if reason in _NO_FIX else [change, *_read_conclusion(subject)]
 
 
 def _explain_missing_fix(subject: Subject, change: str) -> list[str]:
