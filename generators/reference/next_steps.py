@@ -1,0 +1,35 @@
+"""The reference of the table of next steps."""
+
+from __future__ import annotations
+
+from typing import get_type_hints
+
+from generators.reference.verdicts import _format_condition, _format_fact
+from incident_commander.views._summary.facts import Facts
+from incident_commander.views._summary.table import NEXT_STEP_TABLE
+
+_PAGE = """\
+# Next steps
+
+<!-- Made by `make generate` from operator/incident_commander/views/_summary/; change that. -->
+
+One table chooses the step that [every output](../notifications.md#escalations) shows under `Next`. It reads the
+[facts](#facts) below, and **the first row that matches decides**.
+
+| When | Next step | Reason |
+|---|---|---|
+{rows}
+
+## Facts
+
+{facts}"""
+
+
+def page() -> str:
+    """Render the page."""
+    rows = (
+        f"| {'; '.join(map(_format_condition, row.conditions)) or 'Otherwise'} "
+        f"| {row.rule.name.lower().replace('_', ' ')} | {row.rule.value} |"
+        for row in NEXT_STEP_TABLE
+    )
+    return _PAGE.format(rows="\n".join(rows), facts="\n".join(map(_format_fact, get_type_hints(Facts).values())))
