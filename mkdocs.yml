@@ -101,6 +101,7 @@ nav:
       - On call:
           - reference/decisions.md
           - reference/paging.md
+          - reference/next-steps.md
           - reference/destination-types.md
           - reference/destinations.md
           - reference/console.md

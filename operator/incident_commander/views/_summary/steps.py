@@ -68,10 +68,15 @@ def _decide(subject: Subject) -> list[str]:
         sentences.append(f"the stored decision by {decision.approver} is for another plan, and is ignored")
     return [
         *sentences,
-        plan.approval_reason and f"Caution: {mark_commands(plan.approval_reason)}",
+        _describe_caution(subject),
         f"this fix is {MANUAL_UNDO_NOTE}" if plan.has_manual_undo else "",
         _describe_delivery(subject),
     ]
+
+
+def _describe_caution(subject: Subject) -> str:
+    plan = subject.incident.status.plan
+    return f"Caution: {mark_commands(plan.approval_reason)}" if plan and plan.approval_reason else ""
 
 
 def _describe_delivery(subject: Subject) -> str:
@@ -104,8 +109,12 @@ def _apply_plan(subject: Subject) -> list[str]:
         return [f"make the change in git, which {subject.format_command('proposal')} prints"]
     commands = format_commands(plan) if plan else ""
     if 0 < len(commands) <= _MAX_COMMANDS_LENGTH:
-        return [f"apply the plan manually: {commands}"]
-    return _revert_cause(subject) if list_open_reverts(subject) else [f"apply the plan manually. {_show_diff(subject)}"]
+        sentences = [f"apply the plan manually: {commands}"]
+    elif list_open_reverts(subject):
+        sentences = _revert_cause(subject)
+    else:
+        sentences = ["apply the plan manually", _show_diff(subject)]
+    return [*sentences, _describe_caution(subject)]
 
 
 def _show_diff(subject: Subject) -> str:
