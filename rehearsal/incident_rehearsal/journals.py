@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Coroutine, Sequence
 from contextlib import suppress
+from datetime import datetime
 from typing import Any
 
 from incident_commander.api.kinds import CONFIG_MAP, Kind
@@ -17,10 +18,11 @@ from incident_commander.history.changes._revision_recorder import REVISION_KINDS
 from incident_commander.history.changes.journal import Journal
 from incident_commander.history.changes.store import Store
 from incident_commander.history.changes.watched import WATCHED, WRITERS
-from incident_commander.ports import Object, Version
+from incident_commander.ports import Object, Query, Series, Version
 from incident_rehearsal.clock import VirtualClock
 from incident_rehearsal.objects import copy_json
 from incident_rehearsal.patching import merge
+from incident_rehearsal.prometheus.server import Prometheus
 from incident_rehearsal.store import Store as Etcd
 from incident_rehearsal.store import WatchEvent, WatchType
 
@@ -30,8 +32,9 @@ _FLUSH_DELAY_SECONDS, _HEARTBEAT_SECONDS = 2.0, 300.0
 class RehearsedJournal:
     """The change journal of one writer. While ``away`` is True, it misses all changes."""
 
-    def __init__(self, etcd: Etcd, clock: VirtualClock, writer: Role) -> None:
+    def __init__(self, etcd: Etcd, clock: VirtualClock, writer: Role, prometheus: Prometheus | None = None) -> None:
         self.away = False
+        self._metrics = _InstantMetrics(prometheus) if prometheus else None
         self._clock = clock
         self._etcd = etcd
         self._journal = Journal()
@@ -52,7 +55,7 @@ class RehearsedJournal:
     def restart_recorder(self) -> None:
         """Discard the revision recorder's memory, as a restart of the agent does."""
         _run_synchronously(self._store.load())
-        self._revisions = RevisionRecorder(ConfigMaps(self._etcd), self._store)
+        self._revisions = RevisionRecorder(ConfigMaps(self._etcd), self._store, self._metrics)
         for kind in REVISION_KINDS:
             for obj in self._etcd.scan(kind):
                 self._revisions.record_object(kind, obj, self._clock.now())
@@ -103,9 +106,11 @@ class RehearsedJournal:
         _run_synchronously(self._store.append(self._journal.take(now), now))
 
 
-def start_journals(etcd: Etcd, clock: VirtualClock) -> dict[Role, RehearsedJournal]:
+def start_journals(
+    etcd: Etcd, clock: VirtualClock, prometheus: Prometheus | None = None
+) -> dict[Role, RehearsedJournal]:
     """Start recording object history to ConfigMaps, separately for each agent that keeps a change journal."""
-    return {writer: RehearsedJournal(etcd, clock, writer) for writer in WRITERS}
+    return {writer: RehearsedJournal(etcd, clock, writer, prometheus) for writer in WRITERS}
 
 
 def _run_synchronously(work: Coroutine[Any, Any, Any]) -> None:
@@ -115,6 +120,20 @@ def _run_synchronously(work: Coroutine[Any, Any, Any]) -> None:
     except StopIteration:
         return
     raise RuntimeError("a journal write suspended, but the simulated store is synchronous")
+
+
+class _InstantMetrics:
+    """A ``Metrics`` client without latency or faults."""
+
+    def __init__(self, prometheus: Prometheus) -> None:
+        self._prometheus = prometheus
+
+    async def query(self, query: Query, at: datetime) -> list[Series]:
+        samples = self._prometheus.evaluate(query.promql, at)
+        return [Series(dict(sample.labels), [(at.timestamp(), sample.value)]) for sample in samples]
+
+    async def query_range(self, query: Query, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
+        return self._prometheus.evaluate_range(query.promql, start, end, step_seconds)
 
 
 class ConfigMaps:

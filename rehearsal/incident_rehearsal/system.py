@@ -169,7 +169,7 @@ class RehearsedSystem:
         for role in roles:
             interest = agent_interest(role.value, role.value, STATEMENT_PHASES[role])
             self.engine.add(role.value, self.agent(role), interest=interest)
-        self.journals = start_journals(world.api.store, world.clock)
+        self.journals = start_journals(world.api.store, world.clock, world.prometheus)
         self._gateway = self._build_receiver()
         self.engine.receiver = self.receive
         judges_releases = any(entry.spec.release_analysis is not ReleaseAnalysis.DISABLED for entry in policies)

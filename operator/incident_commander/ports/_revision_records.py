@@ -16,7 +16,7 @@ class Observed(IntFlag):
 
     NOTHING = 0
     SERVED = 1
-    """All replicas ran it and stayed ready."""
+    """All replicas ran it and stayed ready, or served enough requests."""
     FAILED = 2
     """Its pods failed while none of them served, and they have not recovered since."""
     MIGRATED = 4

@@ -213,6 +213,7 @@ def add_agent(
             is_leader=lease.is_held,
             telemetry=process.telemetry,
             resources=process.settings.changes_resources,
+            metrics=process.metrics,
         )
         process.serve(partial(journaling.run, process.stop))
 

@@ -27,7 +27,7 @@ from incident_commander.history.changes._revision_recorder import SYNC_INTERVAL,
 from incident_commander.history.changes.journal import Journal, Key, key_of_object
 from incident_commander.history.changes.store import Store
 from incident_commander.history.changes.watched import LABEL, WATCHED
-from incident_commander.ports import Clock
+from incident_commander.ports import Clock, Metrics
 
 WRITE_DELAY, SUSTAINED_WRITE_INTERVAL = timedelta(seconds=2), timedelta(seconds=30)
 """The write delay after a change, kept short because an alert may follow, and the interval under constant churn."""
@@ -56,6 +56,7 @@ class Journaling:
         is_leader: Callable[[], bool],
         telemetry: PrometheusTelemetry,
         resources: Sequence[str] = (),
+        metrics: Metrics | None = None,
     ) -> None:
         self._cluster = cluster
         self._clock = clock
@@ -63,6 +64,7 @@ class Journaling:
         self._telemetry = telemetry
         self._writer = writer
         self._resources = resources
+        self._metrics = metrics
         self._journal = Journal()
         self._store = Store(cluster, namespace, writer, compute=asyncio.to_thread)
         self._revisions = RevisionRecorder(cluster, self._store)
@@ -86,7 +88,7 @@ class Journaling:
         """Watch cluster objects and write their changes to the journal in batches while this process is leader."""
         await self._store.load()
         self._journal.resume(self._store.known, self._store.until)
-        self._revisions = RevisionRecorder(self._cluster, self._store)
+        self._revisions = RevisionRecorder(self._cluster, self._store, self._metrics)
         await self._store.alive(self._clock.now())
         self._update_metrics(0)
         kinds: list[Kind | str] = [*WATCHED, INCIDENT, CHANGE_QUERY, *self._resources]

@@ -33,6 +33,7 @@ from incident_commander.planning._approval.revisions import (
 from incident_commander.planning._approval.writes import Write
 from incident_commander.ports._revision_records import Observed
 from incident_rehearsal.behaviour import Behaviour, Exit, Image
+from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.journals import start_journals
 from incident_rehearsal.objects import kube_time
@@ -48,7 +49,8 @@ NOW = datetime(2026, 1, 5, tzinfo=UTC)
 class Releases:
     def __init__(self, kind=kinds.DEPLOYMENT, **spec):
         self.kind, self.world, self.crashing = kind, World(3, rules=()), {"bad"}
-        self.journals = start_journals(self.world.api.store, self.world.clock)
+        self.journals = start_journals(self.world.api.store, self.world.clock, self.world.prometheus)
+        self.healthy = Behaviour()
         self.world.add_namespace("shop")
         self.world.add_node("a")
         service = Service(self.world, "shop", "app", self._behave, ("1", "2", "3", "bad"), 1)
@@ -63,7 +65,7 @@ class Releases:
         self.wait(150)
 
     def _behave(self, context):
-        return Behaviour(exit_after=1.0, exit=Exit(1)) if context.tag in self.crashing else Behaviour()
+        return Behaviour(exit_after=1.0, exit=Exit(1)) if context.tag in self.crashing else self.healthy
 
     @property
     def workload(self):
@@ -297,3 +299,23 @@ def test_many_bad_releases_do_not_evict_the_one_that_served():
         log.switch(identify(version), NOW, by_user=True)
         log.switch(good, NOW, by_user=False)
     assert (len(log.templates), log.templates[good]) == (MAX_TEMPLATES, Observed.SERVED)
+
+
+@pytest.mark.parametrize(
+    ("rate", "error_ratio", "has_served"), [(5, 0.0, True), (5, 0.2, None), (0.5, 0.0, None)], ids=str
+)
+async def test_a_revision_that_ran_briefly_has_served_if_enough_of_its_requests_succeeded(
+    rate, error_ratio, has_served
+):
+    app = Releases()
+    app.healthy = Behaviour(error_ratio=error_ratio)
+    Traffic(app.world)
+    ports = [{"port": 80, "targetPort": "http"}]
+    app.world.apply(
+        kinds.SERVICE, "shop", {"metadata": {"name": "app"}, "spec": {"selector": {"app": "app"}, "ports": ports}}
+    )
+    Service(app.world, "shop", "users", lambda _: Behaviour(requests_per_second={"app": rate}), ("1",), 1).deploy()
+    app.release("2", seconds=110)
+    app.release("3", seconds=60)
+    history = (await app.read()).revision_history
+    assert history.has_served(history.revisions[1]) is has_served

@@ -1,11 +1,12 @@
 """Record what happens to each revision while its pods still exist.
 
 Workload events show template changes and readiness. Pods are listed only while the current revision may have no
-ready pod.
+ready pod, and requests are counted only for a revision that is replaced before its readiness has shown that it serves.
 """
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
@@ -14,9 +15,14 @@ from enum import Enum, auto
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_commander.errors import ClusterError
+from incident_commander.errors import ClusterError, MetricsUnavailable
+from incident_commander.evidence._requests.served import has_served_requests
 from incident_commander.evidence._workloads.revisions import RevisionHistory
-from incident_commander.evidence._workloads.revisions_order import find_user_template_edit, identify_template
+from incident_commander.evidence._workloads.revisions_order import (
+    TemplateId,
+    find_user_template_edit,
+    identify_template,
+)
 from incident_commander.evidence._workloads.rollouts import (
     count_replicas,
     desired_pods,
@@ -29,7 +35,7 @@ from incident_commander.evidence.kube.authors import last_edit
 from incident_commander.history.changes._revision_log import RevisionLog, parse_log
 from incident_commander.history.changes.journal import MAX_OBJECTS
 from incident_commander.history.changes.store import Store
-from incident_commander.ports import Object
+from incident_commander.ports import Metrics, Object
 from incident_commander.ports._object_store import ObjectStore
 from incident_commander.ports._revision_records import Observed
 
@@ -43,6 +49,8 @@ MIN_SERVING_TIME = timedelta(minutes=2)
 MAX_STORED_BYTES = 256 * 1024
 """Fits beside ``PART_BYTES`` in one ConfigMap. The workloads with the oldest releases are evicted first."""
 _MAX_CHECK_INTERVAL = timedelta(minutes=10)
+_MAX_COUNTED_PERIOD = timedelta(minutes=10)
+_MAX_ENDED_RUNS = 200
 _MAX_CHECKS_PER_SYNC, _MAX_CHECKED_REPLICAS = 5, 500
 
 
@@ -65,12 +73,25 @@ class _PendingCheck:
     due: datetime
 
 
+@dataclass(frozen=True, slots=True)
+class _EndedRun:
+    """A period in which all of a workload's pods ran a template that has since been replaced."""
+
+    workload: Object
+    template: TemplateId
+    start: datetime
+    end: datetime
+
+
 class RevisionRecorder:
     """One journal's observations of revisions. Only ``sync`` and ``save`` perform I/O."""
 
-    def __init__(self, cluster: ObjectStore, store: Store) -> None:
+    def __init__(self, cluster: ObjectStore, store: Store, metrics: Metrics | None = None) -> None:
         """Resume from a loaded store."""
-        self._cluster, self._store = cluster, store
+        self._cluster, self._store, self._metrics = cluster, store, metrics
+        self._sole_since: dict[str, datetime] = {}
+        """By workload UID: since when only the current template has had pods, some of them ready."""
+        self._ended: deque[_EndedRun] = deque(maxlen=_MAX_ENDED_RUNS)
         self._logs = {uid: log for uid, text in store.revisions.items() if (log := parse_log(text))}
         self._pending: dict[str, _PendingCheck] = {}
         self._changed: set[str] = set()
@@ -78,7 +99,7 @@ class RevisionRecorder:
     @property
     def is_idle(self) -> bool:
         """Whether ``sync`` has nothing to do until the next event."""
-        return not self._pending and not self._changed
+        return not (self._pending or self._ended or self._changed)
 
     def record_object(self, kind: kinds.Kind, obj: Object, now: datetime) -> None:
         """Handle a listed or changed workload or Incident. Other kinds are ignored."""
@@ -91,12 +112,14 @@ class RevisionRecorder:
         """Discard the records of a deleted workload."""
         uid = fields.text(obj, "metadata", "uid")
         self._pending.pop(uid, None)
+        self._sole_since.pop(uid, None)
         if self._logs.pop(uid, None):
             self._changed.add(uid)
 
     def interrupt(self, kind: kinds.Kind) -> None:
         """Stop timing readiness because the kind's watch failed. Its next list starts the timers again."""
         self._pending = {uid: check for uid, check in self._pending.items() if check.kind != kind}
+        self._sole_since.clear()
 
     async def sync(self, now: datetime) -> None:
         """Run the due checks and store the changed records. After a ``ClusterError``, the next call retries."""
@@ -114,6 +137,11 @@ class RevisionRecorder:
                     self._update(uid, add=Observed.FAILED)
                     del self._pending[uid]
         await self.save()
+        if self._metrics and self._ended:
+            for _ in range(min(len(self._ended), _MAX_CHECKS_PER_SYNC)):
+                with suppress(ClusterError, MetricsUnavailable):  # Its health then remains unknown.
+                    await self._count_requests(self._metrics, self._ended.popleft())
+            await self.save()
 
     def _record_workload(self, kind: kinds.Kind, workload: Object, now: datetime) -> None:
         uid = fields.text(workload, "metadata", "uid")
@@ -124,10 +152,18 @@ class RevisionRecorder:
             log = self._logs[uid] = RevisionLog(template, edit.at if (edit := last_edit(workload)) else now)
         previous = self._pending.pop(uid, None)
         if template != log.current:
-            edited_at, previous = find_user_template_edit(workload), None
+            edited_at, previous, replaced = find_user_template_edit(workload), None, log.current
             log.switch(template, now, by_user=edited_at is not None and edited_at > log.since)
             self._changed.add(uid)
+            since = self._sole_since.pop(uid, None)
+            if self._metrics and since and log.templates.get(replaced) == Observed.NOTHING:
+                self._ended.append(_EndedRun(workload, replaced, max(since, now - _MAX_COUNTED_PERIOD), now))
         readiness, known = _assess_readiness(workload), log.templates[template]
+        _, total, updated, _, _ = count_replicas(workload)
+        if readiness is _Readiness.POSSIBLY_NONE:
+            self._sole_since.pop(uid, None)
+        elif readiness is not _Readiness.UNKNOWN and updated == total:
+            self._sole_since.setdefault(uid, now)
         if previous is not None and previous.readiness is readiness:
             self._pending[uid] = previous
         elif readiness is _Readiness.POSSIBLY_NONE:
@@ -153,6 +189,15 @@ class RevisionRecorder:
         log = self._logs[uid]
         log.templates[log.current] = log.templates[log.current] & ~remove | add
         self._changed.add(uid)
+
+    async def _count_requests(self, metrics: Metrics, run: _EndedRun) -> None:
+        listed = await self._cluster.list(kinds.SERVICE, fields.namespace(run.workload))
+        services, uid = [kinds.SERVICE.body(**obj) for obj in listed], fields.text(run.workload, "metadata", "uid")
+        has_served = await has_served_requests(metrics, run.workload, services, run.start, run.end)
+        # Events may have deleted the workload or evicted the template during the queries.
+        if has_served and (log := self._logs.get(uid)) and run.template in log.templates:
+            log.templates[run.template] |= Observed.SERVED
+            self._changed.add(uid)
 
     async def _has_failed(self, kind: kinds.Kind, workload: Object, now: datetime) -> bool:
         namespace, selector = fields.namespace(workload), format_selector(workload)
