@@ -9,7 +9,7 @@ from incident_commander.api.incident import AlertStatus, Outcome
 from incident_commander.api.policy import Mode
 from incident_commander.ports import PatchType
 from incident_commander.scanner.detection._changes import watch
-from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.behaviour import Behaviour, Image
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.detection import DETECTOR
 from incident_rehearsal.scenarios.scenario import Service
@@ -30,7 +30,8 @@ class Shop:
         world.add_node("node", cpu="32", memory="64Gi")
         Traffic(world, replace(monitoring, is_lazy=True))
         calling = Behaviour(upstreams=("api",))
-        self.api = Service(world, "shop", "api", lambda _: Behaviour(), ("1", "2"), 1, strategy="Recreate")
+        serving = Behaviour(cpu_seconds_per_request=0.01)
+        self.api = Service(world, "shop", "api", lambda _: serving, ("1", "2"), 1, strategy="Recreate")
         self.web = Service(world, "shop", "web", lambda _: calling, ("1", "2"), 2, env={"API": "http://api"})
         users = Service(world, "shop", "users", lambda _: Behaviour(requests_per_second={"web": 5}), ("1",), 1)
         for service in (self.api, self.web, users):
@@ -44,6 +45,13 @@ class Shop:
 
     def switch_service(self):
         self.patch(kinds.SERVICE, "api", spec={"selector": {"app": "other"}})
+
+    def start_job(self, requests_per_second):
+        load = Behaviour(requests_per_second={"api": requests_per_second})
+        client = Service(self.world, "shop", "export", lambda _: load, ("1",), 1, env={"API": "http://api"})
+        self.world.registry.publish(Image(client.repository, frozenset(client.tags), client.program))
+        pod = client.build_deployment()["spec"]["template"]["spec"] | {"restartPolicy": "Never"}
+        self.world.apply(kinds.JOB, "shop", {"metadata": {"name": "export"}, "spec": {"template": {"spec": pod}}})
 
     async def wait(self, seconds):
         await self.system.engine.run(seconds=seconds)
@@ -61,6 +69,7 @@ FAULTS = {
     "workload deleted": lambda shop: shop.world.api.delete(kinds.DEPLOYMENT, "shop", "api"),
     "Service deleted": lambda shop: shop.world.api.delete(kinds.SERVICE, "shop", "api"),
     "NetworkPolicy created": lambda shop: shop.world.apply(kinds.NETWORK_POLICY, "shop", DENY_ALL),
+    "Job started": lambda shop: shop.start_job(5000),
 }
 
 
@@ -126,8 +135,6 @@ async def test_routine_operations_open_no_incident():
     """The operations of ``e2e/recovery/operations.yaml``, as closely after each other as its shortest pause."""
     shop = Shop()
     world, preview = shop.world, Service(shop.world, "shop", "preview", lambda _: Behaviour(), ("1",), 1)
-    job = {"metadata": {"name": "backup"}, "spec": {"template": shop.web.build_deployment()["spec"]["template"]}}
-    job["spec"]["template"]["metadata"], job["spec"]["template"]["spec"]["restartPolicy"] = {}, "Never"
 
     def delete_pods():
         for pod in list(world.api.store.scan(kinds.POD)):
@@ -144,7 +151,7 @@ async def test_routine_operations_open_no_incident():
         (lambda: shop.scale(1), 20),
         (lambda: shop.scale(0), 61),
         (lambda: shop.scale(1), 30),
-        (lambda: world.apply(kinds.JOB, "shop", job), 20),
+        (lambda: shop.start_job(5), 20),
         (lambda: shop.api.roll_out(tag="2"), 30),
         (lambda: shop.web.roll_out(tag="2"), 30),
         (preview.deploy, 30),
