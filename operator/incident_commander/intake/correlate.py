@@ -106,7 +106,7 @@ def decide(
     New alerts join the open Incident. A terminal Incident accepts repeats and resolutions of its own alerts (same
     fingerprint and ``startsAt``), but no firing alert once it has recovered. While it is escalated and
     still firing, it accepts every alert that the coordinator would diagnose again. With a fix in effect there is no new
-    diagnosis, so the alert must be no more severe and start within 20 minutes of the end. A
+    diagnosis, so the alert must be no more severe and start within 20 minutes of the end, unless all pods fail. A
     recurrence within ``RECURRENCE_WINDOW`` reopens an Incident with no fix in effect. A terminal Incident
     accepts no new firing once its target runs another revision.
 
@@ -186,7 +186,7 @@ def _is_same_fault(alert: Alert, known: StoredIncident) -> bool:
     """Return True if the terminal Incident's cause also explains this new alert."""
     is_storm = known.lane == storm_hash(known.namespace)
     window = AFTERMATH if is_storm or known.reopenable else _MAX_ALERT_SPREAD
-    if known.explained_until is None or alert.starts_at - known.explained_until > window:
+    if known.explained_until is None or (alert.starts_at - known.explained_until > window and not known.is_down):
         return False
     return not _is_more_severe(alert, known)
 

@@ -90,6 +90,8 @@ class StoredIncident:
     """Diagnosed as a failure that has not happened yet."""
     tracks_alerts: bool = False
     """Whether ``status.handledAlerts`` is set, from which the coordinator detects alerts that joined later."""
+    is_down: bool = False
+    """Whether all pods fail, which explains any further alert. The coordinator resets it after a recovery."""
 
     def covers_revision(self, revision: str) -> bool:
         """Return False if the Incident has ended and its target is known to run another revision now."""
@@ -142,6 +144,7 @@ def summarise_incident(obj: Object) -> StoredIncident:
         tracks_alerts="handledAlerts" in fields.mapping(obj, "status"),
         finished_at=fields.moment(obj, "status", "finishedAt"),
         revision=_get_revision(obj),
+        is_down=fields.text(obj, "status", "failure", "identity", "mode") == OutageMode.DOWN,
     )
 
 
