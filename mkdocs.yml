@@ -100,6 +100,7 @@ nav:
           - reference/simulator.md
       - On call:
           - reference/decisions.md
+          - reference/page-table.md
           - reference/paging.md
           - reference/next-steps.md
           - reference/destination-types.md

@@ -64,7 +64,7 @@ async def test_the_target_and_series_are_shown(expression: str, target: str, exp
     incident, writes = await fire(expression)
     assert (incident.metadata.namespace, incident.status.target, writes) == ("shop", target, 0)
     assert expected in incident.status.message
-    assert "may have recovered" not in incident.status.message
+    assert incident.status.final_check is None or incident.status.final_check.result != "Healthy"
     assert "firmware" not in str(incident.status)
     (plot,) = (query.promql for query, cited in select_plot_queries(incident) if cited)
     assert 'namespace="shop"' in plot

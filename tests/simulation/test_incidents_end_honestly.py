@@ -92,7 +92,7 @@ async def test_who_has_just_mended_it_is_not_called_as_if_nothing_had_happened()
     assert await system.engine.run(seconds=60, until=system.settled)
     (incident,) = system.incidents()
     assert incident.status.phase is Phase.ESCALATED
-    assert incident.status.message.startswith(f"{incident.status.target} is ready (")
+    assert incident.status.final_check.result == "Ready"
     assert incident.status.timeline[-1].message == incident.status.message
 
 

@@ -14,6 +14,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.planning._change_steps import find_offer
+from incident_commander.views._summary import summarise
 from incident_rehearsal import journals
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.dataplane.traffic import Traffic
@@ -524,8 +525,7 @@ async def test_next_candidate_is_given_after_a_revert_that_did_not_help():
     approval = {"planDigest": status.plan.digest, "decision": "Approve", "approver": "kim"}
     site.patch(kinds.INCIDENT, site.name, spec={"approval": approval})
     await site.system.engine.run(seconds=700)
-    status = site.incident.status
-    assert re.match("Another change .* Deployment/api .*kubectl incident revert", status.message), describe(status)
+    assert re.match("Another change .* Deployment/api .*kubectl incident revert", summarise(site.incident).next)
 
 
 @pytest.mark.parametrize("is_cause", [True, False])

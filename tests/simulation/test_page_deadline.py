@@ -8,7 +8,8 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_rehearsal.campaign.model import Fault, SecondEvent, ServiceSpec, Trial
+from incident_rehearsal.campaign.generate import generate_trial
+from incident_rehearsal.campaign.model import Fault, Inputs, SecondEvent, ServiceSpec, Trial
 from incident_rehearsal.campaign.steps import Behave, Edit
 from incident_rehearsal.campaign.workload import fail_probes
 from incident_rehearsal.system import EXECUTOR, build_policy
@@ -108,3 +109,17 @@ def test_stable_pods_that_hang_beside_a_failing_canary_are_a_new_failure():
     hang = SecondEvent("deadlock", service.key, "Diagnosing", 60)
     trial = Trial(22, (service,), (Fault("failing-canary", service.key, 698),), second_events=(hang,))
     assert "FailureChanged" in run_without_violations(trial)
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [930022, 930041, 930073, 930124],
+    ids=[
+        "old-pods-fail-requests-beside-a-crashing-release",
+        "a-caller-breaks-after-the-fix-of-its-dependency",
+        "a-slow-alert-joins-a-total-outage",
+        "the-remaining-pods-hang-during-an-approval",
+    ],
+)
+def test_a_second_fault_pages_in_time_and_once(seed):
+    run_without_violations(generate_trial(seed, Inputs()))

@@ -5,30 +5,36 @@ The handlers for each phase are in ``phases/``.
 
 from __future__ import annotations
 
-from incident_commander.api._cited_fields import CitedField
+from dataclasses import replace
+
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import AlertStatus, CheckResult, Incident, Outcome, Phase, StepOutcome
+from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
-from incident_commander.api.statement import CitationKind, Diagnosis
+from incident_commander.api.statement import Diagnosis
+from incident_commander.coordinator._attention.decision import add_attention
+from incident_commander.coordinator._attention.final_check import add_final_check
+from incident_commander.coordinator._failure.baseline import add_baseline
 from incident_commander.coordinator._failure.identity import list_firing
-from incident_commander.coordinator._failure.rule import diagnose_failing_release, follow_failure
+from incident_commander.coordinator._failure.rule import follow_failure
 from incident_commander.coordinator._fix_proposals.limits import is_awaiting_proposal
 from incident_commander.coordinator._fix_proposals.transitions import (
     await_start,
     follow_fix,
     yield_to_alert,
 )
+from incident_commander.coordinator._relations.intent import find_intent
 from incident_commander.coordinator._relations.transitions import apply_hold, close_after_shared_fix
+from incident_commander.coordinator._snapshot.reads import Read
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
 from incident_commander.coordinator.phases.outcome import has_pending_request
 from incident_commander.coordinator.phases.prediction import follow_forecast
 from incident_commander.coordinator.phases.recovery import describe_healthy_target, has_symptom_cleared
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
-from incident_commander.planning._change_steps import NEXT_REMEDY, blames_deletion
-from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
+from incident_commander.history.reports.verdicts import get_applied_attempt
+from incident_commander.planning._change_steps import blames_deletion
 
 _PHASE_HANDLERS = {
     Phase.PENDING: diagnosis.begin,
@@ -44,57 +50,34 @@ _PHASE_HANDLERS = {
 
 
 def decide(view: View) -> Transition:
-    """Return the Incident's next transition."""
+    """Return the Incident's next transition. If it ``lacks`` data, the caller reads that and decides again.
+
+    The phase's step decides the phase, outcome and message. Each later part adds only a status field of its own.
+    """
+    step = _choose_step(view)
+    step = replace(step, lacks=_find_missing_read(view, step))
+    return add_attention(view, add_baseline(view, add_final_check(view, step)))
+
+
+def _choose_step(view: View) -> Transition:
     if is_awaiting_proposal(view.incident):
         return await_start(view)
-    if view.incident.status.fix_proposal is not None:
-        return yield_to_alert(view) or follow_fix(view, diagnose_failing_release(view, _decide(view)))
-    transition = _suggest_next_revert(view.incident, diagnose_failing_release(view, _decide(view)))
-    checks = {check.name: check for check in view.observation.checks} if view.observation is not None else {}
-    health, alert = checks.get(WORKLOAD_HEALTHY), checks.get(ALERT_RESOLVED)
-    if not view.is_final_check or not escalates_without_changes(view.incident, transition):
-        return transition
-    if health is None or health.result is not CheckResult.PASS or alert is None or _can_affect_ready_pods(transition):
-        return transition
-    if alert.result is CheckResult.FAIL or any(a.status is AlertStatus.FIRING for a in view.incident.spec.alerts):
-        if any(hypothesis.cause is Cause.UNKNOWN for hypothesis in transition.status.hypotheses[:1]):
-            return transition  # the pods were probably ready all along
-        return transition.with_prefix(
-            f"{view.incident.status.target} is ready ({health.message}), but {alert.message}."
-        )
-    notice = f"{view.incident.status.target} may have recovered: it was healthy just before this escalation"
-    return transition.with_prefix(f"{notice} ({health.message}); {alert.message}.")
+    if view.incident.status.fix_proposal is None:
+        return _advance(view)
+    return yield_to_alert(view) or follow_fix(view, _advance(view))
 
 
-def _suggest_next_revert(incident: Incident, transition: Transition) -> Transition:
-    """Open the escalation of a failed fix with the command that reverts the next candidate, if there is one."""
-    status = transition.status
-    is_new = (
-        status.phase is Phase.ESCALATED
-        and not incident.status.phase.terminal
-        and status.timeline != incident.status.timeline
-    )
-    checks = status.verification.checks if status.current_attempts and status.verification else ()
-    has_failed = any(check.result is CheckResult.FAIL for check in checks)
-    remedy = next(filter(None, (hypothesis.facts.get(NEXT_REMEDY) for hypothesis in status.hypotheses)), "")
-    return (
-        transition.with_prefix(f"Another change may be at fault. {remedy}.")
-        if is_new and has_failed and remedy
-        else transition
-    )
-
-
-def _can_affect_ready_pods(transition: Transition) -> bool:
-    """Return True if ready pods can have the cause: a memory leak, a full volume, or one invisible to Kubernetes."""
-    top = next(
-        (hypothesis for hypothesis in transition.status.hypotheses[:1] if hypothesis.cause is not Cause.UNKNOWN), None
-    )
-    if top is None:
-        return False
-    reported = any(
-        citation.kind is CitationKind.EVENT or citation.has_field(CitedField.STATUS) for citation in top.evidence
-    )
-    return top.cause in (Cause.MEMORY_LEAK, Cause.VOLUME_FULL) or not reported
+def _find_missing_read(view: View, step: Transition) -> Read | None:
+    """Return the first costly read that could change the step."""
+    incident, before, after = view.incident, view.incident.status, step.status
+    if view.has_reused_samples and after.phase is not Phase.VERIFYING:
+        return Read.FRESH_SERIES
+    is_finishing = after.phase.terminal and not before.phase.terminal
+    if is_finishing and not view.has_read_reverts and get_applied_attempt(incident):
+        return Read.PARTIAL_REVERTS
+    if before.fix_proposal is None and not view.is_final_check and escalates_without_changes(incident, step):
+        return Read.FINAL_CHECK
+    return Read.HOLD if view.hold is None and find_intent(view, step) else None
 
 
 def escalates_without_changes(incident: Incident, transition: Transition) -> bool:
@@ -109,7 +92,7 @@ def escalates_without_changes(incident: Incident, transition: Transition) -> boo
     )
 
 
-def _decide(view: View) -> Transition:
+def _advance(view: View) -> Transition:
     """Choose the next transition, handling claims, undo requests and new failures before the current phase."""
     phase = view.incident.status.phase
     draft = Draft(view.incident, view.now)

@@ -25,7 +25,8 @@ from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import AlertState, Assessment, CitationKind, Diagnosis, Proposal, Statement, Vote
 from incident_commander.consensus.envelope import open_envelope, read_unverified
-from incident_commander.coordinator._failure.tracking import add_symptoms, is_failure_followed
+from incident_commander.coordinator._failure.baseline import is_failure_followed
+from incident_commander.coordinator._failure.tracking import add_symptoms
 from incident_commander.coordinator._relations.failure import Audience
 from incident_commander.coordinator._relations.topology import Topologies
 from incident_commander.coordinator.measurement import observe, observe_undo

@@ -48,7 +48,7 @@ from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, Object
 from incident_commander.verification._credit.steps import ServiceStep
-from incident_commander.verification._new_outage import has_lasting_outage, is_page_due
+from incident_commander.verification._new_outage import find_relapse, has_lasting_outage
 from incident_commander.verification._outage.signals import Signal, read_checks
 from incident_commander.verification._service.jobs import has_completed_run, is_earlier_job_failure
 from incident_commander.verification._service.served import USERS_SERVED, check_residual_errors
@@ -112,8 +112,7 @@ async def observe(
             members = list_pods(workload, evidence.objects) if workload else []
             if has_lasting_outage(incident.spec.alerts, members, since, clock.now()):
                 observation = replace(observation, failed_permanently=True)
-            must_page = is_page_due(incident.spec.alerts, members, since, clock.now())
-            observation = replace(observation, is_page_due=must_page)
+            observation = replace(observation, relapsed_at=find_relapse(members, since, clock.now()))
     if (
         attempt is not None
         and since is not None

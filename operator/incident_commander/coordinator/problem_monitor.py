@@ -15,8 +15,9 @@ from incident_commander.api.incident import AlertStatus, CheckResult, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, OPERATOR_NAMESPACE
 from incident_commander.api.paging import Problem
+from incident_commander.coordinator._attention.decision import add_attention
+from incident_commander.coordinator._attention.impact import LOOKBACK, measure_impact
 from incident_commander.coordinator._paging.gather import try_read_service
-from incident_commander.coordinator._paging.outage import LOOKBACK, assess_outage
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
@@ -29,6 +30,8 @@ from incident_commander.coordinator.problem import (
     reset_on_recurrence,
 )
 from incident_commander.coordinator.status_patch import status_patch
+from incident_commander.coordinator.transition import Transition
+from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.errors import Conflict, NotFound, Unavailable
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import build_polling_scope
@@ -206,14 +209,16 @@ class ProblemMonitor:
         if began is None or nothing_written(incident) or now - (incident.status.finished_at or now) > SLOW_POLL_AFTER:
             return False
         history = await try_read_service(self._cluster, self._metrics, target, began - LOOKBACK, now, with_callers=True)
-        return bool(assess_outage(history, began).is_ongoing)
+        return bool(measure_impact(history, began).harm)
 
     async def _store(self, incident: Incident, problem: Problem) -> None:
-        """Patch the Incident's ``status.problem`` if it has changed."""
+        """Patch the Incident's ``status.problem`` if it has changed, with the page decision that follows from it."""
         meta, status = incident.metadata, incident.status
         if problem == (status.problem or Problem()):
             return
-        patch = status_patch(status, status.model_copy(update={"problem": problem}))
+        view = View(self._clock.now(), incident, CoordinatorSettings())
+        decided = add_attention(view, Transition(status.model_copy(update={"problem": problem})))
+        patch = status_patch(status, decided.status)
         await self._cluster.patch(
             kinds.INCIDENT,
             meta.namespace,

@@ -1,9 +1,10 @@
-"""The coordinator's reconcile loop: gather → decide → record. It owns the status, except ``execution``."""
+"""The coordinator's reconcile loop: read → decide → store. It owns the status, except ``execution``."""
 
 from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import AsyncExitStack
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any
@@ -14,16 +15,17 @@ from pydantic import ValidationError
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIVED
-from incident_commander.coordinator._failure.tracking import record_failure
-from incident_commander.coordinator._paging.watchdog import PageWatchdog
+from incident_commander.coordinator._attention.watch import OutageWatch
+from incident_commander.coordinator._failure.tracking import read_related
 from incident_commander.coordinator._partial_reverts import describe_partial_reverts
 from incident_commander.coordinator._relations.failure import Audience
 from incident_commander.coordinator._relations.gather import Relations
 from incident_commander.coordinator._relations.topology import Topologies
 from incident_commander.coordinator._snapshot.objects import snapshot_cluster
+from incident_commander.coordinator._snapshot.reads import Read
 from incident_commander.coordinator._snapshot.series import MAX_STORED_QUERIES, MetricsSnapshot, SeriesStore
 from incident_commander.coordinator.archiving import Change, apply_label_change
-from incident_commander.coordinator.decide import decide, escalates_without_changes
+from incident_commander.coordinator.decide import decide
 from incident_commander.coordinator.diagnosis_queue import DiagnosisQueue
 from incident_commander.coordinator.gather import CoordinatorContext, gather_view, recheck_health
 from incident_commander.coordinator.phases.vote import get_votes
@@ -89,7 +91,7 @@ class Coordinator:
         )
         self._recently_measured: TTLCache[str, None] = TTLCache(clock.now, _MAX_MEASURED_INCIDENTS)
         self._series: SeriesStore = TTLCache(clock.now, MAX_STORED_QUERIES)
-        self._watchdog = PageWatchdog(self._context)
+        self._outages = OutageWatch(self._context)
         self._relations = Relations(self._context)
         self._telemetry: Telemetry = telemetry or NullTelemetry()
         self._queue = DiagnosisQueue(self._context.settings.diagnosed_at_once)
@@ -118,15 +120,15 @@ class Coordinator:
         unreported = self._unreported.pop(incident.metadata.uid, None)
         if unreported is not None and unreported.stored_in(incident):
             await self._report(unreported)
-        view, transition = await self._decide(await self._gather_view(incident))
-        async with self._relations.read_hold(view, transition) as hold:
-            if hold is not None:
-                view, transition = await self._decide(replace(view, hold=hold))
-            return await self.store(view, await record_failure(cluster, view, transition))
+        view = await self._gather_view(incident)
+        async with AsyncExitStack() as locks:
+            while (transition := decide(view)).lacks is not None:
+                view = await self._extend(view, transition, locks)
+            return await self.store(view, transition)
 
     async def store(self, view: View, transition: Transition) -> float | None:
         """Write and report a transition. Return the requeue delay."""
-        incident, transition = view.incident, await self._watchdog.apply(view, transition)
+        incident = view.incident
         archived = LABEL_ARCHIVED in incident.metadata.labels
         if archived and not transition.status.phase.terminal and await self._unarchive(incident):
             return 0.0
@@ -158,20 +160,25 @@ class Coordinator:
         await self._report(written)
         return transition.requeue_seconds
 
-    async def _decide(self, view: View) -> tuple[View, Transition]:
-        """Decide the next transition, after the extra reads that may make an escalation unnecessary."""
+    async def _extend(self, view: View, provisional: Transition, locks: AsyncExitStack) -> View:
+        """Return the view with the data that a provisional transition lacks. ``locks`` last until it is stored."""
         context, incident = self._context, view.incident
-        transition = decide(view)
-        is_finishing = transition.status.phase.terminal and not incident.status.phase.terminal
-        if is_finishing and view.hold is None and (attempt := get_applied_attempt(incident)):
-            history = Memory(context.cluster, context.clock.now, context.settings.operator_namespace)
-            view = replace(view, partial_reverts=await describe_partial_reverts(context.cluster, history, attempt))
-            transition = decide(view)
-        needs_check = incident.status.fix_proposal is None and not view.is_final_check
-        if needs_check and escalates_without_changes(incident, transition):
-            view = await recheck_health(context, view)
-            transition = decide(view)
-        return view, transition
+        match provisional.lacks:
+            case Read.FRESH_SERIES:
+                return await self._read_snapshot(incident, may_reuse=False)
+            case Read.PARTIAL_REVERTS:
+                history = Memory(context.cluster, context.clock.now, context.settings.operator_namespace)
+                attempt = get_applied_attempt(incident)
+                reverts = await describe_partial_reverts(context.cluster, history, attempt) if attempt else ""
+                return replace(view, partial_reverts=reverts, has_read_reverts=True)
+            case Read.FINAL_CHECK:
+                return await recheck_health(context, view)
+            case Read.HOLD:
+                return replace(view, hold=await locks.enter_async_context(self._relations.read_hold(view, provisional)))
+            case Read.PODS:
+                return replace(view, target_pods=await read_related(context.cluster, view.target_object or {}))
+        decided = incident.model_copy(update={"status": provisional.status})
+        return replace(view, outage=await self._outages.read(view, decided))
 
     def _build_bookkeeping_patch(self, incident: Incident, after: IncidentStatus) -> dict[str, Any]:
         """Return the delivery and plan-ranking fields to write together with a transition."""
@@ -227,28 +234,19 @@ class Coordinator:
             self.wake(*next_key)
         if incident.status.phase is Phase.PENDING and (delay := self._queue.take(incident, now)):
             return View(now=now, incident=incident, settings=self._context.settings, waits_seconds=delay)
-        is_due = incident.metadata.uid not in self._recently_measured
-        view = await self._read_snapshot(incident, measures_requests=is_due)
-        if is_due and view.symptoms is not None and not view.symptoms.new_harm:
-            self._recently_measured.put(incident.metadata.uid, None, now + _MEASUREMENT_INTERVAL)
-        return view
+        return await self._read_snapshot(incident, may_reuse=True)
 
-    async def _read_snapshot(self, incident: Incident, *, measures_requests: bool) -> View:
-        """Read the phase's inputs. Verification's many checks share theirs, and reuse the samples of earlier polls.
-
-        No verdict rests on reused samples: if they would end the verification, all series are read again.
-        """
-        context, votes = self._context, self._get_earlier_votes(incident)
-        if incident.status.phase is not Phase.VERIFYING:
-            return await gather_view(context, incident, votes, measures_requests=measures_requests)
-        context = replace(context, cluster=snapshot_cluster(context.cluster))
-        for may_reuse in (True, False):
+    async def _read_snapshot(self, incident: Incident, *, may_reuse: bool) -> View:
+        """Read the phase's inputs. Verification's many checks share theirs, and may reuse earlier polls' samples."""
+        context, uid, metrics = self._context, incident.metadata.uid, None
+        if incident.status.phase is Phase.VERIFYING:
             metrics = MetricsSnapshot(context.metrics, self._series, may_reuse=may_reuse) if context.metrics else None
-            snapshot = replace(context, metrics=metrics)
-            view = await gather_view(snapshot, incident, votes, measures_requests=measures_requests)
-            if not (metrics and metrics.has_reused) or decide(view).status.phase is Phase.VERIFYING:
-                break
-        return view
+            context = replace(context, cluster=snapshot_cluster(context.cluster), metrics=metrics)
+        is_due = not may_reuse or uid not in self._recently_measured
+        view = await gather_view(context, incident, self._get_earlier_votes(incident), measures_requests=is_due)
+        if is_due and view.symptoms is not None and not view.symptoms.new_harm:
+            self._recently_measured.put(uid, None, view.now + _MEASUREMENT_INTERVAL)
+        return replace(view, has_reused_samples=bool(metrics and metrics.has_reused))
 
     def _get_earlier_votes(self, incident: Incident) -> dict[str, tuple[str, ...]]:
         """Return the current round's earlier votes, from the status and from this process's cache."""

@@ -13,6 +13,7 @@ from incident_commander.api.incident import Incident, IncidentStatus, Outcome, P
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus.suspicion import Suspicion
+from incident_commander.coordinator._snapshot.reads import Read
 from incident_commander.history.timeline import append_entry
 
 
@@ -37,6 +38,8 @@ class Transition:
     """Suspicious content found in the agents' annotations."""
     silent: tuple[str, ...] = ()
     """Members that did not vote before the round closed."""
+    lacks: Read | None = None
+    """The first read that could change this transition, which is therefore provisional."""
 
     def requeue_within(self, seconds: float) -> Transition:
         """Return a copy that is requeued after at most ``seconds``."""
@@ -104,7 +107,7 @@ class Draft:
         return self
 
     def page(self, reason: Reason, message: str) -> Draft:
-        """Page on-call without leaving the phase. The notifier must list the reason in ``ATTENTION_REASONS``."""
+        """Announce a page without leaving the phase. The reason must be one of ``ATTENTION_REASONS``."""
         return self.set(phase=self.incident.status.phase).record(reason, message, warning=True)
 
     def announce(self, reason: Reason, message: str, *, warning: bool = False) -> Draft:

@@ -15,8 +15,10 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Proposal, Statement
+from incident_commander.coordinator._attention.facts import OutageReading
 from incident_commander.coordinator._failure.identity import Symptoms
 from incident_commander.coordinator._relations.hold import Hold
+from incident_commander.evidence.kube.owners import Objects
 from incident_commander.forecasting.runway import Runway
 from incident_commander.planning.policy import get_mode
 from incident_commander.ports import Object
@@ -105,6 +107,13 @@ class View:
     """True if a Runbook without causes names one of the alerts; read only once a proposal is overdue."""
     partial_reverts: str = ""
     """The fields that remain changed after a partial revert; read only when the Incident is about to finish."""
+    has_read_reverts: bool = False
+    has_reused_samples: bool = False
+    """True if series were completed with the samples of earlier polls."""
+    target_pods: Objects | None = None
+    """The target's revisions and pods; read only for the baseline of its failure."""
+    outage: OutageReading | None = None
+    """Read only once the page deadline has passed."""
 
     @property
     def mode(self) -> Mode:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome, TimelineEntry
+from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase, StepOutcome, TimelineEntry
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.paging import MAX_REVERT_COMMANDS
@@ -53,6 +53,17 @@ def find_waiting_page(incident: Incident) -> TimelineEntry | None:
         if entry.reason == Reason.FAILURE_CHANGED or (phase and not phase.awaits_fix):
             break
     return None
+
+
+def find_page_entry(incident: Incident) -> TimelineEntry | None:
+    """Return the timeline entry that set the current phase, or the one that paged for a fix that is still delayed."""
+    entries = (entry for entry in reversed(incident.status.timeline) if entry.phase and entry.serial)
+    return find_waiting_page(incident) or next(entries, None)
+
+
+def get_phase_serial(status: IncidentStatus) -> int:
+    """Return the serial number of the last timeline entry that has a phase, or 0."""
+    return max((entry.serial or 0 for entry in status.timeline if entry.phase), default=0)
 
 
 def list_revert_commands(incident: Incident) -> list[str]:

@@ -5,12 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime
 
+from incident_commander.api._attention import Attention, AttentionReason, AttentionState
 from incident_commander.api.incident import DestinationStatus, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.notification_policy import ACTIONABLE_EVENTS
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
-from incident_commander.history.attention import find_waiting_page
+from incident_commander.history.attention import find_page_entry, get_phase_serial
 from incident_commander.intake.severity import get_highest_severity, get_severity
 
 REMINDER, RECOVERED, SILENCED = "Reminder", "Recovered", "Silenced"
@@ -31,27 +32,48 @@ class DesiredPage:
 
 
 def desired_page(incident: Incident) -> DesiredPage | None:
-    """Return whether the Incident's on-call page should be triggered, acknowledged or resolved.
+    """Return the page that ``status.attention`` calls for, and the event that announces it.
 
     None leaves pages unchanged, because remediation is in progress.
     """
     entry, problem = last_phase_entry(incident), incident.status.problem or Problem()
     if entry is None:
         return None
-    ending = page_effect(Event.ENDED, entry) if entry.phase is not None and entry.phase.terminal else None
-    if ending is PageState.RESOLVED:
-        return DesiredPage(ending, entry.at, Event.ENDED, entry)
-    if problem.recovered_at is not None and problem.recovered_at >= entry.at:
-        return DesiredPage(PageState.RESOLVED, problem.recovered_at, RECOVERED, entry)
-    if problem.silenced_since is not None:
-        return DesiredPage(PageState.ACKNOWLEDGED, problem.silenced_since, SILENCED, entry)
-    if ending is PageState.ACKNOWLEDGED:
-        return DesiredPage(ending, entry.at, Event.ENDED, entry)
-    if incident.current_claim is not None:
-        claimed = _last_entry(incident, Reason.CLAIMED)
-        return DesiredPage(PageState.ACKNOWLEDGED, claimed.at, Event.CLAIMED, claimed) if claimed else None
-    event = paging_event(entry)
+    attention = _get_attention(incident)
+    match attention.reason if attention else _infer_reason(incident, entry):
+        case AttentionReason.FINISHED:
+            return DesiredPage(PageState.RESOLVED, entry.at, Event.ENDED, entry)
+        case AttentionReason.RECOVERED:
+            return DesiredPage(PageState.RESOLVED, problem.recovered_at or entry.at, RECOVERED, entry)
+        case AttentionReason.SILENCED:
+            return DesiredPage(PageState.ACKNOWLEDGED, problem.silenced_since or entry.at, SILENCED, entry)
+        case AttentionReason.DECLINED:
+            return DesiredPage(PageState.ACKNOWLEDGED, entry.at, Event.ENDED, entry)
+        case AttentionReason.CLAIMED:
+            claimed = _last_entry(incident, Reason.CLAIMED)
+            return DesiredPage(PageState.ACKNOWLEDGED, claimed.at, Event.CLAIMED, claimed) if claimed else None
+    event = paging_event(entry) if attention is None or attention.state is AttentionState.NEEDED else None
     return DesiredPage(PageState.TRIGGERED, entry.at, event, entry) if event is not None else None
+
+
+def _get_attention(incident: Incident) -> Attention | None:
+    """Return the stored decision, unless an earlier release has changed the phase since, as after a downgrade."""
+    attention = incident.status.attention
+    return attention if attention and attention.observed_serial == get_phase_serial(incident.status) else None
+
+
+def _infer_reason(incident: Incident, entry: TimelineEntry) -> AttentionReason | None:
+    """Return why the page of an Incident that an earlier release stored is resolved or acknowledged, if it is."""
+    problem = incident.status.problem or Problem()
+    ending = page_effect(Event.ENDED, entry) if entry.phase is not None and entry.phase.terminal else None
+    reasons = {
+        AttentionReason.FINISHED: ending is PageState.RESOLVED,
+        AttentionReason.RECOVERED: problem.recovered_at is not None and problem.recovered_at >= entry.at,
+        AttentionReason.SILENCED: problem.silenced_since is not None,
+        AttentionReason.DECLINED: ending is PageState.ACKNOWLEDGED,
+        AttentionReason.CLAIMED: incident.current_claim is not None,
+    }
+    return next((reason for reason, applies in reasons.items() if applies), None)
 
 
 def delivered_page(status: DestinationStatus, desired: DesiredPage) -> PageState:
@@ -131,8 +153,9 @@ def predates_page_tracking(incident: Incident) -> bool:
 
 def last_phase_entry(incident: Incident) -> TimelineEntry | None:
     """Return the timeline entry that set the current phase, or the one that paged for a fix that is still delayed."""
-    entries = (entry for entry in reversed(incident.status.timeline) if entry.phase and entry.serial)
-    return find_waiting_page(incident) or next(entries, None)
+    attention = _get_attention(incident)
+    stored = (entry for entry in incident.status.timeline if attention and attention.serial == (entry.serial or 0))
+    return next(stored, None) or find_page_entry(incident)
 
 
 def _last_entry(incident: Incident, reason: Reason) -> TimelineEntry | None:

@@ -10,6 +10,7 @@ from typing import Any
 
 from pydantic import ValidationError
 
+from incident_commander.api._attention import AttentionReason, AttentionState
 from incident_commander.api._forwarding import list_own_alerts
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import AlertStatus, DestinationStatus, Incident, Outcome, Phase, TimelineEntry
@@ -200,6 +201,7 @@ def build_watch_filter(destination: str, rules: Callable[[], Rules | None]) -> C
             *pages.USER_DECISIONS,
         )
         may_repeat |= not last.get("outcome") and any(e.get("reason") in pages.ATTENTION_REASONS for e in timeline)
+        may_repeat |= (status.get("attention") or {}).get("state") == AttentionState.NEEDED
         if not new and not any(missed) and not may_repeat and not paged:
             return None
         if current_rules is None:
@@ -449,7 +451,8 @@ def _get_unresolved_entry(incident: Incident) -> TimelineEntry | None:
     if last is None or _is_recovering(incident):
         return None
     declined = last.outcome in pages.USER_DECISIONS and not pages.predates_page_tracking(incident)
-    if last.phase in _AWAITING_USER_PHASES or declined or find_waiting_page(incident):
+    is_blocked = (attention := incident.status.attention) and attention.reason == AttentionReason.FIX_BLOCKED
+    if last.phase in _AWAITING_USER_PHASES or declined or is_blocked or find_waiting_page(incident):
         return last
     # A proposed fix that no user approved is no response to the page that it interrupted.
     status = incident.status

@@ -20,22 +20,13 @@ def has_lasting_outage(alerts: Sequence[Alert], members: Sequence[Object], since
     return is_overdue and bool(_list_stuck_pods(members))
 
 
-def is_page_due(alerts: Sequence[Alert], members: Sequence[Object], since: datetime, now: datetime) -> bool:
-    """Return True if alerts have covered four minutes of an outage that began after the fix and has its own alert.
-
-    The first fault's alert may linger into that outage. That is reason enough to page, but not to fail the fix.
-    """
+def find_relapse(members: Sequence[Object], since: datetime, now: datetime) -> datetime | None:
+    """Return when the first unready pod failed, if that was after the fix."""
     onsets = (
         fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime") or fields.created(pod) or now
         for pod in _list_stuck_pods(members)
     )
-    onset = min(onsets, default=since)
-    starts = [a.starts_at for a in alerts if a.status is AlertStatus.FIRING and a.starts_at > onset]
-    if onset <= since or not starts:
-        return False
-    ends = (now if a.status is AlertStatus.FIRING else a.ends_at or onset for a in alerts if a.starts_at <= onset)
-    quiet_time = max(min(starts) - max([onset, *ends]), timedelta())
-    return now - onset - quiet_time >= _MAX_WAIT
+    return onset if (onset := min(onsets, default=since)) > since else None
 
 
 def _list_stuck_pods(members: Sequence[Object]) -> list[Object]:

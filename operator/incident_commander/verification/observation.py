@@ -5,7 +5,7 @@ from __future__ import annotations
 import operator
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from datetime import timedelta
+from datetime import datetime, timedelta
 from decimal import Decimal
 
 from incident_commander.api._effect import ServiceMeasure, WorkloadState
@@ -85,8 +85,8 @@ class Observation:
     new_failure: NewFailure | None = None
     is_starting: bool = False
     """Whether the workload waits for its first Ready pod, which has not failed."""
-    is_page_due: bool = False
-    """Whether pods that failed after the fix must page before verification ends."""
+    relapsed_at: datetime | None = None
+    """When the first of the unready pods failed, if that was after the fix and none is still starting."""
 
     def result(self, name: str) -> CheckResult | None:
         """Return the result of the named check, or None if it did not run."""

@@ -1,12 +1,13 @@
 """State that an earlier release stored in the middle of an Incident.
 
-The JSON files were written by commit 0f2a8725, and certified.json by 1f252bb5.
-To record others, run this file with that release installed.
+The JSON files were written by commit 0f2a8725, certified.json by 1f252bb5, and those in PAGED by 0944a7e2.
+To record others, run this file with that release installed, and with the cases' names as arguments.
 """
 
 import asyncio
 import copy
 import json
+import sys
 from pathlib import Path
 
 from incident_commander.api import kinds
@@ -16,10 +17,11 @@ from incident_rehearsal.campaign.invariants.paging import Pager
 from incident_rehearsal.gitops import SimulatedGitOps
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
+from incident_rehearsal.system import EXECUTOR, RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 PHASES = {"approval": "AwaitingApproval", "verifying": "Verifying", "paused": "Verifying"}
+PAGED = {"recommended": "Closed", "overdue": "AwaitingApproval"}
 
 
 class BadRelease:
@@ -29,7 +31,7 @@ class BadRelease:
         self.path = Path(__file__).with_name(f"{name}.json")
         self.world, self.pager = World(1, rules=()), Pager()
         self.git = SimulatedGitOps(self.world) if name == "paused" else None
-        mode = Mode.APPROVE if name in ("approval", "certified") else Mode.AUTO
+        mode = {"approval": Mode.APPROVE, "certified": Mode.APPROVE, "recommended": Mode.OBSERVE}.get(name, Mode.AUTO)
         policy = build_policy(mode, gitOps="Mitigate", verification={"windowSeconds": 180})
         self.system = RehearsedSystem(
             self.world, policies=[policy], destinations={"pager": self.pager}, gitops=self.git
@@ -41,11 +43,13 @@ class BadRelease:
         api = self.world.api
         self.world.add_namespace("shop", managed=True)
         self.world.add_node("node")
-        web = Service(self.world, "shop", "web", lambda _: Behaviour(), ("1.0",), 2)
+        self.web = web = Service(self.world, "shop", "web", lambda _: Behaviour(), ("1.0",), 2)
         web.deploy()
         # The signed plan names this UID, so it must not depend on the simulator's version.
         stored = copy.deepcopy(api.get(kinds.DEPLOYMENT, "shop", "web"))
         stored["metadata"]["uid"] = "00000000-0000-4000-8000-000000000001"
+        if self.path.stem == "overdue":
+            stored["spec"]["strategy"] = {"type": "Recreate"}
         api.store.put(kinds.DEPLOYMENT, stored)
         if self.git:
             self.git.adopt([api.change(kinds.DEPLOYMENT, "shop", "web", self.git.mark, manager=self.git.manager)])
@@ -66,10 +70,20 @@ class BadRelease:
             alert["endsAt"] = kube_time(self.world.clock.now())
         await self.system.receive({"version": "4", "groupKey": "web", "alerts": [alert]})
 
+    def approve(self):
+        (incident,) = self.system.incidents()
+        approval = {"planDigest": incident.status.plan.digest, "decision": "Approve", "approver": "ann"}
+        spec = incident.spec.to_json() | {"approval": approval}
+        self.world.edit(kinds.INCIDENT, "shop", incident.metadata.name, spec=spec)
+
     async def record(self, phase):
         await self.start()
         await self.send_alert("firing")
         assert await self.run(seconds=120, until=lambda: self.system.incidents()[0].status.phase == phase)
+        if self.path.stem == "overdue":
+            self.system.engine.stop(EXECUTOR)
+            self.approve()
+            await self.run(seconds=260)
         await self.run(seconds=2)
         objects = [next(self.world.api.store.scan(kind)) for kind in self.kinds]
         self.path.write_text(json.dumps({"elapsed": self.world.clock.elapsed(), "objects": objects}) + "\n")
@@ -83,5 +97,5 @@ class BadRelease:
 
 
 if __name__ == "__main__":
-    for case, stop_at in PHASES.items():
-        asyncio.run(BadRelease(case).record(stop_at))
+    for case in sys.argv[1:]:
+        asyncio.run(BadRelease(case).record((PHASES | PAGED)[case]))

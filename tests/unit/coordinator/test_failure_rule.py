@@ -7,19 +7,17 @@ import pytest
 
 from incident_commander.api._failure import CurrentFailure, OutageMode
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Alert, Claim, Outcome, Phase, Snooze
-from incident_commander.api.reasons import Reason
+from incident_commander.api.incident import Alert, Check, CheckResult, Claim, Outcome, Phase, Snooze, Verification
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
 from incident_commander.coordinator._failure import alert_series
 from incident_commander.coordinator._failure.identity import Symptoms, identify_baseline
-from incident_commander.coordinator._failure.rule import diagnose_failing_release, follow_failure
+from incident_commander.coordinator._failure.rule import follow_failure
 from incident_commander.coordinator.phases.again import may_still_recur
-from incident_commander.coordinator.phases.outcome import escalate
-from incident_commander.coordinator.transition import Draft
+from incident_commander.coordinator.phases.verification import verify
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.verification.observation import Observation
-from tests.unit.coordinator.board import NOW, Board, later
+from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
+from tests.unit.coordinator.board import NOW, Board, a_plan, later
 
 ALERT_ONLY, DEGRADED, DOWN = OutageMode
 SAME, OTHER = Cause.APP_NOT_ANSWERING, Cause.MEMORY_LEAK
@@ -149,9 +147,11 @@ def test_alternating_states_and_refiring_alerts_are_one_failure(seed):
 def test_a_failing_release_that_overwrote_the_fix_is_diagnosed_before_it_pages(revision, phase):
     board = wait_in(Phase.VERIFYING, DOWN)
     symptoms = Symptoms(identify(board, DOWN, revision), is_release_failing=True)
-    view = board.view(symptoms=symptoms, observation=Observation((), changed_since="helm changed it"))
-    escalation = escalate(Draft(board.incident, NOW), Reason.CHANGED_SINCE, "still unhealthy")
-    assert diagnose_failing_release(view, escalation).status.phase is phase
+    overdue = Verification(started_at=later(-3600), deadline=later(-3000))
+    board.status = board.status.model_copy(update={"plan": a_plan(), "verification": overdue})
+    failing = Check(name=WORKLOAD_HEALTHY, result=CheckResult.FAIL, message="no pod is ready")
+    seen = Observation((failing,), changed_since="helm changed it", failed_permanently=True)
+    assert verify(board.view(symptoms=symptoms, observation=seen)).status.phase is phase
 
 
 @pytest.mark.parametrize(("at", "expected"), [(700, True), (1300, False)])

@@ -100,7 +100,7 @@ class TestOvertaken:
         seen = Observation((*HEALTHY.checks, alert_check(firing, "Down is said to fire")))
         board.step(now=later(120), observation=seen, is_final_check=True)
         assert board.status.phase is phase
-        told = "Down is said to fire. No valid diagnosis" in board.status.message
+        told = board.status.final_check is not None and board.status.final_check.alerts == "Down is said to fire"
         assert told is (phase is Phase.ESCALATED)
 
     @pytest.mark.parametrize(
@@ -124,8 +124,8 @@ class TestOvertaken:
         board.status = board.status.model_copy(update={"hypotheses": [found]})
         seen = Observation((*HEALTHY.checks, alert_check(True, "Down is said to fire")))
         board.step(now=later(120), observation=seen, is_final_check=True)
-        assert "may have recovered" not in board.status.message
-        assert (board.status.phase, " is ready (" in board.status.message) == (Phase.ESCALATED, doubted)
+        check = board.status.final_check
+        assert (board.status.phase, check and check.result) == (Phase.ESCALATED, "Ready" if doubted else None)
 
     @pytest.mark.parametrize(
         ("cause", "zero", "words"), [("MemoryLeak", False, "leak may recur"), ("CrashLoop", True, "zero")]

@@ -7,13 +7,12 @@ import pytest
 
 from incident_agents._proposed.warm_up import is_warming_up
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Alert, AlertStatus, Attempt, Check, StepOutcome
+from incident_commander.api.incident import Attempt, Check, StepOutcome
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.planning._verifiable import weakens_probes
-from incident_commander.verification._new_outage import is_page_due
 from incident_commander.verification._service.backends import Backend, describe_idle_backend
 from incident_commander.verification._service.baseline import UndonePeriods, measure_usual
 from incident_commander.verification._service.harm import Change, measure_latest
@@ -217,21 +216,6 @@ def test_only_steadily_falling_latency_is_a_warm_up(levels, expected):
     symptom = Symptom("slow", "latency", "latency", Quantity.LATENCY, 1, 1, 30, 60, points)
     assert is_warming_up(symptom, WRITE) is expected
     assert not is_warming_up(replace(symptom, quantity=Quantity.ERROR_RATIO), WRITE)
-
-
-@pytest.mark.parametrize(
-    ("onset", "lingers_until", "due"), [(60, 30, 440), (60, 140, 360), (60, 250, 300), (-9, 250, None)]
-)
-def test_a_lingering_alert_counts_towards_the_page_for_a_second_fault(onset, lingers_until, due):
-    def at(seconds):
-        return WRITE + timedelta(seconds=seconds)
-
-    alerts = [
-        Alert.model_construct(status=AlertStatus.RESOLVED, starts_at=at(-100), ends_at=at(lingers_until)),
-        Alert.model_construct(status=AlertStatus.FIRING, starts_at=at(200)),
-    ]
-    pod = {"metadata": {"creationTimestamp": at(onset).isoformat()}, "status": {"phase": "Pending"}}
-    assert next((t for t in range(250, 600, 10) if is_page_due(alerts, [pod], WRITE, at(t))), None) == due
 
 
 @pytest.mark.parametrize(("ended", "course"), [(-240, "Unchanged"), (15, "Better")])

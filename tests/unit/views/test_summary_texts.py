@@ -9,13 +9,15 @@ import pytest
 from incident_agents.diagnosis.analysers.admission.quota import _format_usage
 from incident_agents.diagnosis.analysers.scheduling.scheduling import _find_largest_request
 from incident_commander.adapters.destinations.content import build_content
+from incident_commander.api._attention import AttentionReason
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Check, CheckResult, Incident, Outcome, Phase, TimelineEntry, Verification
 from incident_commander.api.paging import RelatedIncident
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Brief, Citation, CitationKind, Diagnosis, Hypothesis, RejectedPlan
-from incident_commander.coordinator._paging.deadline import describe_wait
-from incident_commander.coordinator._paging.outage import Outage
+from incident_commander.coordinator._attention.facts import OutageReading
+from incident_commander.coordinator._attention.wording import describe_page
+from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.history.words.text import shorten_clauses
 from incident_commander.notifier.messages import build_notice
@@ -182,7 +184,8 @@ def test_a_page_in_any_phase_has_four_parts_and_its_reason(phase: Phase, reason:
 
 def test_an_overdue_fix_states_the_outage_the_cause_and_the_wait_once() -> None:
     waiting = incident(Phase.PLANNING, hypotheses=[CRASH], message="waiting for Helm")
-    message = describe_wait(waiting, Outage(is_ongoing=True, message="0 of 2 pods serve"), None, NOW)
+    view = View(NOW, waiting, CoordinatorSettings(), outage=OutageReading(impact="0 of 2 pods serve"))
+    message = describe_page(AttentionReason.FIX_OVERDUE, view, waiting)
     lines = page_in(Phase.PLANNING, Reason.FIX_OVERDUE, message=message).splitlines()
     parts = ("0 of 2 pods", CRASH.summary, "Helm", "--to-revision=3")
     assert [[n for n, line in enumerate(lines) if part in line] for part in parts] == [[1], [2], [3], [4]]

@@ -6,7 +6,6 @@ from incident_commander.api._failure import CurrentFailure, FailureIdentity
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import MAX_ROUNDS, CheckResult, Incident, Outcome, Phase
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import Hypothesis
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.execution import current_attempt
@@ -49,17 +48,16 @@ def restart_diagnosis(view: View, identity: FailureIdentity, change: str) -> Tra
     return reopen_incident(view, draft.record(Reason.FAILURE_CHANGED, message, warning=True), message)
 
 
-def page_during_job(view: View, failure: CurrentFailure, change: str, top: Hypothesis | None, job: str) -> Transition:
-    """Page for a different failure. Its fix has to wait, because a running Job is never abandoned."""
+def defer_failure(view: View, failure: CurrentFailure, change: str) -> Transition:
+    """Record a different failure whose fix has to wait, because a running Job is never abandoned."""
     claim, snooze = view.incident.spec.claim, view.incident.spec.snooze
     update = {"suspected": None, "earlier_claim": claim and claim.at, "earlier_snooze": snooze and snooze.until}
     draft = Draft(view.incident, view.now).set(failure=failure.model_copy(update=update))
-    message = f"{change}, and no fix can start while Job {job} is running{f'. Diagnosis: {top.summary}' if top else ''}"
-    return draft.record(Reason.FAILURE_CHANGED, change, event=False).page(Reason.FIX_OVERDUE, message).build(0.0)
+    return draft.record(Reason.FAILURE_CHANGED, change, event=False).build(0.0)
 
 
 def has_deferred_failure(incident: Incident) -> bool:
-    """Return True if a different failure was paged during a Job, and the diagnosis has not restarted since."""
+    """Return True if a different failure was recorded during a Job, and the diagnosis has not restarted since."""
     changes = [entry for entry in incident.status.timeline if entry.reason == Reason.FAILURE_CHANGED]
     return any(entry.phase is None for entry in changes[-1:])
 

@@ -13,7 +13,7 @@ from datetime import datetime, timedelta
 from incident_commander.api._failure import CurrentFailure, FailureIdentity, OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_detected
-from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase
+from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, Verification
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothesis
 from incident_commander.coordinator._failure.identity import (
@@ -23,7 +23,7 @@ from incident_commander.coordinator._failure.identity import (
     list_firing,
     merge_identities,
 )
-from incident_commander.coordinator._failure.restart import has_deferred_failure, page_during_job, restart_diagnosis
+from incident_commander.coordinator._failure.restart import defer_failure, has_deferred_failure, restart_diagnosis
 from incident_commander.coordinator._relations.writes import LINGERING_CAUSES
 from incident_commander.coordinator.phases.again import blames_own_undo, has_recurred, is_harm_fading
 from incident_commander.coordinator.phases.execution import find_running_job
@@ -61,14 +61,13 @@ def follow_failure(view: View) -> Transition | None:
         if not change and not _needs_check(view, failure, symptoms):
             return _adopt_alerts(draft, failure, symptoms.identity)
         return draft.set(failure=failure.model_copy(update={"suspected": symptoms.identity})).build(0.0)
-    diagnosis = view.get_statement(Role.DIAGNOSIS, Diagnosis)
-    hypotheses = diagnosis.hypotheses if diagnosis is not None and diagnosis.after == failure.check_id else None
+    hypotheses = find_suspected_causes(view)
     remaining = view.settings.diagnosis_seconds - (view.now - suspected.observed_at).total_seconds()
     if hypotheses is None and remaining > 0:
         return draft.build(remaining)
     top = hypotheses[0] if hypotheses else None
     if job is not None:
-        return page_during_job(view, failure, change or "the workload has a new failure", top, job.name)
+        return defer_failure(view, failure, change or "the workload has a new failure")
     if change := _describe_diagnosed_change(view, failure.identity, suspected, top):
         return restart_diagnosis(view, symptoms.identity, change)
     if hypotheses and _has_stalled_since(symptoms, failure.identity) and _is_cause_gone(view, hypotheses):
@@ -77,22 +76,24 @@ def follow_failure(view: View) -> Transition | None:
     return draft.set(failure=failure.model_copy(update=update)).build(0.0)
 
 
-def diagnose_failing_release(view: View, transition: Transition) -> Transition:
-    """Diagnose a user's release instead of escalating the verification that it broke.
+def find_suspected_causes(view: View) -> Sequence[Hypothesis] | None:
+    """Return the hypotheses about the suspected symptoms, or None if they have no diagnosis yet."""
+    diagnosis, failure = view.get_statement(Role.DIAGNOSIS, Diagnosis), view.incident.status.failure
+    is_current = diagnosis and failure and failure.suspected and diagnosis.after == failure.check_id
+    return diagnosis.hypotheses if diagnosis and is_current else None
 
-    The release's own alert would otherwise open a second Incident, which pages again.
+
+def diagnose_failing_release(view: View, verification: Verification) -> Transition | None:
+    """Diagnose a user's failing release that has left the fix unverified. Return None if there is none.
+
+    An escalation would be followed by the release's own alert, which opens a second Incident and pages again.
     """
-    status, symptoms, after = view.incident.status, view.symptoms, transition.status
-    is_overwritten = view.observation is not None and bool(view.observation.changed_since)
-    is_escalating = (status.phase, after.phase) == (Phase.VERIFYING, Phase.ESCALATED)
-    is_unverified = is_escalating and (after.outcome is Outcome.INCONCLUSIVE or is_overwritten)
-    if not is_unverified or status.failure is None or symptoms is None or not symptoms.is_release_failing:
-        return transition
+    status, symptoms = view.incident.status, view.symptoms
+    if status.failure is None or symptoms is None or not symptoms.is_release_failing:
+        return None
     if symptoms.identity.revision in (status.failure.identity.revision, status.failure.fix_revision):
-        return transition
-    checked = view.incident.model_copy(
-        update={"status": status.model_copy(update={"verification": after.verification})}
-    )
+        return None
+    checked = view.incident.model_copy(update={"status": status.model_copy(update={"verification": verification})})
     return restart_diagnosis(replace(view, incident=checked), symptoms.identity, _FAILING_RELEASE)
 
 
@@ -117,8 +118,9 @@ def _describe_clear_change(view: View, failure: CurrentFailure, symptoms: Sympto
         return ""  # The fix may have done the harm, in which case verification undoes it.
     if (known.mode, observed.mode) == (OutageMode.ALERT_ONLY, OutageMode.DOWN):
         return "all pods are now failing"
-    if (known.mode, observed.mode) == (OutageMode.DEGRADED, OutageMode.DOWN) and symptoms.has_old_pods:
-        return "the pods of the previous revision are now failing too"
+    has_stalled = bool(symptoms.stalled_at and status.started_at and symptoms.stalled_at > status.started_at)
+    if (known.mode, observed.mode) == (OutageMode.DEGRADED, OutageMode.DOWN) and (symptoms.has_old_pods or has_stalled):
+        return "the pods that still served are now failing too"
     end = next((entry for entry in reversed(status.timeline) if entry.outcome is not None), None)
     if end is not None and end.phase is Phase.RESOLVED and (failure.changed_at or end.at) <= end.at:
         return "an alert has started since the fix was verified" if (observed.last_alert_at or end.at) > end.at else ""

@@ -24,6 +24,7 @@ from incident_commander.api._fix_proposal import (
 from incident_commander.api.incident import FixRun, Incident
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._attention.decision import add_attention
 from incident_commander.coordinator._fix_proposals import limits
 from incident_commander.coordinator._fix_proposals.result import find_written_attempt, finish_status, mirror_status
 from incident_commander.coordinator._fix_proposals.transitions import cancel_fix, start_fix, withdraw_fix
@@ -100,7 +101,7 @@ class FixProposalController:
             return delay if incident.status.fix_proposal or delay == _RETRY_SECONDS else None
         view = self._build_view(incident)
         if incident.status.fix_proposal and (ended := cancel_fix(view, Reason.FIX_WITHDRAWN, "it was deleted")):
-            await self._store(view, ended)
+            await self._store(view, add_attention(view, ended))
             return _RETRY_SECONDS
         return None
 
@@ -149,7 +150,7 @@ class FixProposalController:
             if (run := incident.status.fix_run) is not None and run.uid == peer.metadata.uid:
                 await self._write_status(peer, mirror_status(peer, incident.status, run, now))
         view = self._build_view(incident)
-        await self._store(view, start_fix(view, proposal))
+        await self._store(view, add_attention(view, start_fix(view, proposal)))
         return _RETRY_SECONDS
 
     async def _follow(self, proposal: FixProposal, incident: Incident, run: FixRun) -> float:
@@ -160,7 +161,7 @@ class FixProposalController:
             is_revert = await is_applied_revert(self._cluster, incident.status.plan, attempt)
             try:
                 if (transition := withdraw_fix(view, proposal, run, is_revert=is_revert)) is not None:
-                    await self._store(view, transition)
+                    await self._store(view, add_attention(view, transition))
                     return _RETRY_SECONDS
             except Refusal as refusal:
                 command = "git revert" if attempt and attempt.is_in_git else incident.undo_command

@@ -6,11 +6,9 @@ from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import CheckResult, Verification
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
-from incident_commander.api.stored_text import format_checks
 from incident_commander.coordinator._verification.fix import can_recover, find_last_attempt, get_crash_period
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
-from incident_commander.history.attention import find_waiting_page
 from incident_commander.verification._outage.assess import Assessment
 from incident_commander.verification._outage.facts import Window
 from incident_commander.verification._service.recovered import report_recovery
@@ -24,10 +22,6 @@ def record_progress(view: View, verification: Verification, plan: Plan, assessme
     if view.overdue and not is_cause_check_requested(verification):
         draft.set(deadline=view.now + assessment.remaining)
     track_recovery(draft, plan, verification, observation)
-    is_muted = incident.current_claim or ((snooze := incident.current_snooze) is not None and view.now < snooze.until)
-    if observation.is_page_due and not (is_muted or find_waiting_page(incident)):
-        pods = format_checks(check for check in observation.checks if check.name == WORKLOAD_HEALTHY)
-        draft.page(Reason.FIX_OVERDUE, f"pods began to fail after the fix ({pods}). Verification continues")
     health, recorded = (seen.result(WORKLOAD_HEALTHY) for seen in (observation, Observation((*verification.checks,))))
     if health not in (None, recorded) and (
         assessment.state.window is not Window.SETTLING or health is CheckResult.PASS

@@ -9,6 +9,7 @@ from incident_commander.api.incident import Check, CheckResult, Incident, Outcom
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import format_checks
+from incident_commander.coordinator._failure.rule import diagnose_failing_release
 from incident_commander.coordinator._verification.fix import (
     can_recover,
     describe_fix,
@@ -85,7 +86,10 @@ def verify(view: View) -> Transition:
     update = {"result": row.decision.result, "checks": checks[:16], "message": message[:1024]}
     if row.decision is Decision.FAIL:
         update["effect"] = _EFFECTS[state.effect][0]
-    draft.set(verification=verification.model_copy(update=update))
+    verification = verification.model_copy(update=update)
+    if row.decision is Decision.PAGE and (restarted := diagnose_failing_release(view, verification)):
+        return restarted
+    draft.set(verification=verification)
     match row.decision:
         case Decision.PASS:
             return _finish_passed(view, draft, plan, state, message)

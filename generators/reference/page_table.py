@@ -1,0 +1,62 @@
+"""The reference of the page table."""
+
+from __future__ import annotations
+
+from typing import get_type_hints
+
+from generators.reference.verdicts import _format_condition, _format_fact
+from incident_commander.api._attention import AttentionState
+from incident_commander.coordinator._attention.facts import PageFacts
+from incident_commander.coordinator._attention.table import PAGE_TABLE
+
+_DECISIONS = {
+    AttentionState.NEEDED: "page",
+    AttentionState.NOT_YET: "no new page",
+    AttentionState.ACKNOWLEDGED: "acknowledge",
+    AttentionState.ENDED: "resolve",
+}
+_PAGE = """\
+# Page table
+
+<!-- Made by `make generate` from operator/incident_commander/coordinator/_attention/; change that. -->
+
+One table decides whether an Incident needs a person. The operator reduces the Incident to the [facts](#facts) below,
+and **the first row that matches decides**. [Routing](paging.md) then chooses the destinations, and may defer a message.
+
+| When | Decision | Code | Reason |
+|---|---|---|---|
+{rows}
+
+`status.attention` holds the row's code in `reason`, the deadline in `dueAt`, and the decision in `state`: `Needed`,
+`NotYet`, `Acknowledged` or `Ended`. "No new page" leaves an open page as it is, as it does during verification.
+
+A page for an outage has the event `Escalated` and the timeline reason `FixOverdue`. The Incident keeps its phase,
+and the fix is applied when its wait ends. Claim the Incident if you want to stop that.
+
+## When the deadline falls
+
+The latest time that applies is the deadline.
+
+| Situation | Deadline |
+|---|---|
+| No fix is in effect | Four minutes after the first alert, or three after an alert of the [detector](../detection.md) |
+| The alert arrived late, the failure is new, or a fix failed | Two minutes after that |
+| A user approved or merged the fix | Four minutes after that |
+| The Incident waits for another | 20 seconds later than otherwise, so that the other pages first |
+| The Incident is snoozed | The end of the snooze |
+
+A harmful fix and an outage after a fix have the deadlines that their rows give, unless the Incident is snoozed.
+
+## Facts
+
+{facts}"""
+
+
+def page() -> str:
+    """Render the page."""
+    rows = (
+        f"| {'; '.join(map(_format_condition, row.conditions)) or 'Otherwise'} | {_DECISIONS[row.decision]} "
+        f"| `{row.rule.reason}` | {row.rule.sentence} |"
+        for row in PAGE_TABLE
+    )
+    return _PAGE.format(rows="\n".join(rows), facts="\n".join(map(_format_fact, get_type_hints(PageFacts).values())))

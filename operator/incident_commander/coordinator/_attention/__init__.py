@@ -1,0 +1,1 @@
+"""The page decision: whether a person is needed, why, and by when."""

@@ -1,0 +1,64 @@
+"""The page deadline: an outage without an applied fix pages within five minutes, whatever it waits for. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.detection import is_detected
+from incident_commander.api.incident import Alert, AlertStatus, Incident, Phase
+from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._attention.facts import Fix
+from incident_commander.history.words.story import opened_at
+
+PAGE_DEADLINE = timedelta(minutes=4)
+"""Leaves a minute for polling and delivery."""
+MIN_WORKING_TIME = timedelta(minutes=2)
+"""Enough for a diagnosis and a vote, so that a late alert or a second plan does not page just before its fix."""
+_DETECTION_DELAY = timedelta(minutes=1)
+"""The detector observes a failure for up to this long before its alert starts."""
+_QUICK_UNDO_TIME = timedelta(seconds=10)
+"""A harmful fix that is undone within this time pages once, with the result."""
+_ROOT_LEAD = timedelta(seconds=20)
+"""Lets a root Incident page before its effects, which then need not."""
+
+
+def find_deadline(incident: Incident, fix: Fix, relapsed_at: datetime | None) -> datetime | None:
+    """Return when an outage must page. ``relapsed_at`` is when pods began to fail after an applied fix."""
+    status, opened, snooze = incident.status, opened_at(incident), incident.current_snooze
+    is_forecast = incident.spec.is_forecast_only or status.cause == Cause.EXHAUSTION_PREDICTED
+    if fix is Fix.APPLIED:
+        due = relapsed_at and _find_relapse_deadline(incident.spec.alerts, relapsed_at)
+    elif opened is None or is_forecast or not status.phase.awaits_fix:
+        due = None
+    elif fix is Fix.HARMFUL:
+        due = max((entry.at for entry in status.timeline if entry.phase), default=opened) + _QUICK_UNDO_TIME
+    else:
+        due = _find_fix_deadline(incident, opened) + _ROOT_LEAD * bool(status.cascade or status.root_uid)
+    return max(due, snooze.until) if due and snooze else due
+
+
+def _find_fix_deadline(incident: Incident, opened: datetime) -> datetime:
+    """Count from the first alert, and allow more time whenever the operator starts on a fix again."""
+    starts = (alert.starts_at - _DETECTION_DELAY * is_detected(alert) for alert in incident.spec.alerts)
+    due = max(min([opened, *starts]) + PAGE_DEADLINE, opened + MIN_WORKING_TIME)
+    handled_in: Phase | None = None
+    for entry in incident.status.timeline:
+        if entry.phase is not None and not entry.phase.awaits_fix:
+            handled_in = entry.phase
+        elif entry.reason == Reason.FAILURE_CHANGED or (entry.phase and handled_in):
+            # A user who approved or merged a fix expects it to be applied, and is paged again if it is not.
+            was_paged = handled_in is not Phase.VERIFYING and entry.reason != Reason.FAILURE_CHANGED
+            due, handled_in = max(due, entry.at + (PAGE_DEADLINE if was_paged else MIN_WORKING_TIME)), None
+    return due
+
+
+def _find_relapse_deadline(alerts: Sequence[Alert], onset: datetime) -> datetime | None:
+    """Once the relapse has an alert of its own, count the time in which any alert fired, even the first fault's."""
+    starts = [alert.starts_at for alert in alerts if alert.status is AlertStatus.FIRING and alert.starts_at > onset]
+    if not starts:
+        return None
+    earlier = (alert for alert in alerts if alert.starts_at <= onset)
+    ends = (min(starts) if alert.status is AlertStatus.FIRING else alert.ends_at or onset for alert in earlier)
+    return onset + max(min(starts) - max([onset, *ends]), timedelta()) + PAGE_DEADLINE

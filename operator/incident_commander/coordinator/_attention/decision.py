@@ -1,0 +1,50 @@
+"""Evaluate the page table for the status that a step leads to. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from incident_commander.api._attention import Attention, AttentionReason, AttentionState
+from incident_commander.api._decision_table import find_row
+from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._attention.assess import assess_fix, assess_page
+from incident_commander.coordinator._attention.deadline import find_deadline
+from incident_commander.coordinator._attention.facts import POLL_INTERVAL, Deadline, OutageReading
+from incident_commander.coordinator._attention.table import PAGE_TABLE
+from incident_commander.coordinator._attention.wording import describe_page
+from incident_commander.coordinator._snapshot.reads import Read
+from incident_commander.coordinator.transition import Draft, Transition
+from incident_commander.coordinator.view import View
+from incident_commander.history.attention import find_page_entry, find_waiting_page, get_phase_serial
+
+
+def add_attention(view: View, step: Transition) -> Transition:
+    """Return the step with ``status.attention``, and with the timeline entry of a page that is now due.
+
+    A page changes no phase, plan or timeout. An Incident that has no decision yet is not written only to add one.
+    """
+    incident, now = view.incident.model_copy(update={"status": step.status}), view.now
+    fix = assess_fix(incident)
+    due = find_deadline(incident, fix, view.observation.relapsed_at if view.observation else None)
+    facts = assess_page(incident, fix, due, view.outage or OutageReading(), now)
+    row = find_row(PAGE_TABLE, facts)
+    state, reason = row.decision, row.rule.reason
+    message = describe_page(reason, view, incident)
+    if message and find_waiting_page(incident) is None:
+        page = Draft(incident, now).page(Reason.FIX_OVERDUE, message).build()
+        step = replace(step, status=page.status, announcements=step.announcements + page.announcements)
+    if due is not None and (state is AttentionState.NOT_YET or reason is AttentionReason.SILENCED):
+        step = step.requeue_within((due - now if now < due else POLL_INTERVAL).total_seconds())
+    if state is AttentionState.NOT_YET and facts.deadline is Deadline.PASSED and view.outage is None:
+        step = replace(step, lacks=step.lacks or Read.OUTAGE)
+    if step.status.attention is None and step.status == view.incident.status:
+        return step
+    entry = find_page_entry(incident.model_copy(update={"status": step.status}))
+    attention = Attention(
+        state=state,
+        reason=reason.value,
+        due_at=due if state is AttentionState.NOT_YET else None,
+        serial=entry.serial if entry else None,
+        observed_serial=get_phase_serial(step.status),
+    )
+    return replace(step, status=step.status.model_copy(update={"attention": attention}))

@@ -1,0 +1,116 @@
+"""The only facts that the page table may read. Each has its own type and exactly one value."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import timedelta
+from enum import Flag, auto
+
+POLL_INTERVAL = timedelta(seconds=30)
+
+
+class Request(Flag):
+    """The last request to users. It stays while a recurrence is diagnosed or a proposed fix is voted on."""
+
+    NONE = auto()
+    APPROVAL = auto()
+    """A plan awaits an approval, or its pull request a merge."""
+    RECOMMENDATION = auto()
+    """A plan was recorded but not applied, as in mode Observe or a long freeze window."""
+    TAKEOVER = auto()
+    """The Incident was escalated."""
+    UNBLOCKING = auto()
+    """A claim for another failure stops the fix, a GitOps pause cannot end, or an undo has timed out."""
+    DECLINED = auto()
+    """A user rejected the plan, or had the fix undone."""
+    ENDED = auto()
+    """The Incident was remediated, healed by itself, or was closed with nothing left to do."""
+
+
+class Problem(Flag):
+    """The state of the problem, which can outlast the Incident."""
+
+    ONGOING = auto()
+    SILENCED = auto()
+    """Every firing alert is [silenced](paging.md#silenced-alerts) in Alertmanager."""
+    RECOVERED = auto()
+    """The Incident has finished, and the target has since [recovered](paging.md#recovery)."""
+
+
+class Claim(Flag):
+    """Whether a user has claimed the current failure. A claim for an earlier failure does not apply."""
+
+    NONE = auto()
+    HELD = auto()
+
+
+class Fix(Flag):
+    """The progress of the fix."""
+
+    PENDING = auto()
+    """None is in effect. It may wait for a diagnosis, a guard, a Job, a GitOps sync, Helm or the operator itself."""
+    APPLIED = auto()
+    """It is being verified."""
+    HARMFUL = auto()
+    """It made the service worse, and is being undone."""
+    OUTDATED = auto()
+    """Its Job is still running, and the workload has a [new failure](lifecycle.md#new-failures)."""
+
+
+class Deadline(Flag):
+    """The state of the [page deadline](#when-the-deadline-falls)."""
+
+    NONE = auto()
+    """The Incident is only a forecast, or its fix is applied and no pod has failed since with an alert of its own."""
+    AHEAD = auto()
+    PASSED = auto()
+
+
+class Outage(Flag):
+    """Whether users are affected. It is measured every 30 seconds once the deadline has passed."""
+
+    UNREAD = auto()
+    ABSENT = auto()
+    """None of the below. While only a release without traffic fails, only error and latency alerts apply."""
+    BRIEF = auto()
+    """It began after the deadline or just after a cover ended, has no new alert, and adds up to under three minutes."""
+    ALERTED = auto()
+    """A Critical alert fires, or a Warning that no request metric can dismiss and for which no Job is running."""
+    MEASURED = auto()
+    """The workload has lost pods, or it or its callers have more errors or higher latency than before the alert."""
+    REPORTED = auto()
+    """It has already paged, and since then no fix was applied and the failure has not changed."""
+
+
+class Cover(Flag):
+    """The state of another Incident for which this one [waits](cascades.md)."""
+
+    NONE = auto()
+    PAGE = auto()
+    """It has paged the same audience, at the same severity or higher."""
+    FIX = auto()
+    """Its fix was applied less than eight minutes ago, after this Incident's first alert."""
+    EARLIER_FIX = auto()
+    """Its fix was applied less than eight minutes ago, but before this Incident's first alert."""
+
+
+@dataclass(frozen=True, slots=True)
+class PageFacts:
+    """The inputs of the page table."""
+
+    request: Request
+    problem: Problem
+    claim: Claim
+    fix: Fix
+    deadline: Deadline
+    outage: Outage
+    cover: Cover
+
+
+@dataclass(frozen=True, slots=True)
+class OutageReading:
+    """The facts that need a costly read, and the measured impact in words."""
+
+    outage: Outage = Outage.UNREAD
+    cover: Cover = Cover.NONE
+    impact: str = ""

@@ -1,0 +1,88 @@
+"""Whether users are affected now, by the measure of service and the alerts. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+
+from incident_commander.api._effect import ServiceMeasure
+from incident_commander.api.incident import Alert, Incident
+from incident_commander.api.statement import Severity
+from incident_commander.coordinator._attention.facts import Outage
+from incident_commander.coordinator._failure.identity import list_firing
+from incident_commander.coordinator.phases.execution import find_running_job
+from incident_commander.evidence._promql_syntax import PromQLError
+from incident_commander.evidence._service.comparison import Trend, compare_service
+from incident_commander.evidence._service.history import ServiceHistory
+from incident_commander.evidence._symptoms.rules import find_alert_rules
+from incident_commander.evidence._symptoms.signals import derive_signal, is_about_application, iter_conditions
+
+LOOKBACK = timedelta(minutes=25)
+"""Reaches back past an alert rule's range and ``for``, to a time without the failure."""
+_MINUTE, _BASELINE_WINDOW = timedelta(minutes=1), timedelta(minutes=5)
+
+
+@dataclass(frozen=True, slots=True)
+class Impact:
+    """The comparison of the present with the time before the first alert."""
+
+    harm: str = ""
+    """How users are affected. Empty if they are not seen to be."""
+    is_measured: bool = False
+    """True if the pods and requests can show that they are not."""
+    is_contained: bool = False
+    """True if new pods fail while the old ones provide all capacity."""
+
+
+def measure_impact(history: ServiceHistory | None, alerted_at: datetime, *, has_capacity: bool = False) -> Impact:
+    """Compare the present with the time before the first alert. With ``has_capacity``, only requests count."""
+    if history is None:
+        return Impact()
+    pods = history.target.pods
+    has_lost_pods = pods.serving < pods.desired and not has_capacity
+    if has_lost_pods and (pods.failure or not pods.serving):
+        return Impact(f"{pods.workload.short_ref} has {pods.serving} of {pods.desired} pods serving")
+    present = history.measure(history.now - _MINUTE, history.now)
+    earlier = iter_periods(history, alerted_at - LOOKBACK, alerted_at, _BASELINE_WINDOW)
+    comparisons = [compare_service(before, present) for before in earlier]
+    if worse := [comparison for comparison in comparisons if comparison.trend is Trend.WORSE]:
+        return Impact(worse[-1].message)
+    if has_lost_pods:
+        return Impact()
+    is_measured = any(comparison.trend is not Trend.UNKNOWN for comparison in comparisons)
+    return Impact("", is_measured, has_capacity or (bool(pods.failure) and not pods.updated_serving))
+
+
+def assess_outage(incident: Incident, impact: Impact) -> Outage:
+    """Return whether an outage is measured, or reported by a firing alert that the measure cannot dismiss.
+
+    A Critical alert may report what no request metric shows. A Warning whose Job is running is being fixed as intended.
+    """
+    if impact.harm:
+        return Outage.MEASURED
+    alerts = [alert for alert in list_firing(incident) if not impact.is_contained or _is_about_requests(alert)]
+    job, severity = find_running_job(incident), incident.spec.severity
+    is_unexplained = not impact.is_measured and (job is None or any(a.starts_at > job.started_at for a in alerts))
+    qualifies = severity is Severity.CRITICAL or (severity is Severity.WARNING and is_unexplained)
+    return Outage.ALERTED if alerts and qualifies else Outage.ABSENT
+
+
+def iter_periods(
+    history: ServiceHistory, start: datetime, end: datetime, length: timedelta
+) -> Iterator[ServiceMeasure]:
+    """Measure consecutive periods, newest first, skipping those without requests."""
+    while end > start:
+        measure = history.measure(end - length, end)
+        if any(counts.requests for workload in measure.workloads for counts in workload.requests):
+            yield measure
+        end -= length
+
+
+def _is_about_requests(alert: Alert) -> bool:
+    """Return True if the alert's expression reads errors or latency, which pods without traffic cannot cause."""
+    with suppress(PromQLError):
+        conditions = (c for rule in find_alert_rules(alert, (), "") for c in iter_conditions(rule.expression))
+        return any(is_about_application(c.value) and derive_signal(c).quantity.is_service_level for c in conditions)
+    return False

@@ -1,0 +1,62 @@
+"""The timeline entry of a page that no change of phase announces. It states facts, and no next step. Pure."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from incident_commander.api._attention import AttentionReason
+from incident_commander.api.causes import Cause
+from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.coordinator._attention.assess import find_new_failure
+from incident_commander.coordinator._failure.rule import find_suspected_causes
+from incident_commander.coordinator.phases.execution import current_attempt, find_running_job
+from incident_commander.coordinator.view import View
+
+_TIMED_GUARDS = ("cooldown", "freeze", "hourly-budget", "release-grace")
+"""Guards whose denial ends at its retry time. The others are only evaluated again then."""
+
+
+def describe_page(reason: AttentionReason, view: View, incident: Incident) -> str:
+    """Return the entry's message, or an empty string for any other row. ``incident`` has the new status."""
+    status, outage = incident.status, (view.outage and view.outage.impact) or "the alert is still firing"
+    match reason:
+        case AttentionReason.NEW_FAILURE if (job := find_running_job(incident)) and (new := find_new_failure(incident)):
+            diagnosis = "".join(f". Diagnosis: {top.summary}" for top in (find_suspected_causes(view) or ())[:1])
+            return f"{new.message}, and no fix can start while Job {job.name} is running{diagnosis}"
+        case AttentionReason.HARMFUL_FIX if status.verification:
+            return f"the fix made the service worse and is being undone: {status.verification.message}"
+        case AttentionReason.OUTAGE_AFTER_FIX:
+            return f"pods began to fail after the fix ({outage}). Verification continues"
+        case AttentionReason.FIX_OVERDUE:
+            causes = (h for h in status.hypotheses[:1] if h.cause is not Cause.UNKNOWN)
+            cause = "".join(f". Cause: {top.summary}" for top in causes if top.confidence >= MIN_CONFIDENCE)
+            return f"{outage}, and no fix is in effect yet: {_describe_wait(view, incident)}{cause}"
+    return ""
+
+
+def _describe_wait(view: View, incident: Incident) -> str:
+    status, hold, now = incident.status, view.proposal.hold if view.proposal else None, view.now
+    if (run := find_running_job(incident)) is not None:
+        return f"Job {run.name} is still running"
+    if status.phase is Phase.EXECUTING and current_attempt(incident) is None:
+        until = status.execution.waiting_until
+        denials = (g.message for g in status.execution.guards if not (g.allowed or _has_expired(g.guard, until, now)))
+        return next(denials, "the executor has not started the plan")
+    if _is_vote_deferred(incident) and (hold is None or _has_expired(hold.guard, hold.until, now)):
+        return "the fix was delayed by a guard, and now waits for a new plan from the agents"
+    return status.message.removeprefix("waiting: ")
+
+
+def _is_vote_deferred(incident: Incident) -> bool:
+    """Return True if the status message is that of a guard's hold."""
+    held = find_condition(incident.status.conditions, ConditionType.CONSENSUS_REACHED)
+    return bool(
+        held and held.reason in (Reason.HELD_UP, Reason.FREEZE_WINDOW) and held.message == incident.status.message
+    )
+
+
+def _has_expired(guard: str, until: datetime | None, now: datetime) -> bool:
+    return guard in _TIMED_GUARDS and until is not None and until <= now

@@ -1,0 +1,22 @@
+"""The reads that are too costly for every reconcile, and are made only if a decision depends on them."""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+
+
+class Read(Enum):
+    """Data that ``decide`` lacks. The reconciler adds it to the view, and decides again."""
+
+    FRESH_SERIES = auto()
+    """All samples, because no verdict rests on those that were kept from earlier polls."""
+    PARTIAL_REVERTS = auto()
+    """The fields that remain changed after the fix, for an Incident that is about to finish."""
+    FINAL_CHECK = auto()
+    """The target's health and alerts, because an unchanged target may have been fixed externally."""
+    HOLD = auto()
+    """The links to other Incidents. They must not change until the decision is stored."""
+    PODS = auto()
+    """The target's revisions and pods, for the baseline of its failure."""
+    OUTAGE = auto()
+    """The measure of service and the awaited Incidents, once the page deadline has passed."""

@@ -1,0 +1,111 @@
+"""The page table: one case that needs each row, and properties over all of its inputs."""
+
+import itertools
+from dataclasses import fields, replace
+from functools import cache
+from typing import get_type_hints
+
+import pytest
+
+from incident_commander.api._attention import AttentionReason as Reason
+from incident_commander.api._attention import AttentionState as State
+from incident_commander.api._decision_table import find_row
+from incident_commander.coordinator._attention.facts import (
+    Claim,
+    Cover,
+    Deadline,
+    Fix,
+    Outage,
+    PageFacts,
+    Problem,
+    Request,
+)
+from incident_commander.coordinator._attention.table import PAGE_TABLE
+
+OVERDUE = PageFacts(
+    Request.NONE, Problem.ONGOING, Claim.NONE, Fix.PENDING, Deadline.PASSED, Outage.MEASURED, Cover.NONE
+)
+ONGOING = Outage.ALERTED | Outage.MEASURED | Outage.REPORTED
+UNATTENDED = (~(Request.ENDED | Request.DECLINED), Problem.ONGOING, Claim.NONE)
+
+CASES = [
+    (State.ENDED, Reason.FINISHED, Request.ENDED, Problem.SILENCED),
+    (State.ENDED, Reason.RECOVERED, Request.DECLINED, Problem.RECOVERED, Claim.HELD),
+    (State.ACKNOWLEDGED, Reason.SILENCED, Request.TAKEOVER, Problem.SILENCED),
+    (State.ACKNOWLEDGED, Reason.DECLINED, Request.DECLINED),
+    (State.ACKNOWLEDGED, Reason.CLAIMED, Request.APPROVAL, Claim.HELD),
+    (State.NEEDED, Reason.NEW_FAILURE, Fix.OUTDATED, Deadline.AHEAD, Outage.UNREAD),
+    (State.NEEDED, Reason.APPROVAL_REQUIRED, Request.APPROVAL, Deadline.NONE, Outage.UNREAD),
+    (State.NEEDED, Reason.RECOMMENDED, Request.RECOMMENDATION, Deadline.NONE, Outage.UNREAD),
+    (State.NEEDED, Reason.ESCALATED, Request.TAKEOVER, Deadline.NONE, Outage.UNREAD),
+    (State.NEEDED, Reason.FIX_BLOCKED, Request.UNBLOCKING, Fix.APPLIED, Deadline.NONE, Outage.UNREAD),
+    (State.NEEDED, Reason.HARMFUL_FIX, Fix.HARMFUL, Outage.UNREAD),
+    (State.NEEDED, Reason.OUTAGE_AFTER_FIX, Fix.APPLIED),
+    (State.NOT_YET, Reason.VERIFYING, Fix.APPLIED, Deadline.NONE, Outage.UNREAD),
+    (State.NOT_YET, Reason.COVERED, Cover.FIX),
+    (State.NOT_YET, Reason.COVERED, Cover.EARLIER_FIX, Outage.ALERTED),
+    (State.NEEDED, Reason.FIX_OVERDUE, Cover.EARLIER_FIX),
+    (State.NOT_YET, Reason.NO_OUTAGE, Outage.BRIEF),
+    (State.NOT_YET, Reason.WORKING, Deadline.AHEAD, Outage.UNREAD),
+]
+
+
+def decide(table, facts):
+    row = find_row(table, facts)
+    return row.decision, row.rule.reason
+
+
+@pytest.mark.parametrize(("row", "case"), list(zip(PAGE_TABLE, CASES, strict=True)), ids=[case[1] for case in CASES])
+def test_each_row_decides_a_case_that_no_other_row_would(row, case):
+    state, reason, *values = case
+    names = {type(getattr(OVERDUE, field.name)): field.name for field in fields(OVERDUE)}
+    facts = replace(OVERDUE, **{names[type(value)]: value for value in values})
+    assert find_row(PAGE_TABLE, facts) is row
+    assert decide(PAGE_TABLE, facts) == (state, reason)
+    if row is not PAGE_TABLE[-1]:
+        assert decide([other for other in PAGE_TABLE if other is not row], facts) != (state, reason)
+
+
+def test_every_reason_has_a_row():
+    assert {row.rule.reason for row in PAGE_TABLE} == {*Reason}
+
+
+@cache
+def list_decisions():
+    products = itertools.product(*get_type_hints(PageFacts).values())
+    return [(values, decide(PAGE_TABLE, PageFacts(*values))[0]) for values in products]
+
+
+def find_states(*conditions):
+    types = list(get_type_hints(PageFacts).values())
+    allowed = [(types.index(type(condition)), {*condition}) for condition in conditions]
+    return {state for values, state in list_decisions() if all(values[index] in ok for index, ok in allowed)}
+
+
+@pytest.mark.parametrize(
+    ("conditions", "states"),
+    [
+        ((*UNATTENDED, ONGOING, Deadline.PASSED, Cover.NONE), {State.NEEDED}),
+        ((*UNATTENDED, Outage.MEASURED, Deadline.PASSED, Cover.EARLIER_FIX), {State.NEEDED}),
+        ((*UNATTENDED, Outage.REPORTED, Deadline.PASSED), {State.NEEDED}),
+        ((*UNATTENDED, ~Request.NONE), {State.NEEDED}),
+        ((~Request.ENDED, ~Problem.RECOVERED), {State.NEEDED, State.NOT_YET, State.ACKNOWLEDGED}),
+        ((Problem.SILENCED,), {State.ACKNOWLEDGED, State.ENDED}),
+        ((Claim.HELD,), {State.ACKNOWLEDGED, State.ENDED}),
+        ((*UNATTENDED, Request.NONE, ~Fix.OUTDATED, ~Deadline.PASSED), {State.NOT_YET}),
+        ((*UNATTENDED, Request.NONE, Fix.PENDING | Fix.APPLIED, ~ONGOING), {State.NOT_YET}),
+    ],
+    ids=[
+        "an-overdue-outage-pages-unless-covered",
+        "a-fix-covers-no-outage-that-began-after-it",
+        "a-page-is-never-withdrawn-for-a-peer",
+        "a-request-always-pages",
+        "only-an-end-or-a-recovery-resolves",
+        "a-silence-never-pages",
+        "a-claim-never-pages",
+        "nothing-pages-early",
+        "a-delay-alone-never-pages",
+    ],
+)
+def test_all_inputs(conditions, states):
+    assert find_states(*conditions) == states
