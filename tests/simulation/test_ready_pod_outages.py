@@ -4,6 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander.api import kinds
+from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.campaign.invariants.paging import Pager
@@ -17,13 +19,17 @@ from incident_rehearsal.world import World
 class Teams:
     """Each team has a Deployment ``api``, whose release ``bad`` fails most requests."""
 
-    def __init__(self, alerting=None, has_known_metrics=True, **upstreams):
+    def __init__(self, alerting=None, has_known_metrics=True, for_seconds=60, reverts_objects=False, **upstreams):
         self.world, self.pager, self.errors, self.apis = World(1), Pager(), {}, {}
+        self.delay = 0.0
         self.system = RehearsedSystem(
-            self.world, policies=[build_policy(Mode.AUTO)], destinations={"pager": self.pager}
+            self.world,
+            policies=[build_policy(Mode.AUTO)],
+            destinations={"pager": self.pager},
+            reverts_objects=reverts_objects,
         )
         self.world.add_node("node-1", cpu="32", memory="64Gi")
-        monitoring = RequestMonitoring(for_seconds=60, is_proxy=True)
+        monitoring = RequestMonitoring(for_seconds=for_seconds, is_proxy=True)
         Traffic(self.world, monitoring.with_known_names() if has_known_metrics else monitoring)
         for team, host in upstreams.items():
             self.world.add_namespace(team, managed=True)
@@ -43,13 +49,13 @@ class Teams:
     def _behave(self, context):
         hosts = tuple(url.removeprefix("http://") for url in context.env.values() if url.startswith("http://api."))
         errors = 0.8 if context.tag == "bad" else self.errors.get(context.pod["metadata"]["namespace"], 0)
-        return Behaviour(error_ratio=errors, upstreams=hosts)
+        return Behaviour(error_ratio=errors, upstreams=hosts, delay_seconds=self.delay)
 
     async def fail(self, seconds, **errors):
         self.errors = errors
         for pod, process in self.world.kubelet.running():
             if process.name == "api" and (team := pod["metadata"]["namespace"]) in errors:
-                process.behaviour = replace(process.behaviour, error_ratio=errors[team])
+                process.behaviour = replace(process.behaviour, error_ratio=errors[team], delay_seconds=self.delay)
         await self.system.engine.run(seconds=seconds)
 
     def list_fixed(self):
@@ -85,14 +91,38 @@ async def test_a_release_stays_if_another_namespace_fails_at_the_same_time(setup
     assert note in str(teams.pager.notices)
 
 
-async def test_harmless_releases_stay_if_teams_without_an_alert_fail_at_the_same_time():
-    teams = Teams(alerting="shop", shop="", bank="", mail="", maps="")
+async def test_no_release_is_rolled_back_if_four_teams_become_slow_together():
+    teams = Teams(shop="", bank="", mail="", maps="")
+    receive = teams.system.engine.receiver
+
+    async def receive_from_releasers(payload):
+        await receive(payload | {"alerts": [a for a in payload["alerts"] if a["labels"]["namespace"] in released]})
+
+    teams.system.engine.receiver, released = receive_from_releasers, ("shop", "bank")
     await teams.fail(700)
-    for team in ("shop", "bank"):
+    for team in released:
         teams.apis[team].roll_out(tag="2")
-    await teams.fail(200, shop=0.4, bank=0.4, mail=0.4, maps=0.4)
+    teams.delay = 0.8
+    await teams.fail(200, shop=0, bank=0, mail=0, maps=0)
     assert teams.list_fixed() == []
-    assert "at least 2 more" in teams.system.incidents("shop")[0].status.plan.approval_reason
+    offers = [i.status for i in teams.system.incidents() if i.status.phase is Phase.AWAITING_APPROVAL]
+    assert [(s.cause, "began failing" in s.plan.approval_reason) for s in offers] == [("HarmfulChange", True)] * 2
+
+
+async def test_an_outage_elsewhere_does_not_remove_the_offer_for_a_failing_second_deployment():
+    teams = Teams(shop="", bank="", reverts_objects=True)
+    await teams.fail(700)
+    await teams.fail(60, bank=0.4)
+    second = teams.apis["shop"].build_deployment()
+    second["metadata"]["name"] = "api-next"
+    second["spec"]["template"]["spec"]["containers"][0]["image"] = f"{teams.apis['shop'].repository}:bad"
+    second["spec"]["selector"]["matchLabels"]["track"] = "next"
+    second["spec"]["template"]["metadata"]["labels"]["track"] = "next"
+    teams.world.apply(kinds.DEPLOYMENT, "shop", second)
+    await teams.fail(200, bank=0.4)
+    status = teams.system.incidents("shop")[0].status
+    assert (status.cause, status.plan.steps[0].target.name) == ("HarmfulChange", "api-next"), status.message
+    assert status.phase is Phase.AWAITING_APPROVAL, status.message
 
 
 @pytest.mark.parametrize(("upstream", "released"), [("api.bank", ["bank"]), ("", ["bank", "shop"])])
@@ -126,14 +156,13 @@ async def test_a_worse_release_is_noticed_from_the_alerts_own_series():
     assert teams.pager.notices[-1].cause == "HarmfulChange"
 
 
-async def test_a_release_during_a_shared_outage_gets_its_own_page_with_the_revert_command():
+async def test_a_release_during_a_shared_outage_gets_its_own_page_with_an_offer():
     teams = Teams(shop="", bank="", mail="", maps="")
     await teams.fail(700)
     await teams.fail(70, bank=0.4, mail=0.4, maps=0.4)
     teams.apis["shop"].roll_out(tag="bad")
     await teams.fail(300, **teams.errors)
-    messages = [notice.message for notice in teams.pager.notices]
-    assert (teams.list_fixed(), len(messages)) == ([], 2), messages
-    (own,) = (message for message in messages if "kubectl incident revert" in message)
-    assert own.startswith("Suspected shared cause")
+    assert (teams.list_fixed(), teams.pager.events) == ([], ["Escalated", "ApprovalRequired"])
+    own = str(teams.pager.notices[-1])
+    assert "Suspected shared cause" in own
     assert "Deployment/api was released" in own

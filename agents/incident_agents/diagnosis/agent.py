@@ -2,22 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
-from datetime import timedelta
+from collections.abc import Awaitable, Callable, Iterator
+from datetime import UTC, datetime, timedelta
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.diagnosis.aftermath import diagnose_after_change
 from incident_agents.diagnosis.vote import vote
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.log_evidence import redact_diagnosis
+from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_regression
-from incident_commander.api.incident import Phase
+from incident_commander.api.incident import AlertStatus, Phase
+from incident_commander.api.onset import FailureMode
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Decision, Diagnosis, Hypothesis, RuleMatch
 from incident_commander.evidence.evidence import Evidence
+from incident_commander.evidence.kube import fields, pods
 from incident_commander.ports.freshness import require_fresh_reads
 from incident_commander.verification.cause import is_cause_check_requested
 
@@ -29,6 +32,11 @@ Adviser = Callable[[str, Evidence, Diagnosis], Awaitable[list[RuleMatch]]]
 
 _SCRAPE_WAIT_MARGIN = timedelta(seconds=12)
 """The wait for another scrape ends this long before the diagnosis is due, which allows for one requeue."""
+_MAX_BLIP = timedelta(minutes=1)
+"""A failure that ends within this time and has no known cause is not worth a page."""
+_UNMEASURED_LAG = timedelta(minutes=1)
+"""How long an alert is assumed to outlast its failure if its series cannot be read."""
+_POD_START_TIME = timedelta(minutes=2)
 _PUBLISH_MARGIN = timedelta(seconds=45)
 """Unreadable logs are retried until this long before the follow-up diagnosis is due."""
 
@@ -71,11 +79,14 @@ class DiagnosisAgent:
             and case.previous_statement is not None
             and case.previous_statement.generation != case.incident.metadata.generation
         )
-        if previous_top and not (alerts_changed or _is_worth_publishing(previous_top, _get_top_hypothesis(diagnosis))):
+        top = _get_top_hypothesis(diagnosis)
+        settled = (top is not None and not _is_actionable(top) and _is_settled(case, evidence, top)) or None
+        is_new = alerts_changed or (before is not None and before.settled != settled)
+        if previous_top and not (is_new or _is_worth_publishing(previous_top, top)):
             return None
         namespace = case.incident.metadata.namespace
         matches = await self._adviser(namespace, evidence, diagnosis) if self._adviser and namespace else None
-        return diagnosis.model_copy(update={"rule_matches": matches or None})
+        return diagnosis.model_copy(update={"rule_matches": matches or None, "settled": settled})
 
     async def _diagnose_new_symptoms(self, case: Case, before: Diagnosis | None, check_id: str) -> Diagnosis | None:
         """Diagnose a waiting Incident once, so that the coordinator can determine whether its failure has changed."""
@@ -124,6 +135,28 @@ def _needs_another_scrape(case: Case, evidence: Evidence, diagnosis: Diagnosis) 
         return False
     has_time = (incident.status.deadline or case.now) - case.now > _SCRAPE_WAIT_MARGIN
     return has_time and any(symptom.fingerprint and symptom.may_be_one_scrape for symptom in evidence.symptoms)
+
+
+def _is_settled(case: Case, evidence: Evidence, top: Hypothesis) -> bool:
+    """Return True if the failure has outlasted a blip, no read timed out, and no new pod has yet to show its state."""
+    unready = (pod for pod in evidence.list_objects(kinds.POD) if not (pods.is_ready(pod) or pods.is_finished(pod)))
+    if evidence.unanswered or any(case.now - (fields.created(pod) or case.now) < _POD_START_TIME for pod in unready):
+        return False
+    return any(end <= case.now for end in _iter_blip_ends(case, evidence, top))
+
+
+def _iter_blip_ends(case: Case, evidence: Evidence, top: Hypothesis) -> Iterator[datetime]:
+    """Yield, for each sign of an ongoing failure, the time by which a blip would no longer have shown in it."""
+    since = fields.parse_moment(top.facts.get("failingSince", ""))
+    if since is not None and top.facts.get("failureMode") == FailureMode.UNREADY:
+        yield since + _MAX_BLIP
+    for symptom in evidence.symptoms:
+        if symptom.fingerprint and symptom.step is not None and symptom.is_ongoing(case.now):
+            lag = 0 if symptom.is_total_failure else symptom.window_seconds
+            yield datetime.fromtimestamp(symptom.step.first_bad_at + lag, UTC) + _MAX_BLIP
+    for alert in case.incident.spec.alerts:
+        if alert.status is AlertStatus.FIRING:
+            yield alert.starts_at + _UNMEASURED_LAG + _MAX_BLIP
 
 
 def _is_actionable(hypothesis: Hypothesis) -> bool:

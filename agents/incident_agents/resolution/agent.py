@@ -19,6 +19,7 @@ from incident_agents.log_evidence import (
 )
 from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import (
+    answer_without_plan,
     build_proposal,
     has_same_hold,
     is_confident,
@@ -94,7 +95,8 @@ class ResolutionAgent:
                 hypotheses = await self._diagnose_without_report(case)
             else:
                 hypotheses = select_hypotheses(case, MIN_ACTION_CONFIDENCE)
-            return await self._propose(case, hypotheses) if hypotheses else await self._propose_for_symptom(case)
+            proposal = await (self._propose(case, hypotheses) if hypotheses else self._propose_for_symptom(case))
+        return proposal or answer_without_plan(case)
 
     async def _propose_for_symptom(self, case: Case) -> Proposal | None:
         """Propose from the Runbooks that need no cause, or report why they do not match."""

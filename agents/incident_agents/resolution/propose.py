@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_agents.agent import Case
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import MAX_REJECTED_PLANS, Diagnosis, Hold, Hypothesis, Proposal, RejectedPlan
 from incident_commander.consensus.canonical import canonical_json
@@ -38,6 +38,15 @@ def select_hypotheses(case: Case, min_confidence: int) -> list[Hypothesis]:
         )
         return list(diagnosis.hypotheses) if newer else []
     return list(diagnosis.hypotheses)
+
+
+def answer_without_plan(case: Case) -> Proposal | None:
+    """State once that a settled diagnosis yields no plan, so that the coordinator need not wait for one."""
+    status, diagnosis, previous = case.incident.status, case.diagnosis(), case.proposal()
+    is_due = status.phase is Phase.DIAGNOSING and (previous is None or previous.serial != status.planning_serial)
+    if not is_due or diagnosis is None or not diagnosis.settled:
+        return None
+    return Proposal(serial=status.planning_serial, plans=[], provisional=True)
 
 
 def merge_runbooks(installed: list[Runbook], packaged: list[Runbook]) -> list[Runbook]:

@@ -191,6 +191,8 @@ class Diagnosis(Model):
     """True if everything in scope is healthy and no alert contradicts that. Otherwise omitted."""
     explained: bool | None = None
     """True if every firing alert has a lasting, harmless explanation and needs no page. Otherwise omitted."""
+    settled: bool | None = None
+    """True if no cause is likely, and waiting would neither reveal one nor show the failure to be brief."""
     after: ShortText | None = None
     """ID of the attempt whose effect, or of the new symptoms whose cause, this follow-up diagnosis checks."""
     logs_unread: bool | None = None
@@ -268,7 +270,7 @@ class Proposal(Model):
     hold: Hold | None = None
     """The guard refusal that currently defers the first plan."""
     provisional: bool | None = None
-    """True if the proposal only reports why no symptom matched. A confident diagnosis gets another proposal."""
+    """True if the proposal only reports that there is no plan yet. A confident diagnosis gets another proposal."""
 
 
 class Account(Model):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import cast
 
 import pytest
@@ -47,11 +48,17 @@ async def test_it_does_not_repeat_itself() -> None:
     assert await _speaks_after(first) is None
 
 
-@pytest.mark.parametrize(("cause", "is_published"), [(Cause.HARMFUL_CHANGE, True), (Cause.UNKNOWN, False)])
-async def test_a_located_failure_without_a_cause_is_diagnosed_again(cause: Cause, is_published: bool) -> None:
+@pytest.mark.parametrize(
+    ("cause", "unanswered", "is_published"),
+    [(Cause.HARMFUL_CHANGE, ["metrics"], True), (Cause.UNKNOWN, ["metrics"], False), (Cause.UNKNOWN, [], True)],
+    ids=["a cause", "nothing new", "settled"],
+)
+async def test_a_located_failure_without_a_cause_is_diagnosed_again(
+    cause: Cause, unanswered: list[str], is_published: bool
+) -> None:
     class Source:
         async def diagnosis(self, incident: Incident) -> tuple[Evidence, Diagnosis]:
-            return shop().evidence(), a_diagnosis(cause, 70)
+            return replace(shop().evidence(), unanswered=unanswered), a_diagnosis(cause, 70)
 
     case = a_case(own=said(Role.DIAGNOSIS, a_diagnosis(Cause.UNKNOWN, 69)))
     assert (await DiagnosisAgent(cast(EvidenceSource, Source())).speak(case) is not None) is is_published

@@ -26,6 +26,7 @@ from incident_commander.coordinator._failure.identity import (
 from incident_commander.coordinator._failure.restart import defer_failure, has_deferred_failure, restart_diagnosis
 from incident_commander.coordinator._relations.writes import LINGERING_CAUSES
 from incident_commander.coordinator.phases.again import blames_own_undo, has_recurred, is_harm_fading
+from incident_commander.coordinator.phases.diagnosis import is_diagnosis_due_again
 from incident_commander.coordinator.phases.execution import find_running_job
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -161,6 +162,8 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
         return True
     if has_recurred(incident) and not _is_acknowledged(view):
         return False  # The recurrence is diagnosed anyway.
+    if is_diagnosis_due_again(view, known.observed_at):
+        return True
     if _has_stalled_since(symptoms, known):
         return True  # The pods served in between, so the earlier cause may be gone.
     return is_due and (known.mode is not OutageMode.DOWN or symptoms.is_ready)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
@@ -12,7 +12,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
-from incident_commander.api.statement import Assessment, Diagnosis, Forecast, Proposal
+from incident_commander.api.statement import AlertState, Assessment, Diagnosis, Forecast, Proposal
 from incident_commander.coordinator._failure.restart import explain_no_further_fix, is_withdrawing_request
 from incident_commander.coordinator._paging.rollback_wait import continue_rollback_wait, start_rollback_wait
 from incident_commander.coordinator._relations.failure import get_planning_reason, is_waiting
@@ -101,7 +101,8 @@ def diagnose(view: View) -> Transition:
     has_cause = best is not None and best.cause is not Cause.UNKNOWN and best.confidence >= min_confidence
     if has_cause and proposal is not None and proposal.provisional:
         proposal = None
-    if (not (has_cause or has_symptom_fix) or is_withdrawing_request(view.incident)) and not view.overdue:
+    is_answered = has_cause or has_symptom_fix or _is_settled(view, diagnosis, assessment)
+    if (not is_answered or is_withdrawing_request(view.incident)) and not view.overdue:
         return draft.build(view.until_deadline())
     if best is not None and (ended := restore_previous_outcome(view, draft, best)) is not None:
         return ended
@@ -145,13 +146,32 @@ def diagnose(view: View) -> Transition:
     return start_rollback_wait(view, draft) or apply_hold(view, draft) or _handle_proposal(view, draft, proposal)
 
 
+def _is_settled(view: View, diagnosis: Diagnosis, assessment: Assessment | None) -> bool:
+    """Return True if the agents agree that the failure persists, and that neither a cause nor a plan is to be expected.
+
+    A provisional proposal with a message names a Runbook whose conditions may still come true.
+    """
+    has_no_plan = view.proposal is not None and not (view.proposal.plans or view.proposal.message)
+    return bool(diagnosis.settled) and has_no_plan and assessment is not None and assessment.state is AlertState.FIRING
+
+
+def is_diagnosis_due_again(view: View, diagnosed_at: datetime) -> bool:
+    """Return True at the deadline of a diagnosis that ended early without a cause, to look for one once more."""
+    status = view.incident.status
+    diagnosed = find_condition(status.conditions, ConditionType.DIAGNOSED)
+    if diagnosed is None or diagnosed.reason != Reason.CAUSE_UNKNOWN or not (status.started_at and status.finished_at):
+        return False
+    deadline = status.started_at + timedelta(seconds=view.settings.diagnosis_seconds)
+    return max(diagnosed_at, status.finished_at) < deadline <= view.now
+
+
 def _has_symptom_fix(view: View) -> bool:
     return view.proposal is not None and any(plan.is_symptom_only for plan in view.proposal.plans[:1])
 
 
 def _escalate_unknown(view: View, draft: Draft, summary: str) -> Transition:
     message = f"no cause was identified with enough confidence for an automatic fix: {summary}"
-    if view.proposal is not None and view.proposal.provisional:
+    if view.proposal is not None and view.proposal.provisional and view.proposal.message:
         message = f"the alert's Runbook was not started ({truncate_middle(view.proposal.message, 400)}), and {message}"
         draft.set(rejected_plans=view.proposal.rejected)
         _record_rejected_plans(draft, view.proposal.message)
