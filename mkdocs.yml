@@ -72,6 +72,7 @@ nav:
           - reference/recordings.md
           - reference/errors-and-latency.md
           - reference/cascades.md
+          - reference/holds.md
           - reference/changes.md
       - Fixes:
           - reference/actions.md

@@ -50,15 +50,16 @@ class Rule(enum.Enum):
 
 _ACTING = Step.WRITE | Step.OFFER | Step.PAGE
 _SHARED = Kind.DEPENDENCY | Kind.SHARED_ERROR
+_SAME_WRITE = (Kind.SAME_WRITE, Scope.NAMESPACE)
 _HANDLING = Peer.FIXING | Peer.COVERING
 _UNHANDLED = ~Stage.HANDLED
 
 # fmt: off
 HOLD_TABLE: tuple[Row[Rule, Decision], ...] = (
-    Row(Rule.FIXED_BY_OTHER, Decision.CREDIT, Kind.SAME_WRITE, Peer.FIXED, Step.CLOSE, _UNHANDLED),
-    Row(Rule.SHARED_FIX, Decision.SHARE_FIX, Kind.SAME_WRITE, Peer.FIXING, _ACTING | Step.ASK, _UNHANDLED),
-    Row(Rule.WRITE_STARTING, Decision.AWAIT_WRITE, Kind.SAME_WRITE, Peer.STARTING, Step.ASK),
-    Row(Rule.SHARED_APPROVAL, Decision.SHARE_APPROVAL, Kind.SAME_WRITE, Peer.ASKING, Step.ASK),
+    Row(Rule.FIXED_BY_OTHER, Decision.CREDIT, *_SAME_WRITE, Peer.FIXED, Step.CLOSE, _UNHANDLED),
+    Row(Rule.SHARED_FIX, Decision.SHARE_FIX, *_SAME_WRITE, Peer.FIXING, _ACTING | Step.ASK, _UNHANDLED),
+    Row(Rule.WRITE_STARTING, Decision.AWAIT_WRITE, *_SAME_WRITE, Peer.STARTING, Step.ASK),
+    Row(Rule.SHARED_APPROVAL, Decision.SHARE_APPROVAL, *_SAME_WRITE, Peer.ASKING, Step.ASK),
     Row(Rule.ROOT, Decision.WAIT,
         Kind.DEPENDENCY | Kind.SAME_SUSPECT, Scope.NAMESPACE, _HANDLING, _ACTING, Stage.NEW),
     Row(Rule.FEW_PEERS, Decision.PROCEED, Kind.SHARED_ERROR | Kind.TIMING, Fix.OTHER, Breadth.ISOLATED | Breadth.PAIR),
