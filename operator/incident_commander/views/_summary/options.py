@@ -34,12 +34,12 @@ def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str
     incident = subject.incident
     if facts.stage is not Stage.CLOSED:
         yield from list_tasks(incident)[step is NextStep.FOLLOW_UP :]
-    if facts.stage in Stage.MANUAL | Stage.SHARED_CAUSE:
+    if facts.stage in Stage.MANUAL | Stage.SHARED_CAUSE | Stage.APPROVAL | Stage.UNAPPLIED:
         yield _offer_revert(step, subject)
     yield from _iter_final(step, facts, subject) if incident.status.phase.terminal else _iter_open(step, subject)
     if not has_undoable_change(incident) or incident.status.phase in (Phase.EXECUTING, Phase.ROLLING_BACK):
         return
-    if incident.is_liftable(incident.status.execution.attempts[-1]) and incident.status.phase.terminal:
+    if subject.is_liftable:
         yield f"{subject.format_command('undo', '--lift')} ends the temporary fix"
     elif subject.reason != Reason.CHANGED_SINCE:  # The executor does not take back another client's edit.
         yield f"{subject.format_command('undo')} reverts the change that the operator made"
@@ -75,9 +75,8 @@ def _iter_final(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str]
         yield f"`{command}` saves this fix as a Runbook"
     blocker = describe_blocker(incident, subject.program) if status.phase is not Phase.RESOLVED else ""
     yield blocker
-    is_liftable = has_undoable_change(incident) and incident.is_liftable(status.execution.attempts[-1])
     if step is NextStep.FOLLOW_UP or (subject.has_fix_helped and status.phase is Phase.ESCALATED):
-        yield "" if is_liftable else f"when you have finished, run {subject.format_command('close')}"
+        yield "" if subject.is_liftable else f"when you have finished, run {subject.format_command('close')}"
     elif facts.stage in _UNFIXED and status.proposals_enabled and target and not blocker:
         is_shared = subject.reason == Reason.SHARED_APPROVAL
         yield "" if is_shared else f"to have a fix of your own applied and verified, use `{subject.program} propose`"

@@ -94,7 +94,8 @@ def _fulfil_request(subject: Subject) -> list[str]:
 
 def _follow_up(subject: Subject) -> list[str]:
     incident = subject.incident
-    return [describe_git_follow_up(incident) or describe_outdated_releases(incident) or list_tasks(incident)[0]]
+    task = describe_git_follow_up(incident) or describe_outdated_releases(incident) or list_tasks(incident)[0]
+    return [f"{task.rstrip('.')}: {subject.format_command('undo', '--lift')}" if subject.is_liftable else task]
 
 
 def _see_related(subject: Subject) -> list[str]:

@@ -10,6 +10,7 @@ from incident_commander.api.incident import CheckResult, Incident, Outcome, Phas
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import parse_overdue_fix, strip_check_names
+from incident_commander.history._attempts import has_undoable_change
 from incident_commander.history.attention import find_waiting_page
 from incident_commander.history.reports.verdicts import get_applied_attempt, is_mitigated
 from incident_commander.history.words._suspect import find_suspect
@@ -72,6 +73,13 @@ class Subject:
     def has_fix_helped(self) -> bool:
         """Whether the Incident was escalated with a fix in place that seems to work."""
         return is_mitigated(self.incident) or self.has_unverified_recovery
+
+    @property
+    def is_liftable(self) -> bool:
+        """Whether the Incident has finished with a temporary fix that a user can end."""
+        incident = self.incident
+        is_undoable = incident.status.phase.terminal and has_undoable_change(incident)
+        return is_undoable and incident.is_liftable(incident.status.execution.attempts[-1])
 
     def find_failure(self, *names: str) -> str:
         """Return the message of the first failed verification check with one of the names, or an empty string."""

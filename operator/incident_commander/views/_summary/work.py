@@ -11,6 +11,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
 from incident_commander.guards._blockers import SOURCES
 from incident_commander.history._current import list_rejected_plans
+from incident_commander.history.attention import list_follow_ups
 from incident_commander.history.reports.verdicts import get_closure, has_changes
 from incident_commander.history.words._writes import get_written_object
 from incident_commander.history.words.headline import describe_operator_change, describe_state
@@ -43,6 +44,8 @@ def describe_work(subject: Subject) -> list[str]:
         sentences = [change, f"it is now working on {'a proposed' if status.fix_proposal else 'a new'} fix"]
     elif wait := subject.overdue[1]:
         sentences = [change, wait]
+    elif status.phase is Phase.RESOLVED and list_follow_ups(incident):  # Its state would repeat the next step.
+        sentences = [change, "that fix is verified, but needs a follow-up"]
     else:
         sentences = [*describe_state(incident, "", with_fields=True), *_describe_details(subject)]
     text = " ".join(sentences)
