@@ -105,3 +105,12 @@ def test_a_target_that_was_healthy_before_the_escalation_is_not_called_down():
     check = FinalCheck(result=FinalCheckResult.HEALTHY, pods="2 of 2 ready", alerts="resolved")
     assert "is down" in summarise(escalate(down)).problem
     assert "may have recovered" in summarise(escalate(down, final_check=check)).problem
+
+
+def test_of_two_fixes_the_revert_is_the_step_and_the_other_an_option():
+    top = CRASH.model_copy(update={"facts": {"remedy": "Recreate it: kubectl expose deploy/web"}})
+    escalated = escalate(top, message=f"{CHANGE.facts['remedy']}. {top.facts['remedy']}")
+    status = escalated.status.model_copy(update={"hypotheses": [top, CHANGE]})
+    summary = summarise(escalated.model_copy(update={"status": status}))
+    assert summary.next == f"Revert it: `{REVERT}`."
+    assert summary.options == ("Recreate it: `kubectl expose deploy/web`.",)

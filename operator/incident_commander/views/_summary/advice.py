@@ -16,7 +16,7 @@ from incident_commander.api.stored_text import mentions_command, strip_readiness
 from incident_commander.history.attention import list_follow_ups, list_revert_commands
 from incident_commander.history.reports.verdicts import get_applied_attempt
 from incident_commander.history.words.git import describe_git_follow_up
-from incident_commander.planning._advice import is_default_advice, select_advice
+from incident_commander.planning._advice import advise_by_default, is_default_advice, select_advice
 from incident_commander.verification.cause import CAUSE_GONE, SERVICE_RESTORED
 from incident_commander.verification.observation import WORKLOAD_HEALTHY
 from incident_commander.views._summary.clauses import mark_commands, select_product
@@ -88,9 +88,14 @@ def get_runbook_advice(subject: Subject) -> str:
     planned = find_condition(status.conditions, ConditionType.PLANNED)
     advice = strip_rejected_plans(planned.message if planned and planned.reason == reason else status.message)
     advice = strip_readiness_note(advice)
-    if any(is_default_advice(advice, incident, hypothesis) for hypothesis in status.hypotheses):
-        return ""
-    return mark_commands(advice)
+    # The planner puts a revert before the advice for the cause.
+    revert = offer.facts.get("remedy", "") if (offer := find_revert_offer(subject)) else ""
+    rest = advice.removeprefix(revert.rstrip(".")).strip(". ")
+    is_general = any(
+        is_default_advice(advice, incident, hypothesis) or rest in advise_by_default(incident, hypothesis)
+        for hypothesis in status.hypotheses
+    )
+    return "" if is_general else mark_commands(advice)
 
 
 def advise_on(subject: Subject, hypothesis: Hypothesis) -> list[str]:

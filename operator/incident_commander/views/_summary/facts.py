@@ -178,6 +178,6 @@ def _read_fix(subject: Subject) -> Fix:
 
 
 def _read_revert(subject: Subject) -> Revert:
-    if subject.suspect and find_revert_offer(subject) is subject.suspect:
+    if find_revert_offer(subject) is not None:
         return Revert.CAUSE
     return Revert.NEXT_SUSPECT if find_next_remedy(subject) else Revert.NONE

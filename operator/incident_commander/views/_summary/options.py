@@ -11,6 +11,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.history._attempts import has_undoable_change
 from incident_commander.planning._fix_proposals.draft import build_draft_command
 from incident_commander.views._summary.advice import (
+    advise_on,
     describe_revert_effects,
     format_reverts,
     list_open_reverts,
@@ -46,12 +47,12 @@ def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str
 
 
 def _offer_revert(step: NextStep, subject: Subject) -> str:
-    """Offer the revert of a change that is not the first suspect, or the other remedy for one that is."""
+    """Offer the revert, or the diagnosis's other advice if the revert is the next step."""
     if not (commands := list_open_reverts(subject)):
         return ""
     if step is NextStep.REVERT_CAUSE:
-        remedy = subject.suspect.facts.get("remedy", "") if subject.suspect else ""
-        return "" if commands[0] in remedy else remedy
+        advice = advise_on(subject, subject.suspect)[0] if subject.suspect else ""
+        return "" if commands[0] in advice else advice
     condition = "if the dependency is healthy, " if step is NextStep.CHECK_DEPENDENCY else ""
     effects = describe_revert_effects(subject)
     return f"{condition}{format_reverts(subject)} reverts the suspected change{effects and f': it {effects}'}"

@@ -46,7 +46,9 @@ def describe_step(step: NextStep, subject: Subject) -> list[str]:
 
 def _wait(subject: Subject) -> list[str]:
     status = subject.incident.status
-    return ["no action is needed yet", _describe_delivery(subject) if status.phase is Phase.EXECUTING else ""]
+    due = status.attention and status.attention.due_at
+    page = f"an outage that is not fixed by {due:%H:%M} UTC pages on-call" if due else ""
+    return ["no action is needed yet", page, _describe_delivery(subject) if status.phase is Phase.EXECUTING else ""]
 
 
 def _await_result(subject: Subject) -> list[str]:

@@ -11,7 +11,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import parse_overdue_fix, strip_check_names
 from incident_commander.history._attempts import has_undoable_change
-from incident_commander.history.attention import find_waiting_page
+from incident_commander.history.attention import find_page_entry
 from incident_commander.history.reports.verdicts import get_applied_attempt, is_mitigated
 from incident_commander.history.words._suspect import find_suspect
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
@@ -30,8 +30,8 @@ class Subject:
     @cached_property
     def entry(self) -> TimelineEntry | None:
         """The timeline entry that paged for a fix that is still delayed, or else the one that set the phase."""
-        entries = (entry for entry in reversed(self.incident.status.timeline) if entry.phase)
-        return find_waiting_page(self.incident) or next(entries, None)
+        entries = (entry for entry in reversed(self.incident.status.timeline) if entry.phase)  # Some have no serial.
+        return find_page_entry(self.incident) or next(entries, None)
 
     @property
     def reason(self) -> str:
