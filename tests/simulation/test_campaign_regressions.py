@@ -291,11 +291,25 @@ def test_a_generated_proposed_fix_leaves_no_change(seed, result):
         pytest.param(960090, ["Undone"], id="harm-above-usual-errors"),
         pytest.param(9300100, ["Unverified", "Undone"], id="harm-in-an-alert-without-an-incident"),
         pytest.param(960106, ["Remediated"], id="recovery-to-usual-errors"),
+        pytest.param(960005, ["Undone"], id="starved-neighbour"),
     ],
 )
 def test_only_a_measured_failure_undoes_a_proposed_fix(seed, verdicts):
     trace = run_without_violations(generate_trial(seed, Inputs(proposers=True)))
     assert re.findall(r"FixProposal \S+: Finished: (\w+)", trace) == verdicts, trace
+
+
+@pytest.mark.parametrize(
+    ("seed", "proposers"),
+    [
+        pytest.param(9300111, True, id="fix-in-an-opted-in-namespace-beside-an-unmanaged-one"),
+        pytest.param(9300233, True, id="restart-after-a-merged-revert"),
+        pytest.param(9300330, True, id="errors-in-a-service-that-the-family-does-not-call"),
+        pytest.param(9200441, False, id="healthy-pods-while-prometheus-is-down"),
+    ],
+)
+def test_a_generated_trial_has_no_violation(seed, proposers):
+    run_without_violations(generate_trial(seed, Inputs(proposers=proposers)))
 
 
 def test_the_undo_of_a_restart_is_no_further_restart():

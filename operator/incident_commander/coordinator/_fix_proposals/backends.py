@@ -10,6 +10,7 @@ from statistics import median_high
 from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt, Check, Incident
+from incident_commander.coordinator._verification.timeline import read_configured_topology
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.discovery import read_objects
@@ -18,9 +19,7 @@ from incident_commander.evidence._service.history import RequestSeries
 from incident_commander.evidence._workloads.possible_calls import PossibleCalls, extract_hosts
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
-from incident_commander.evidence.situation import read_config_maps
 from incident_commander.ports import Cluster, Metrics, Object
 from incident_commander.verification._service.backends import Backend, describe_idle_backend, note_unmeasured
 from incident_commander.verification._service.harm import LOOKBACK
@@ -85,9 +84,7 @@ async def _read_topology(cluster: Cluster, namespace: str) -> Topology:
     objects: dict[str, list[Object]] = {}
     for kind in (*LONG_RUNNING_KINDS, kinds.SERVICE):
         objects[kind.resource] = [kind.body(**obj) for obj in await cluster.list(kind, namespace)]
-    sources = dict.fromkeys(source for workload in Topology(objects).workloads for source in get_sources(workload))
-    config_maps = await read_config_maps(cluster, namespace, list(sources))
-    return Topology({**objects, kinds.CONFIG_MAP.resource: list(filter(None, config_maps.values()))})
+    return await read_configured_topology(cluster, namespace, objects)
 
 
 def _measure_median_rate(series: Sequence[RequestSeries], end: datetime, length: timedelta, count: int) -> float | None:

@@ -20,6 +20,7 @@ from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.authors import CREATION_WINDOW
 from incident_commander.evidence.kube.mounts import get_sources
+from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
 from incident_commander.evidence.situation import read_config_maps
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Object
@@ -75,9 +76,7 @@ async def read_surroundings(
     )
     topology = Topology(evidence.objects)
     if plan.is_proposed_fix:  # Its neighbours and backends are measured too, so their addresses are worth the reads.
-        sources = dict.fromkeys(source for obj in topology.workloads for source in get_sources(obj))
-        config_maps = await read_config_maps(cluster, workload.namespace, list(sources))
-        topology = Topology({**evidence.objects, kinds.CONFIG_MAP.resource: list(filter(None, config_maps.values()))})
+        topology = await read_configured_topology(cluster, workload.namespace, evidence.objects)
     written_at = get_write_time(attempt, verification)
     written = Interval(written_at, verification.started_at or written_at)
     own, others = _split_changes(evidence, plan, workload, written)
@@ -88,6 +87,13 @@ async def read_surroundings(
     has_older_pods = any(are_older) and all(map(pods.is_ready, members))
     timeline = Timeline(fix, others, PossibleCalls(topology).callees, not plan.is_proposed_fix, has_older_pods)
     return Surroundings(timeline, topology)
+
+
+async def read_configured_topology(cluster: Cluster, namespace: str | None, objects: Objects) -> Topology:
+    """Add the ConfigMaps that the workloads read. The coordinator may get ConfigMaps, but not list them."""
+    sources = dict.fromkeys(source for workload in Topology(objects).workloads for source in get_sources(workload))
+    config_maps = await read_config_maps(cluster, namespace, list(sources))
+    return Topology({**objects, kinds.CONFIG_MAP.resource: list(filter(None, config_maps.values()))})
 
 
 def _split_changes(

@@ -48,10 +48,12 @@ _coincidence = partial(request_family, has_harmless_change=True, situations=("un
 
 def add_requests(family: Family) -> Family:
     """Give a family's service request alerts, and a client with a light load unless it has one."""
-    if any(isinstance(step, Send) for step in family.steps):
+    has_load = any(isinstance(step, Send) for step in family.steps)
+    if has_load and any("" in companion.calls for companion in family.companions):
         return replace(family, has_request_alerts=True)
-    steps = (replace(LOAD, per_second=5), *family.steps)
-    return replace(family, steps=steps, companions=(*family.companions, EDGE), has_request_alerts=True)
+    client = replace(EDGE, role="client") if has_load else EDGE  # The family's own client calls another service.
+    steps = (replace(LOAD, per_second=5, on=client.role), *family.steps)
+    return replace(family, steps=steps, companions=(*family.companions, client), has_request_alerts=True)
 
 
 FAMILIES = (
