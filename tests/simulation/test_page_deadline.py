@@ -113,12 +113,13 @@ def test_stable_pods_that_hang_beside_a_failing_canary_are_a_new_failure():
 
 @pytest.mark.parametrize(
     "seed",
-    [930022, 930041, 930073, 930124],
+    [930022, 930041, 930073, 930124, 9400015],
     ids=[
         "old-pods-fail-requests-beside-a-crashing-release",
         "a-caller-breaks-after-the-fix-of-its-dependency",
         "a-slow-alert-joins-a-total-outage",
         "the-remaining-pods-hang-during-an-approval",
+        "errors-that-only-the-alert-shows-become-a-total-outage",
     ],
 )
 def test_a_second_fault_pages_in_time_and_once(seed):

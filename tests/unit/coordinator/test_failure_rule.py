@@ -175,7 +175,7 @@ def serve_error_ratio(monkeypatch, levels):
 async def test_an_alerts_series_shows_the_lasting_harm_of_a_release(monkeypatch, levels, expected):
     serve_error_ratio(monkeypatch, {0: 0.1, **levels})
     view = Board().view(now=later(600))
-    assert bool(await alert_series.describe_release_harm(None, None, view, later(300))) is expected
+    assert bool(await alert_series.describe_harm_since(None, None, view, later(300))) is expected
 
 
 @pytest.mark.parametrize(

@@ -24,12 +24,12 @@ _WARM_UP_TIME = timedelta(minutes=2)
 _TIMEOUT_SECONDS = 20.0
 
 
-async def describe_release_harm(cluster: Cluster, metrics: Metrics, view: View, released_at: datetime | None) -> str:
-    """Describe a series that is much worse than before a recent release, or return an empty string."""
-    if released_at is None or not _WARM_UP_TIME < view.now - released_at <= MAX_HARM_DELAY:
+async def describe_harm_since(cluster: Cluster, metrics: Metrics, view: View, since: datetime | None) -> str:
+    """Describe a series that is much worse than before a recent release or diagnosis, or return an empty string."""
+    if since is None or not _WARM_UP_TIME < view.now - since <= MAX_HARM_DELAY:
         return ""
     for symptom in await _read_series(cluster, metrics, view, list_firing(view.incident)):
-        change = assess_recovery(symptom, released_at, released_at + _WARM_UP_TIME, view.now)
+        change = assess_recovery(symptom, since, since + _WARM_UP_TIME, view.now)
         if change is not None and change.course is Course.WORSE:
             return f"{symptom.noun} has worsened to {symptom.format_value(symptom.points[-1][1])}"
     return ""

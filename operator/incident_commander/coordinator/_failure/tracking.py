@@ -10,7 +10,7 @@ from incident_commander.api._failure import CurrentFailure, OutageMode
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.names import LABEL_TARGET_HASH, NOT_ARCHIVED
 from incident_commander.api.paging import Problem
-from incident_commander.coordinator._failure.alert_series import describe_harm_after_recovery, describe_release_harm
+from incident_commander.coordinator._failure.alert_series import describe_harm_after_recovery, describe_harm_since
 from incident_commander.coordinator._failure.baseline import is_failure_followed
 from incident_commander.coordinator._failure.identity import (
     Symptoms,
@@ -91,9 +91,11 @@ async def _measure_alerts(
     if known.mode is not OutageMode.ALERT_ONLY and has_new_alert(symptoms.identity, known):
         with_pods = observe_symptoms(view.incident, target, await read_related(cluster, target), view.now)
         return await describe_harm_after_recovery(cluster, metrics, view, failure, with_pods.ready_since)
-    if symptoms.identity.revision in (known.revision, failure.fix_revision):
-        return ""
-    return await describe_release_harm(cluster, metrics, view, symptoms.released_at)
+    if symptoms.identity.revision not in (known.revision, failure.fix_revision):
+        return await describe_harm_since(cluster, metrics, view, symptoms.released_at)
+    # Only the first failure qualifies without a release, so that a series that keeps climbing does not keep paging.
+    settled_at = known.observed_at + _SETTLE_TIME if failure.changed_at is None else None
+    return await describe_harm_since(cluster, metrics, view, settled_at)
 
 
 async def read_related(cluster: Cluster, target: Object) -> Objects:
