@@ -21,8 +21,9 @@ from incident_commander.coordinator._failure.rule import follow_failure
 from incident_commander.coordinator._fix_proposals.limits import is_awaiting_proposal
 from incident_commander.coordinator._fix_proposals.transitions import (
     await_start,
-    follow_fix,
+    finish_fix,
     yield_to_alert,
+    yield_to_claim,
 )
 from incident_commander.coordinator._relations.intent import find_intent
 from incident_commander.coordinator._relations.transitions import apply_hold, close_after_shared_fix
@@ -64,7 +65,7 @@ def _choose_step(view: View) -> Transition:
         return await_start(view)
     if view.incident.status.fix_proposal is None:
         return _advance(view)
-    return yield_to_alert(view) or follow_fix(view, _advance(view))
+    return yield_to_alert(view) or yield_to_claim(view) or finish_fix(view, _advance(view))
 
 
 def _find_missing_read(view: View, step: Transition) -> Read | None:

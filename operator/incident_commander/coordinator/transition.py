@@ -27,6 +27,18 @@ class Announcement:
 
 
 @dataclass(frozen=True, slots=True)
+class Ending:
+    """How the phases of a proposed fix ended. Whether its Incident ends too has yet to be decided."""
+
+    phase: Phase
+    outcome: Outcome
+    reason: Reason
+    message: str
+    is_resolved: bool
+    actor: str
+
+
+@dataclass(frozen=True, slots=True)
 class Transition:
     """``status`` is written only when it differs; ``requeue_seconds`` None waits for the next event."""
 
@@ -40,6 +52,8 @@ class Transition:
     """Members that did not vote before the round closed."""
     lacks: Read | None = None
     """The first read that could change this transition, which is therefore provisional."""
+    ending: Ending | None = None
+    """Set by a phase handler instead of a terminal phase while a proposed fix runs. ``decide`` returns none."""
 
     def requeue_within(self, seconds: float) -> Transition:
         """Return a copy that is requeued after at most ``seconds``."""
@@ -73,6 +87,9 @@ class Draft:
     silent: list[str] = field(default_factory=list)
     preface: str = ""
     """A sentence that opens the message if the Incident ends."""
+    is_quiet: bool = False
+    """True to leave the new phase out of the timeline. Pages and reminders follow the last entry that has one."""
+    ending: Ending | None = None
 
     def set(self, **values: Any) -> Draft:
         """Set status fields."""
@@ -116,8 +133,12 @@ class Draft:
         return self
 
     def end(self, phase: Phase, outcome: Outcome, reason: Reason, message: str, *, resolved: bool) -> Draft:
-        """Set a terminal phase, its outcome and the Resolved condition."""
+        """Set a terminal phase, its outcome and the Resolved condition. During a proposed fix, end only that."""
         message = f"{self.preface} {message[:1].upper()}{message[1:]}" if self.preface else message
+        if self.incident.status.fix_proposal and self.incident.status.fix_run:
+            self.fields.pop("phase", None)
+            self.ending = Ending(phase, outcome, reason, message[:1024], resolved, self.actor)
+            return self
         self.set(phase=phase, outcome=outcome, message=message[:1024], finished_at=self.now, deadline=None)
         if not resolved:
             self.set(handled_alerts=len(self.incident.spec.alerts))
@@ -128,7 +149,7 @@ class Draft:
         """Return the Transition with the status changes and Events collected in this draft."""
         status = self.incident.status
         self._withdraw_recovery()
-        if "phase" in self.fields and "timeline" in self.fields:
+        if "phase" in self.fields and "timeline" in self.fields and not (self.is_quiet or self._keeps_page()):
             *earlier, last = self.fields["timeline"]
             led_to = {"phase": self.fields["phase"], "outcome": self.fields.get("outcome")}
             self.fields["timeline"] = [*earlier, last.model_copy(update=led_to)]
@@ -143,7 +164,13 @@ class Draft:
             tuple(self.quarantines),
             tuple(self.suspicions),
             tuple(self.silent),
+            ending=self.ending,
         )
+
+    def _keeps_page(self) -> bool:
+        """Return True while a proposed fix is planned and voted on, which is no response to the page it interrupted."""
+        fix, run = (self.fields.get(name, getattr(self.incident.status, name)) for name in ("fix_proposal", "fix_run"))
+        return bool(fix and run and run.interrupted) and self.fields["phase"] in (Phase.PLANNING, Phase.VOTING)
 
     def _withdraw_recovery(self) -> None:
         """Withdraw the condition Recovered if the Incident is diagnosed again, undone or left unresolved."""

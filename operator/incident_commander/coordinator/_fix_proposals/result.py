@@ -9,6 +9,7 @@ from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProp
 from incident_commander.api.incident import Attempt, CheckResult, FixRun, IncidentStatus, Outcome, Phase, StepOutcome
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import strip_check_names
+from incident_commander.coordinator.transition import Ending
 from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.views._summary.work import find_objection
 
@@ -37,17 +38,14 @@ def find_written_attempt(status: IncidentStatus, run: FixRun) -> Attempt | None:
     return next(filter(may_have_written, own), None)
 
 
-def judge_run(status: IncidentStatus, run: FixRun) -> FixRun:
-    """Add the verdict. ``status`` is the one in which the ordinary phases ended the proposed fix."""
-    attempt, reason, message = (
-        find_written_attempt(status, run),
-        status.timeline[-1].reason,
-        status.timeline[-1].message,
-    )
+def judge_run(status: IncidentStatus, run: FixRun, end: Ending | None) -> FixRun:
+    """Add the verdict for the way in which the ordinary phases ended the fix. Without ``end``, they diagnose again."""
+    attempt, last = find_written_attempt(status, run), end or status.timeline[-1]
+    reason, message = str(last.reason), last.message
     if attempt is None:
         verdict = _UNWRITTEN_VERDICTS.get(reason, FixVerdict.REFUSED)
         reason, message = _find_objection(status, reason) or (reason, message)
-        if status.phase is Phase.DIAGNOSING or reason in (Reason.UNDONE, Reason.LIFTED):
+        if end is None or reason in (Reason.UNDONE, Reason.LIFTED):
             message = f"the Incident has changed ({message[:800]}); propose the fix again if it still applies"
     elif attempt.effective_outcome is StepOutcome.UNDONE:
         verdict = FixVerdict.UNDONE
@@ -57,8 +55,8 @@ def judge_run(status: IncidentStatus, run: FixRun) -> FixRun:
         is_intact = all(step.effective_outcome is not StepOutcome.UNDONE for step in attempt.steps)
         verdict = run.verdict if run.verdict and is_intact else FixVerdict.UNVERIFIED
         reason, message = UNDO_REFUSED, attempt.message
-    elif status.phase is Phase.RESOLVED:
-        verdict = FixVerdict.NO_HARM if status.outcome is Outcome.NO_HARM else FixVerdict.REMEDIATED
+    elif end is not None and end.phase is Phase.RESOLVED:
+        verdict = FixVerdict.NO_HARM if end.outcome is Outcome.NO_HARM else FixVerdict.REMEDIATED
     else:
         verdict = FixVerdict.UNVERIFIED
     message = strip_check_names(message, status.verification.checks if status.verification else ())

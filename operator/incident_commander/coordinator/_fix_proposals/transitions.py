@@ -6,12 +6,22 @@ from dataclasses import replace
 
 from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL, UNDO_REFUSED, FixProposal, FixVerdict
 from incident_commander.api.conditions import ConditionType
-from incident_commander.api.incident import FixRun, Incident, IncidentStatus, Outcome, Phase, StepOutcome, TimelineEntry
+from incident_commander.api.incident import (
+    Attempt,
+    FixRun,
+    Incident,
+    IncidentStatus,
+    Outcome,
+    Phase,
+    StepOutcome,
+    TimelineEntry,
+)
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._failure.restart import restart_diagnosis
 from incident_commander.coordinator._fix_proposals.limits import GUARD_HOLDS
 from incident_commander.coordinator._fix_proposals.result import find_written_attempt, judge_run
+from incident_commander.coordinator.phases.claim import record_claim
 from incident_commander.coordinator.phases.execution import (
     current_attempt,
     describe_lost_pods,
@@ -23,6 +33,7 @@ from incident_commander.coordinator.phases.vote import discard_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import Refusal
+from incident_commander.guards.claim import describe_claim
 from incident_commander.planning._fix_proposals.steps import build_reference
 from incident_commander.planning._fix_proposals.withdrawal import REVERT_NEEDS_APPROVER
 from incident_commander.verification._outage.facts import Attribution
@@ -60,8 +71,7 @@ def start_fix(view: View, proposal: FixProposal) -> Transition:
     for condition in (ConditionType.CONSENSUS_REACHED, ConditionType.APPROVED, ConditionType.RESOLVED):
         draft.condition(condition, False, Reason.FIX_PROPOSED, message)
     draft.set(approval=None).record(Reason.FIX_PROPOSED, message)
-    transition = request_plans(view, draft, Reason.FIX_PROPOSED, message)
-    return _keep_page(status, transition) if interrupted else transition
+    return request_plans(view, draft, Reason.FIX_PROPOSED, message)
 
 
 def await_start(view: View) -> Transition:
@@ -77,7 +87,7 @@ def cancel_fix(view: View, reason: Reason, message: str) -> Transition | None:
     """Finish the proposed fix, or return None if the executor has begun it."""
     phase = view.incident.status.phase
     if phase.before_acting or (phase is Phase.EXECUTING and current_attempt(view.incident) is None):
-        return follow_fix(view, escalate(Draft(view.incident, view.now), reason, message))
+        return finish_fix(view, escalate(Draft(view.incident, view.now), reason, message))
     return None
 
 
@@ -87,6 +97,13 @@ def yield_to_alert(view: View) -> Transition | None:
         return None
     message = f"alert {list_firing(view.incident)[0].name} began to fire; propose the fix again if it still applies"
     return cancel_fix(view, Reason.FAILURE_CHANGED, message)
+
+
+def yield_to_claim(view: View) -> Transition | None:
+    """Cancel a fix that a recorded claim has returned to Planning."""
+    claim = view.incident.spec.claim
+    is_suspended = view.incident.status.phase is Phase.PLANNING and record_claim(view) is None
+    return cancel_fix(view, Reason.CLAIMED, describe_claim(claim)) if claim and is_suspended else None
 
 
 def withdraw_fix(view: View, proposal: FixProposal, run: FixRun, *, is_revert: bool) -> Transition | None:
@@ -120,46 +137,44 @@ def withdraw_fix(view: View, proposal: FixProposal, run: FixRun, *, is_revert: b
     return roll_back(view, draft, message, Reason.FIX_WITHDRAWN)
 
 
-def follow_fix(view: View, transition: Transition) -> Transition:
-    """Record the verdict if the transition finishes the proposed fix. Without a lasting change, resume the Incident."""
-    before, after = view.incident.status, transition.status
-    if (run := before.fix_run) is None:
-        return transition
-    is_claimed = after.phase is Phase.PLANNING and view.incident.spec.claim is not None
-    if not (after.phase.terminal or after.phase is Phase.DIAGNOSING or is_claimed):
-        is_quiet = run.interrupted and after.phase in (Phase.PLANNING, Phase.VOTING)
-        return _keep_page(before, transition) if is_quiet else transition
-    run, attempt = judge_run(after, run), find_written_attempt(after, run)
-    if after.phase is Phase.DIAGNOSING and (seen := view.observation) and seen.manual_undo:
+def finish_fix(view: View, step: Transition) -> Transition:
+    """Continue a step that leaves the proposed fix's phases: record the verdict, and end or resume the Incident."""
+    run, end = view.incident.status.fix_run, step.ending
+    if run is None or (end is None and step.status.phase is not Phase.DIAGNOSING):
+        return step
+    run, attempt = judge_run(step.status, run, end), find_written_attempt(step.status, run)
+    if end is None and (seen := view.observation) and seen.manual_undo:
         message = f"{run.message}. The fix was not undone because {seen.changed_since}. {seen.manual_undo}"
         run = run.model_copy(update={"message": message[:1024]})
-    if all(entry.reason != Reason.PROPOSER_REPLACED for entry in after.timeline):
-        after = after.model_copy(update={"proposer": None})  # The standby only gave a second opinion.
-    transition = replace(transition, status=after.model_copy(update={"fix_proposal": None, "fix_run": run}))
-    if after.phase is Phase.ESCALATED and (failure := after.failure) and _is_failure_foreign(view):
-        incident = view.incident.model_copy(update={"status": _reopen(before, transition)})
-        return restart_diagnosis(replace(view, incident=incident), failure.identity, run.message[:900])
+    update = {"fix_proposal": None, "fix_run": run, "phase": end.phase if end else step.status.phase}
+    if all(entry.reason != Reason.PROPOSER_REPLACED for entry in step.status.timeline):
+        update["proposer"] = None  # The standby only gave a second opinion.
+    status = step.status.model_copy(update=update)
+    step = replace(step, status=status, ending=None)
+    if end is None:
+        return step
+    view = replace(view, incident=view.incident.model_copy(update={"status": status}))
+    if end.phase is Phase.ESCALATED and status.failure and _is_failure_foreign(view):
+        return restart_diagnosis(view, status.failure.identity, run.message[:900])
+    if _resumes_incident(view, run, attempt, end.reason):
+        resumed = _resume_incident(view, run, end.reason)
+        return replace(
+            step, status=resumed.status, announcements=resumed.announcements, requeue_seconds=0.0, ending=None
+        )
+    draft = Draft(view.incident, view.now, end.actor, announcements=[*step.announcements])
+    ended = draft.end(end.phase, end.outcome, end.reason, end.message, resolved=end.is_resolved).build()
+    return replace(step, status=ended.status, announcements=ended.announcements)
+
+
+def _resumes_incident(view: View, run: FixRun, attempt: Attempt | None, reason: Reason) -> bool:
+    """Return True if the proposed fix left no lasting change, so that its end is not the end of the Incident."""
     if attempt is None:
-        resumes = after.phase is not Phase.DIAGNOSING and after.timeline[-1].reason not in _KEPT_ENDS
-    elif attempt.outcome is StepOutcome.UNDONE:
-        resumes = after.timeline[-1].reason == Reason.VERIFICATION_FAILED and not describe_lost_pods(view, attempt)
-    elif run.reason == Reason.APPROVAL_EXPIRED:
-        resumes = run.interrupted is not None
-    else:
-        resumes = run.reason == UNDO_REFUSED and run.verdict is FixVerdict.NO_HARM
-    if not resumes:
-        return transition
-    incident = view.incident.model_copy(update={"status": _reopen(before, transition)})
-    resumed = _resume_incident(replace(view, incident=incident), run, Reason(after.timeline[-1].reason))
-    return replace(transition, status=resumed.status, announcements=resumed.announcements, requeue_seconds=0.0)
-
-
-def _reopen(before: IncidentStatus, transition: Transition) -> IncidentStatus:
-    """Return the new status without its outcome. The end of a proposed fix is not the end of the Incident."""
-    after = transition.status
-    timeline = after.timeline[:-1] if after.phase.terminal else _keep_page(before, transition).status.timeline
-    update = {"timeline": timeline, "outcome": None, "finished_at": None, "handled_alerts": before.handled_alerts}
-    return after.model_copy(update=update)
+        return reason not in _KEPT_ENDS
+    if attempt.outcome is StepOutcome.UNDONE:
+        return reason is Reason.VERIFICATION_FAILED and not describe_lost_pods(view, attempt)
+    if run.reason == Reason.APPROVAL_EXPIRED:
+        return run.interrupted is not None
+    return run.reason == UNDO_REFUSED and run.verdict is FixVerdict.NO_HARM
 
 
 def _is_failure_foreign(view: View) -> bool:
@@ -212,7 +227,8 @@ def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
     if (last := _find_phase_entry(status)) is None or last.serial != earlier.serial:
         return draft.build()  # Users were asked for approval, so they are notified of the result.
     draft.condition(ConditionType.RESOLVED, False, Reason(earlier.reason), earlier.message)
-    return _keep_page(status, draft.set(message=earlier.message, finished_at=earlier.at).build())
+    draft.is_quiet = True
+    return draft.set(message=earlier.message, finished_at=earlier.at).build()
 
 
 def _is_escalation(entry: TimelineEntry | None) -> bool:
@@ -226,12 +242,3 @@ def _has_undiagnosed_alert(incident: Incident) -> bool:
 
 def _find_phase_entry(status: IncidentStatus) -> TimelineEntry | None:
     return next((entry for entry in reversed(status.timeline) if entry.phase), None)
-
-
-def _keep_page(before: IncidentStatus, transition: Transition) -> Transition:
-    """Remove the phase from a new timeline entry. Pages and reminders follow the last entry that has one."""
-    if transition.status.timeline == before.timeline:
-        return transition
-    *earlier, last = transition.status.timeline
-    timeline = [*earlier, last.model_copy(update={"phase": None, "outcome": None})]
-    return replace(transition, status=transition.status.model_copy(update={"timeline": timeline}))

@@ -190,7 +190,7 @@ def await_merge(view: View) -> Transition:
 def _expire_request(view: View, attempt: Attempt) -> Transition | None:
     """End a proposed fix whose pull request is not merged in time, because it blocks all other fixes for the workload.
 
-    ``follow_fix`` then resumes the Incident, unless it was opened for the fix.
+    ``finish_fix`` then resumes the Incident, unless it was opened for the fix.
     """
     status, request = view.incident.status, attempt.open_request
     if request is None or status.fix_proposal is None:
