@@ -241,7 +241,7 @@ async def test_deleted_target_resolves_the_page_and_reports_no_change() -> None:
     outage.world.api.delete(kinds.DEPLOYMENT, "team-0", "web")
     await outage.wait(10)
     assert not outage.pager.open
-    assert "nothing was changed" in build_content(outage.pager.notices[-1]).message
+    assert "The operator changed nothing. The target was deleted." in build_content(outage.pager.notices[-1]).message
 
 
 @pytest.mark.parametrize("decision", ["Approve", "Reject"])

@@ -27,7 +27,7 @@ _TRIGGER_KINDS = frozenset(
     | {"PersistentVolumeClaim", "HorizontalPodAutoscaler"}
 )
 _UNFIXED = Stage.MANUAL | Stage.SHARED_CAUSE | Stage.UNAPPLIED | Stage.DECLINED
-_REPLANNED = (Outcome.EXPIRED, Outcome.REJECTED, Outcome.ROLLED_BACK, Outcome.INCONCLUSIVE)
+_REPLANNED = (Outcome.EXPIRED, Outcome.REJECTED, Outcome.ROLLED_BACK)
 
 
 def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str]:
@@ -42,7 +42,7 @@ def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str
         return
     if subject.is_liftable:
         yield f"{subject.format_command('undo', '--lift')} ends the temporary fix"
-    elif subject.reason != Reason.CHANGED_SINCE:  # The executor does not take back another client's edit.
+    elif subject.reason not in (Reason.CHANGED_SINCE, Reason.TARGET_DELETED):  # The executor would refuse it.
         yield f"{subject.format_command('undo')} reverts the change that the operator made"
 
 

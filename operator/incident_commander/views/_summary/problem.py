@@ -37,6 +37,8 @@ def describe_problem(subject: Subject) -> list[str]:
     is_settled = status.phase in (Phase.RESOLVED, Phase.CLOSED) or is_mitigated(incident) or not has_changes(incident)
     if end := (status.problem and status.problem.recovered_at) or (is_settled and get_outage_end(incident)):
         return [symptom, f"the symptom had ended by {end:%H:%M}Z" if measured or incident.spec.alerts else ""]
+    if subject.reason == Reason.TARGET_DELETED:
+        return [symptom]
     if subject.has_unverified_recovery:
         return [symptom, "after the fix, the workload became ready and the original alert resolved"]
     if (check := status.final_check) is not None and status.phase is Phase.ESCALATED:

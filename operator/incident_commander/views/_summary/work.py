@@ -79,7 +79,7 @@ def _describe_details(subject: Subject) -> list[str]:
             describe_blind_spot(plan),
         ]
     is_claimed = incident.spec.claim is not None and status.phase.before_acting
-    is_doubtful = status.phase is Phase.CLOSED and status.outcome in (Outcome.INCONCLUSIVE, Outcome.ROLLED_BACK)
+    is_doubtful = status.phase is Phase.CLOSED and subject.reason in (Reason.VERIFICATION_INCONCLUSIVE, Reason.UNDONE)
     return _read_conclusion(subject) if is_doubtful or (status.phase in _EXPLAINED_PHASES and not is_claimed) else []
 
 
