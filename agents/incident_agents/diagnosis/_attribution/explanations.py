@@ -45,7 +45,7 @@ def explain(
     cause = f"{change.description} at {change.at:%H:%M}Z" + (f"; {link}" if link else "")
     cause += "" if is_measured or (link and not suspect.doubt) else f", but {doubt}"
     mechanism = next((finding for finding in effects if not finding.cause.record.inferred), None)
-    cause = "; ".join(filter(None, (cause, *_list_notes(case, suspect), mechanism and mechanism.summary)))
+    cause = "; ".join(filter(None, (cause, *_list_notes(case, suspect), mechanism.summary if mechanism else "")))
     error = None if mechanism else _cite_error(case, suspect, findings)
     summary = f"{failure.describe()}, {'when' if is_measured else 'after' if link else 'possibly because'} {cause}"
     summary += f"; it logs: {extract_message(error.value, _MAX_QUOTE_LENGTH)}" if error else ""

@@ -210,7 +210,7 @@ def _is_quoted(difference: Difference, text: str) -> bool:
     """Return True if the text has a word that the edit introduced. A plain word or number must be in quotes."""
     if difference.key == "image" or "metadata." in difference.path:
         return False
-    before, after = (set(_WORD.findall(" ".join(_iter_values(side)))) for side in (difference.before, difference.after))
+    before, after = map(_list_words, (difference.before, difference.after))
     words = before - after if "tolerations" in difference.path else after - before
     patterns = (
         (_IN_QUOTES if word.isalpha() or word.isdigit() else _WHOLE_WORD, word) for word in words if word in text
@@ -218,12 +218,13 @@ def _is_quoted(difference: Difference, text: str) -> bool:
     return any(re.search(pattern.format(re.escape(word)), text) for pattern, word in patterns)
 
 
-def _iter_values(value: object) -> Iterator[str]:
-    if isinstance(value, dict | list):
-        for part in value.values() if isinstance(value, dict) else value:
-            yield from _iter_values(part)
-    elif value is not None:
-        yield str(value)
+def _list_words(value: object) -> set[str]:
+    """Return the words in a field's values, without its keys."""
+    if isinstance(value, dict):
+        return _list_words([*value.values()])
+    if isinstance(value, list):
+        return {word for part in value for word in _list_words(part)}
+    return set() if value is None else set(_WORD.findall(str(value)))
 
 
 def _is_stricter(difference: Difference) -> bool:
