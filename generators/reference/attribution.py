@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import get_type_hints
-
-from generators.reference.verdicts import _format_fact, _format_rows
+from generators.reference.decision_tables import format_facts, format_rows
 from incident_commander.evidence._attribution.facts import ChangeFacts
 from incident_commander.evidence._attribution.table import ATTRIBUTION_TABLE
 
@@ -41,5 +39,5 @@ is never compared. Changes are compared for 24 hours, because some do no harm un
 
 def page() -> str:
     """Render the page."""
-    facts = "\n".join(map(_format_fact, get_type_hints(ChangeFacts).values()))
-    return _PAGE.format(rows=_format_rows(ATTRIBUTION_TABLE), facts=facts)
+    facts = format_facts(ChangeFacts)
+    return _PAGE.format(rows=format_rows(ATTRIBUTION_TABLE), facts=facts)

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import get_type_hints
-
-from generators.reference.verdicts import _format_fact, _format_rows
+from generators.reference.decision_tables import format_facts, format_rows
 from incident_commander.coordinator._relations.facts import RelationState
 from incident_commander.coordinator._relations.table import HOLD_TABLE
 
@@ -41,5 +39,5 @@ matches. Of the rows that do not proceed, **the first in the table decides**.
 
 def page() -> str:
     """Render the page."""
-    facts = "\n".join(map(_format_fact, get_type_hints(RelationState).values()))
-    return _PAGE.format(rows=_format_rows(HOLD_TABLE), facts=facts)
+    facts = format_facts(RelationState)
+    return _PAGE.format(rows=format_rows(HOLD_TABLE), facts=facts)

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import get_type_hints
-
-from generators.reference.verdicts import _format_condition, _format_fact
+from generators.reference.decision_tables import format_conditions, format_facts
 from incident_commander.views._summary.facts import Facts
 from incident_commander.views._summary.table import NEXT_STEP_TABLE
 
@@ -28,8 +26,7 @@ One table chooses the step that [every output](../notifications.md#escalations) 
 def page() -> str:
     """Render the page."""
     rows = (
-        f"| {'; '.join(map(_format_condition, row.conditions)) or 'Otherwise'} "
-        f"| {row.rule.name.lower().replace('_', ' ')} | {row.rule.value} |"
+        f"| {format_conditions(row)} | {row.rule.name.lower().replace('_', ' ')} | {row.rule.value} |"
         for row in NEXT_STEP_TABLE
     )
-    return _PAGE.format(rows="\n".join(rows), facts="\n".join(map(_format_fact, get_type_hints(Facts).values())))
+    return _PAGE.format(rows="\n".join(rows), facts=format_facts(Facts))

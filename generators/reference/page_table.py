@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import get_type_hints
-
-from generators.reference.verdicts import _format_condition, _format_fact
+from generators.reference.decision_tables import format_conditions, format_facts
 from incident_commander.api._attention import AttentionState
 from incident_commander.coordinator._attention.facts import PageFacts
 from incident_commander.coordinator._attention.table import PAGE_TABLE
@@ -55,8 +53,7 @@ A harmful fix and an outage after a fix have the deadlines that their rows give,
 def page() -> str:
     """Render the page."""
     rows = (
-        f"| {'; '.join(map(_format_condition, row.conditions)) or 'Otherwise'} | {_DECISIONS[row.decision]} "
-        f"| `{row.rule.reason}` | {row.rule.sentence} |"
+        f"| {format_conditions(row)} | {_DECISIONS[row.decision]} | `{row.rule.reason}` | {row.rule.sentence} |"
         for row in PAGE_TABLE
     )
-    return _PAGE.format(rows="\n".join(rows), facts="\n".join(map(_format_fact, get_type_hints(PageFacts).values())))
+    return _PAGE.format(rows="\n".join(rows), facts=format_facts(PageFacts))
