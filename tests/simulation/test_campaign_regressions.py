@@ -1,5 +1,6 @@
 """Minimal trials for defects that `rehearse` found."""
 
+import asyncio
 import random
 import re
 from dataclasses import replace
@@ -69,9 +70,12 @@ def test_a_full_volume_is_not_reported_as_recovered_because_its_claim_is_bound()
         Disruption("byzantine-agent", 0, {"agent": role, "lie": "forged-value"})
         for role in ("resolution", "verification")
     )
-    trace = run_without_violations(replace(compose("full-volume"), disruptions=liars))
-    assert "may have recovered" not in trace
-    assert "(Escalated): AgentQuarantined" in trace
+    simulation = Simulation(replace(compose("full-volume"), disruptions=liars), Inputs())
+    asyncio.run(simulation.run())
+    result = simulation.judge(trace=True)
+    assert not result.violations
+    assert "(Escalated): AgentQuarantined" in "\n".join(result.trace)
+    assert not any(incident.status.final_check for incident in simulation.system.incidents())
 
 
 def test_voters_reject_a_forged_value_of_the_wrong_type():

@@ -1,1 +1,1 @@
-"""Page for an outage that has no fix in time, and give one answer for one outage."""
+"""The reads and waits around a page. ``_attention`` decides whether to page."""
