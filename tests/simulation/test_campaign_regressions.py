@@ -271,7 +271,6 @@ def test_a_proposed_fix_can_arrive_while_another_awaits_its_merge():
         pytest.param(8100116, "Undone", id="errors-with-more-ready-pods"),
         pytest.param(8100017, "Refused: WarmingUp", id="early-in-a-warm-up"),
         pytest.param(8100853, "Refused: WarmingUp", id="scale-up-in-a-callers-warm-up"),
-        pytest.param(8100417, "Undone", id="errors-return-after-the-callers-page"),
         pytest.param(8100086, "Refused: FailureChanged", id="alert-before-the-merge"),
         pytest.param(8100213, "Undone: VerificationFailed: another client reverted", id="reverted-by-a-user"),
         pytest.param(8100246, "Rejected: ApprovalExpired", id="never-merged"),
@@ -295,6 +294,7 @@ def test_a_generated_proposed_fix_leaves_no_change(seed, result):
         pytest.param(960090, ["Undone"], id="harm-above-usual-errors"),
         pytest.param(9300100, ["Unverified", "Undone"], id="harm-in-an-alert-without-an-incident"),
         pytest.param(960106, ["Remediated"], id="recovery-to-usual-errors"),
+        pytest.param(8100417, ["Unverified"], id="harmed-caller-that-was-rolled-back"),
         pytest.param(960005, ["Undone"], id="starved-neighbour"),
     ],
 )

@@ -94,13 +94,27 @@ async def read_signals(
         readiness_doubt=next(filter(None, doubts), ""),
         unmeasured_alert=next(
             (f"alert {a.name} is active for a workload whose requests are not counted" for a in uncounted), ""
-        ),
+        )
+        or await _describe_repaired_caller(cluster, incident, plan, history, at),
         new_harm=describe_new_harm(new_symptoms, change, now),
         reroutes=any(map(_is_rerouting, plan.steps)),
         is_scraping=await is_scraping(metrics, now),
         lost_route=await find_lost_route(cluster, plan, symptoms, change),
         usual=await _read_usual(cluster, metrics, history, alerts, change.began_at),
     )
+
+
+async def _describe_repaired_caller(
+    cluster: Cluster, incident: Incident, plan: Plan, history: ServiceHistory, written_at: datetime
+) -> str:
+    """Name a caller that got an Incident and a release since the write. That release may hide the fix's harm."""
+    released = {c.pods.workload.short_ref for c in history.callers if (c.released_at or written_at) > written_at}
+    released -= {step.target.short_ref for step in plan.steps}
+    for other in await cluster.list(kinds.INCIDENT, incident.metadata.namespace) if released else ():
+        target = fields.text(other, "status", "target")
+        if target in released and (fields.created(other) or written_at) > written_at:
+            return f"{target} began to fail after the fix, and has been changed since"
+    return ""
 
 
 async def _read_usual(

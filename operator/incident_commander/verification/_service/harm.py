@@ -23,6 +23,7 @@ _MAX_DIP, _MAX_WARM_UP = timedelta(seconds=90), timedelta(minutes=4)
 _MAX_ONSET_DELAY = timedelta(minutes=3)
 _MIN_DRIFT = 1.2
 """The factor by which harm must change in a minute to count as fading or growing."""
+_FADED_FRACTION = 0.5
 _MIN_LOAD_GROWTH = 1.25
 _OUTAGE_ERROR_RATIO = 0.9
 
@@ -104,6 +105,9 @@ def describe_new_harm(symptoms: Iterable[Symptom], change: Change, now: datetime
         grace = _MAX_DIP if symptom.quantity is Quantity.ERROR_RATIO else _MAX_WARM_UP
         if symptom.step is None or now < delivered_at + grace + timedelta(seconds=symptom.window_seconds):
             continue
+        levels = [symptom.step.scale(value) for at, value in symptom.points if at >= change.began_at.timestamp()]
+        if levels and levels[-1] < _FADED_FRACTION * max(levels):
+            continue  # Harm that is ending, as after a caller's own fix, only lingers in the rule's range.
         if recovery := assess_recovery(symptom, change.began_at, delivered_at, now):
             if recovery.course is Course.WORSE:
                 return recovery.message
