@@ -5839,6 +5839,18 @@ spec:
                       description: Serial number of the last timeline entry that changed the phase before this decision.
                       type: integer
                       minimum: 0
+                    detail:
+                      description: Set while `serial` refers to a FixOverdue entry.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [outage]
+                      properties:
+                        outage: {type: string, maxLength: 1024}
+                        wait:
+                          description: Why no fix is in effect. Empty if the page is about an applied fix.
+                          type: string
+                          maxLength: 1024
+                        diagnosis: {type: string, maxLength: 1024}
                 finalCheck:
                   description: >-
                     A check just before an escalation that found the unchanged target better than its diagnosis suggests.

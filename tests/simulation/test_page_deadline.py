@@ -66,6 +66,7 @@ async def test_a_silence_defers_the_page():
     shop.world.alertmanager.silences = []
     await shop.wait(60)
     assert shop.system.destinations["pager"].open
+    assert shop.system.incidents()[0].status.attention.detail.wait.startswith("no fix is in effect yet")
 
 
 async def test_a_release_that_crashes_during_a_job_is_paged_at_once_and_fixed_afterwards():

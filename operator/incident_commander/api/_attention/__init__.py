@@ -41,6 +41,15 @@ class AttentionReason(enum.StrEnum):
     NO_OUTAGE = "NoOutage"
 
 
+class PageDetail(Model):
+    """The parts of a page that no change of phase announces."""
+
+    outage: Text
+    wait: Text = ""
+    """Why no fix is in effect. Empty if the page is about an applied fix."""
+    diagnosis: Text = ""
+
+
 class Attention(Model):
     """Whether a person is needed, why, and by when. Notifications follow it."""
 
@@ -53,6 +62,8 @@ class Attention(Model):
     """Serial number of the timeline entry that pages and reminders refer to."""
     observed_serial: Annotated[int, Field(ge=0)] = 0
     """Serial number of the last timeline entry that changed the phase before this decision."""
+    detail: PageDetail | None = None
+    """Set while `serial` refers to a FixOverdue entry."""
 
 
 class FinalCheckResult(enum.StrEnum):

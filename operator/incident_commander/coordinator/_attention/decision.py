@@ -11,7 +11,7 @@ from incident_commander.coordinator._attention.assess import assess_fix, assess_
 from incident_commander.coordinator._attention.deadline import find_deadline
 from incident_commander.coordinator._attention.facts import POLL_INTERVAL, Deadline, OutageReading
 from incident_commander.coordinator._attention.table import PAGE_TABLE
-from incident_commander.coordinator._attention.wording import describe_page
+from incident_commander.coordinator._attention.wording import describe_page, format_page
 from incident_commander.coordinator._snapshot.reads import Read
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -29,9 +29,9 @@ def add_attention(view: View, step: Transition) -> Transition:
     facts = assess_page(incident, fix, due, view.outage or OutageReading(), now)
     row = find_row(PAGE_TABLE, facts)
     state, reason = row.decision, row.rule.reason
-    message = describe_page(reason, view, incident)
-    if message and find_waiting_page(incident) is None:
-        page = Draft(incident, now).page(Reason.FIX_OVERDUE, message).build()
+    detail = describe_page(reason, view, incident) if find_waiting_page(incident) is None else None
+    if detail is not None:
+        page = Draft(incident, now).page(Reason.FIX_OVERDUE, format_page(reason, detail)).build()
         step = replace(step, status=page.status, announcements=step.announcements + page.announcements)
     if due is not None and (state is AttentionState.NOT_YET or reason is AttentionReason.SILENCED):
         step = step.requeue_within((due - now if now < due else POLL_INTERVAL).total_seconds())
@@ -40,11 +40,14 @@ def add_attention(view: View, step: Transition) -> Transition:
     if step.status.attention is None and step.status == view.incident.status:
         return step
     entry = find_page_entry(incident.model_copy(update={"status": step.status}))
+    if entry and (earlier := view.incident.status.attention) and earlier.serial == entry.serial:
+        detail = earlier.detail
     attention = Attention(
         state=state,
         reason=reason.value,
         due_at=due if state is AttentionState.NOT_YET else None,
         serial=entry.serial if entry else None,
         observed_serial=get_phase_serial(step.status),
+        detail=detail,
     )
     return replace(step, status=step.status.model_copy(update={"attention": attention}))

@@ -2,39 +2,54 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime
 
-from incident_commander.api._attention import AttentionReason
+from incident_commander.api._attention import AttentionReason, PageDetail
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
 from incident_commander.coordinator._attention.assess import find_new_failure
 from incident_commander.coordinator._failure.rule import find_suspected_causes
 from incident_commander.coordinator.phases.execution import current_attempt, find_running_job
 from incident_commander.coordinator.view import View
 
+_MAX_PART_LENGTH = 1024
 _TIMED_GUARDS = ("cooldown", "freeze", "hourly-budget", "release-grace")
 """Guards whose denial ends at its retry time. The others are only evaluated again then."""
 
 
-def describe_page(reason: AttentionReason, view: View, incident: Incident) -> str:
-    """Return the entry's message, or an empty string for any other row. ``incident`` has the new status."""
+def describe_page(reason: AttentionReason, view: View, incident: Incident) -> PageDetail | None:
+    """Return the parts of the entry, or None for any other row. ``incident`` has the new status."""
     status, outage = incident.status, (view.outage and view.outage.impact) or "the alert is still firing"
     match reason:
         case AttentionReason.NEW_FAILURE if (job := find_running_job(incident)) and (new := find_new_failure(incident)):
-            diagnosis = "".join(f". Diagnosis: {top.summary}" for top in (find_suspected_causes(view) or ())[:1])
-            return f"{new.message}, and no fix can start while Job {job.name} is running{diagnosis}"
+            wait = f"no fix can start while Job {job.name} is running"
+            return _build_detail(new.message, wait, find_suspected_causes(view) or ())
         case AttentionReason.HARMFUL_FIX if status.verification:
-            return f"the fix made the service worse and is being undone: {status.verification.message}"
+            return _build_detail(f"the fix made the service worse and is being undone: {status.verification.message}")
         case AttentionReason.OUTAGE_AFTER_FIX:
-            return f"pods began to fail after the fix ({outage}). Verification continues"
+            return _build_detail(f"pods began to fail after the fix ({outage}). Verification continues")
         case AttentionReason.FIX_OVERDUE:
-            causes = (h for h in status.hypotheses[:1] if h.cause is not Cause.UNKNOWN)
-            cause = "".join(f". Cause: {top.summary}" for top in causes if top.confidence >= MIN_CONFIDENCE)
-            return f"{outage}, and no fix is in effect yet: {_describe_wait(view, incident)}{cause}"
-    return ""
+            causes = [
+                h for h in status.hypotheses[:1] if h.cause is not Cause.UNKNOWN and h.confidence >= MIN_CONFIDENCE
+            ]
+            return _build_detail(outage, f"no fix is in effect yet: {_describe_wait(view, incident)}", causes)
+    return None
+
+
+def format_page(reason: AttentionReason, detail: PageDetail) -> str:
+    """Join the parts into the message of the timeline entry."""
+    message = ", and ".join(filter(None, (detail.outage, detail.wait)))
+    label = "Diagnosis" if reason is AttentionReason.NEW_FAILURE else "Cause"
+    return f"{message}. {label}: {detail.diagnosis}" if detail.diagnosis else message
+
+
+def _build_detail(outage: str, wait: str = "", causes: Sequence[Hypothesis] = ()) -> PageDetail:
+    diagnosis = causes[0].summary if causes else ""
+    return PageDetail(outage=outage[:_MAX_PART_LENGTH], wait=wait[:_MAX_PART_LENGTH], diagnosis=diagnosis)
 
 
 def _describe_wait(view: View, incident: Incident) -> str:

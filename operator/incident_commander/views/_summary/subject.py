@@ -48,7 +48,10 @@ class Subject:
         """The outage, the wait and the diagnosis of a page for an overdue fix. Empty without such a page."""
         if self.entry is None or self.reason != Reason.FIX_OVERDUE:
             return "", "", ""
-        return parse_overdue_fix(self.strip_codes(self.entry.message))
+        attention = self.incident.status.attention
+        if (detail := attention and attention.detail) is None:  # An earlier release stored only the message.
+            return parse_overdue_fix(self.strip_codes(self.entry.message))
+        return self.strip_codes(detail.outage), self.strip_codes(detail.wait), self.strip_codes(detail.diagnosis)
 
     @property
     def is_diagnosis_outdated(self) -> bool:
