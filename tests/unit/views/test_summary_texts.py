@@ -16,7 +16,7 @@ from incident_commander.api.paging import RelatedIncident
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Brief, Citation, CitationKind, Diagnosis, Hypothesis, RejectedPlan
 from incident_commander.coordinator._attention.facts import OutageReading
-from incident_commander.coordinator._attention.wording import describe_page
+from incident_commander.coordinator._attention.wording import describe_page, format_page
 from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.history.words.text import shorten_clauses
@@ -185,7 +185,7 @@ def test_a_page_in_any_phase_has_four_parts_and_its_reason(phase: Phase, reason:
 def test_an_overdue_fix_states_the_outage_the_cause_and_the_wait_once() -> None:
     waiting = incident(Phase.PLANNING, hypotheses=[CRASH], message="waiting for Helm")
     view = View(NOW, waiting, CoordinatorSettings(), outage=OutageReading(impact="0 of 2 pods serve"))
-    message = describe_page(AttentionReason.FIX_OVERDUE, view, waiting)
+    message = format_page(AttentionReason.FIX_OVERDUE, describe_page(AttentionReason.FIX_OVERDUE, view, waiting))
     lines = page_in(Phase.PLANNING, Reason.FIX_OVERDUE, message=message).splitlines()
     parts = ("0 of 2 pods", CRASH.summary, "Helm", "--to-revision=3")
     assert [[n for n, line in enumerate(lines) if part in line] for part in parts] == [[1], [2], [3], [4]]
