@@ -93,8 +93,9 @@ nav:
           - reference/guards.md
           - reference/blast-radius.md
           - reference/consensus.md
-          - reference/verdicts.md
           - reference/verification.md
+          - reference/verdicts.md
+          - reference/undo.md
           - reference/circuit-breaker.md
           - reference/scorecard.md
           - reference/rehearsal.md

@@ -12,8 +12,9 @@ _PAGE = """\
 <!-- Made by `make generate` from operator/incident_commander/coordinator/_relations/; change that. -->
 
 One table decides what [related Incidents](cascades.md) do to each other. Before an Incident votes, asks for approval,
-pages or closes, the coordinator reduces each of its links to the [facts](#facts) below and finds the first row that
-matches. Of the rows that do not proceed, **the first in the table decides**.
+pages or closes, the coordinator reduces each of its links to the [facts](#facts) below, and **the first row that
+matches decides**. With several links, the earliest row that does not proceed wins. See the
+[examples](cascades.md#examples).
 
 | When | Decision | Reason |
 |---|---|---|
@@ -31,6 +32,9 @@ matches. Of the rows that do not proceed, **the first in the table decides**.
 | Offer the fix | Its plan needs approval, and gives the number of other failing workloads as a reason. |
 | Wait for peers | It stays in Planning with the reason `CorrelatingFailures`. |
 | Mention | Its page names the other Incident. |
+
+An Incident that waits for a root, a group or a shared fix does not page while the other one
+[covers it](page-table.md#cover).
 
 ## Facts
 

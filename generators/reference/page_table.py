@@ -20,6 +20,7 @@ _PAGE = """\
 
 One table decides whether an Incident needs a person. The operator reduces the Incident to the [facts](#facts) below,
 and **the first row that matches decides**. [Routing](paging.md) then chooses the destinations, and may defer a message.
+For the short version, see the [rules and examples](paging.md#when-an-incident-pages).
 
 | When | Decision | Code | Reason |
 |---|---|---|---|
@@ -43,7 +44,8 @@ The latest time that applies is the deadline.
 | The Incident waits for another | 20 seconds later than otherwise, so that the other pages first |
 | The Incident is snoozed | The end of the snooze |
 
-A harmful fix and an outage after a fix have the deadlines that their rows give, unless the Incident is snoozed.
+A harmful fix has its deadline ten seconds into its undo. Pods that fail after an applied fix have theirs after four
+minutes of alerts. A snooze delays both.
 
 ## Facts
 

@@ -14,7 +14,8 @@ _PAGE = """\
 
 Two tables decide whether a fix passes, stays or is undone. They apply to Runbooks, reverts and proposed fixes alike.
 At each poll, the operator reduces [its checks](verification.md) to the [facts](#facts) below, and **the first row that
-matches decides**. `kubectl incident revert` reports the same verdict, but never undoes its own write.
+matches decides**. For the short version, see the [rules and examples](verification.md#rules-that-decide-most-cases).
+`kubectl incident revert` reports the same verdict, but never undoes its own write.
 
 ## Verdict
 
@@ -22,8 +23,9 @@ matches decides**. `kubectl incident revert` reports the same verdict, but never
 |---|---|---|
 {verdicts}
 
-A pass is `Remediated`, or `NoHarm` if nothing was failing. A fix that is kept is `Inconclusive`, or `Escalated` if a
-failure is recorded, and a FixProposal is then `Unverified`. Its page gives the undo command.
+After *fail*, the undo table decides whether the fix stays. After *diagnose again*, this table is read again with the
+new Follow-up. A pass is `Remediated`, or `NoHarm` if nothing was failing. A fix that is kept is `Inconclusive`, or
+`Escalated` if a failure is recorded, and a FixProposal is then `Unverified`. Its page gives the undo command.
 
 ## Undo
 
@@ -33,6 +35,8 @@ just before it writes. A user's `kubectl incident undo` is not subject to it, ex
 | When | Decision | Reason |
 |---|---|---|
 {undos}
+
+An undo [usually pages too](undo.md#after-an-undo), unless the Incident has another plan to try.
 
 ## Facts
 

@@ -13,16 +13,17 @@ class Request(Flag):
     """The last request to users. It stays while a recurrence is diagnosed or a proposed fix is voted on."""
 
     NONE = auto()
+    """Nothing has been asked of users."""
     APPROVAL = auto()
     """A plan awaits an approval, or its pull request a merge."""
     RECOMMENDATION = auto()
     """A plan was recorded but not applied, as in mode Observe or a long freeze window."""
     TAKEOVER = auto()
-    """The Incident was escalated."""
+    """The Incident was escalated, for example without a cause or after a fix that did not pass."""
     UNBLOCKING = auto()
     """A claim for another failure stops the fix, a GitOps pause cannot end, or an undo has timed out."""
     DECLINED = auto()
-    """A user rejected the plan, or had the fix undone."""
+    """A user rejected the plan or had the fix undone, or a change to a healthy service was undone without an alert."""
     ENDED = auto()
     """The Incident was remediated, healed by itself, or was closed with nothing left to do."""
 
@@ -31,6 +32,7 @@ class Problem(Flag):
     """The state of the problem, which can outlast the Incident."""
 
     ONGOING = auto()
+    """It is neither silenced nor recovered."""
     SILENCED = auto()
     """Every firing alert is [silenced](paging.md#silenced-alerts) in Alertmanager."""
     RECOVERED = auto()
@@ -41,7 +43,9 @@ class Claim(Flag):
     """Whether a user has claimed the current failure. A claim for an earlier failure does not apply."""
 
     NONE = auto()
+    """No user has."""
     HELD = auto()
+    """A user has, and has not released the claim."""
 
 
 class Fix(Flag):
@@ -63,13 +67,16 @@ class Deadline(Flag):
     NONE = auto()
     """The Incident is only a forecast, or its fix is applied and no pod has failed since with an alert of its own."""
     AHEAD = auto()
+    """It has not been reached."""
     PASSED = auto()
+    """It has been reached."""
 
 
 class Outage(Flag):
     """Whether users are affected. It is measured every 30 seconds once the deadline has passed."""
 
     UNREAD = auto()
+    """It has not been measured, because the deadline is ahead or an earlier row decides."""
     ABSENT = auto()
     """None of the below. While only a release without traffic fails, only error and latency alerts apply."""
     BRIEF = auto()
@@ -86,6 +93,7 @@ class Cover(Flag):
     """The state of another Incident for which this one [waits](cascades.md)."""
 
     NONE = auto()
+    """It waits for no Incident, or that one has neither paged nor applied a fix."""
     PAGE = auto()
     """It has paged the same audience, at the same severity or higher."""
     FIX = auto()

@@ -38,7 +38,7 @@ class Peer(Flag):
     FIXING = auto()
     """It is diagnosing or fixing a cause that this Incident shares."""
     COVERING = auto()
-    """Its page reaches the same audience at the same severity or higher, and conveys this failure."""
+    """Its page reaches the same NotificationPolicies at the same severity or higher, and conveys this failure."""
     ASKING = auto()
     """It awaits approval of the same write."""
     STARTING = auto()
@@ -72,7 +72,9 @@ class Fix(Flag):
     REVERT = auto()
     """It reverts a release or an edit."""
     OTHER = auto()
+    """It makes another change, such as a restart or a scale-up."""
     NONE = auto()
+    """There is no plan, or it only escalates."""
 
 
 class Stage(Flag):

@@ -39,12 +39,14 @@ class Link(Flag):
     NEIGHBOUR = auto()
     """It started or stopped a workload that uses a service or a volume on that path."""
     NONE = auto()
+    """No connection is known."""
 
 
 class Reach(Flag):
     """Whether the failure has the kind and the breadth that the change could cause."""
 
     FITS = auto()
+    """What fails depends on the change, and such a change can cause this kind of failure."""
     UNCERTAIN = auto()
     """Something that does not depend on it got worse too, or something that does is unaffected."""
     MISFITS = auto()
@@ -55,6 +57,7 @@ class Alternative(Flag):
     """The best other explanation of the failure."""
 
     NONE = auto()
+    """Nothing else is known to explain it."""
     EFFECT = auto()
     """A finding describes how the service fails, which may be the effect of the change."""
     POSSIBLE = auto()

@@ -16,6 +16,7 @@ class Window(Flag):
     EXTENDED = auto()
     """The window has ended, but a starting pod, a lagging alert or missing data gets more time."""
     OVER = auto()
+    """The window and its extension have ended."""
 
 
 class Service(Flag):
@@ -24,31 +25,32 @@ class Service(Flag):
     HEALTHY = auto()
     """Every check passes."""
     UNKNOWN = auto()
-    """Nothing is seen to fail, but data is missing or a check has a doubt."""
+    """Nothing is seen to fail, but data is missing or a check has a doubt, such as an idle backend."""
     ALERTING = auto()
     """Nothing is seen to fail, but an alert still fires."""
     UNSETTLED = auto()
     """Requests are served worse, but that is recent or fading."""
     DEGRADED = auto()
-    """Requests are served worse, and the timing does not prove that the fix did it."""
+    """Requests are served worse, but [an undo may not repair that](verification.md#harm-thresholds)."""
     RECOVERING = auto()
     """Pods are unhealthy, but more time may cure them."""
     FAILING = auto()
-    """Requests, pods, Jobs or the plan's queries fail."""
+    """Requests, an alert's series, pods, Jobs or the plan's queries fail, even if less than before."""
     FAILED = auto()
-    """They have failed for long enough that waiting cannot change the result."""
+    """They have failed [for long enough](verification.md#the-window) that waiting cannot change the result."""
 
 
 class Effect(Flag):
     """How the service compares with its state before the fix."""
 
     BETTER = auto()
-    """Requests, an alert's series, a query or the pods have improved."""
+    """Requests, an alert's series, a query or the pods have improved, even if only partly."""
     PODS_ONLY = auto()
     """The pods have improved, but the series that showed the failure has not."""
     TEMPORARY = auto()
     """The series that showed the failure recovered, and is as bad as before again."""
     UNCHANGED = auto()
+    """The service is neither better nor worse, or the fix only hides the failure."""
     WORSE = auto()
     """Requests, dependants or pods fail that did not before, or the symptom has grown."""
     UNKNOWN = auto()
@@ -72,6 +74,7 @@ class Change(Flag):
     """Whether the workload runs with the fix."""
 
     IN_EFFECT = auto()
+    """The fix is applied, and none of the other values describes it."""
     ARRIVING = auto()
     """Its rollout advances, or the failing pods have yet to start with it."""
     BLOCKED = auto()
@@ -105,6 +108,7 @@ class Basis(Flag):
     """Why the fix was chosen."""
 
     DIAGNOSED = auto()
+    """A Runbook matched a diagnosed cause, whether or not a user approved its plan."""
     UNDIAGNOSED = auto()
     """A FixProposal or a standing Runbook, which no diagnosis supports."""
     CONTAINMENT = auto()
@@ -117,6 +121,7 @@ class FollowUp(Flag):
     PENDING = auto()
     """There is none yet."""
     CLEAR = auto()
+    """It found no remaining cause and no new errors."""
     UNCONFIRMED = auto()
     """The agent did not respond, or could not read the logs."""
     CAUSE_REMAINS = auto()
@@ -145,6 +150,7 @@ class Reversal(Flag):
     """The way in which the fix can be undone."""
 
     AUTOMATIC = auto()
+    """The executor can restore the previous values."""
     NOTHING = auto()
     """It has left nothing to restore, as when it deleted a pod or its restart has completed."""
     REVERTED = auto()
@@ -161,17 +167,20 @@ class Hold(Flag):
     """Whether a user's claim or an emergency stop covers the Incident."""
 
     NONE = auto()
+    """Neither does. A freeze window never holds an undo."""
     HELD = auto()
+    """One of them does."""
 
 
 class Destination(Flag):
     """The state to which an undo returns."""
 
     SAFE = auto()
+    """It was not seen to fail, or only had errors that no change was proven to cause."""
     UNCHECKED = auto()
     """The fix patched an image whose logs have yet to be searched for a migration."""
     FAILED = auto()
-    """It had an invalid value or failing pods, or did measured harm."""
+    """It had an invalid value or failing pods, or is a change whose harm the diagnosis measured."""
     UNSAFE = auto()
     """Its pods could not start, or may be unable to read the data that the fix has left."""
 
@@ -180,10 +189,11 @@ class Disruption(Flag):
     """The cost of an undo in serving pods."""
 
     NONE = auto()
+    """It replaces no serving pod, or rolls out within `minHealthyPercent` and the PodDisruptionBudgets."""
     ALLOWED = auto()
     """It stops only pods that the fix added or that serve nothing, or as many as the fix's approver accepted."""
     EXCESSIVE = auto()
-    """It removes serving pods, or goes below `minHealthyPercent` or a PodDisruptionBudget."""
+    """It costs more serving pods [than that](undo.md#the-safety-gate)."""
     OUTAGE = auto()
     """It stops pods that still carry the service, while their peers fail for an unknown reason."""
 
@@ -192,8 +202,9 @@ class Support(Flag):
     """Whether anything but its effect speaks for keeping the fix."""
 
     POSSIBLE = auto()
+    """A diagnosis supports it, or verification has not judged it."""
     NONE = auto()
-    """No diagnosis supports it, and verification found it useless or unneeded."""
+    """It is a proposed fix that verification has failed, or has passed before its author withdrew it."""
 
 
 @dataclass(frozen=True, slots=True)
