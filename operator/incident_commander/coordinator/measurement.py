@@ -51,7 +51,7 @@ from incident_commander.verification._credit.steps import ServiceStep
 from incident_commander.verification._new_outage import find_relapse, has_lasting_outage
 from incident_commander.verification._outage.signals import Signal, read_checks
 from incident_commander.verification._service.jobs import has_completed_run, is_earlier_job_failure
-from incident_commander.verification._service.served import USERS_SERVED, check_residual_errors
+from incident_commander.verification._service.served import USERS_SERVED, add_new_outage, check_residual_errors
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
 from incident_commander.verification.cause import is_cause_check_requested
@@ -173,6 +173,8 @@ async def _add_measurements(
             cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken
         )
         observation = replace(observation, new_failure=failure)
+        if failure and failure.is_outage and WORKLOAD_HEALTHY in observation.failing:
+            checks = add_new_outage(checks, failure.message)
     if symptom:
         checks, has_failed = (symptom.check, *checks), has_failed or symptom.is_decisive
         outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}

@@ -145,7 +145,9 @@ def _assess_disruption(change: StateChange, plan: Plan, signals: Signal, accepte
     if not change.disruption:
         return Disruption.NONE
     if change.risks_outage:
-        return Disruption.OUTAGE
+        # Ready pods that fail most requests do not carry the service, and their peers already failed without the fix.
+        is_lost = Signal.PODS_FAIL_AS_BEFORE in signals and signals & (Signal.NEW_OUTAGE | Signal.NOT_SERVED)
+        return Disruption.EXCESSIVE if is_lost else Disruption.OUTAGE
     is_overloaded = signals & (Signal.DEGRADED | Signal.UNSETTLED)
     may_stop_pods = not any(step.changes_pod_template for step in plan.steps) or (accepted and accepted.is_healthy)
     is_allowed = Signal.NOT_SERVED in signals or (may_stop_pods and not is_overloaded)

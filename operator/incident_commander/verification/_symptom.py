@@ -23,6 +23,9 @@ _MIN_LASTING_LEVEL = 0.8
 _MIN_ERROR_INCREASE, _MIN_FAILED_REQUESTS = 0.03, 5
 _SLOW_REQUEST_COST = 0.5
 """A slow request of unknown duration counts as this much of a failure."""
+_MIN_OUTAGE_INCREASE, _MAX_OUTAGE_DECLINE = 0.5, 0.05
+_OUTAGE_RANGES = 1.25
+"""One range of the rule leaves the rollout behind, and a quarter more shows whether the errors decline."""
 _MAX_SILENT_TIME = timedelta(minutes=3)
 """Leaves time for the next measurement and the delivery before the page deadline."""
 _WORST_FIRST = (Course.WORSE, Course.UNCHANGED, Course.RELAPSED, Course.BETTER, Course.UNKNOWN, Course.RECOVERED)
@@ -170,11 +173,12 @@ def find_new_failure(
             is_overdue = times.written_at < firing_since.get(symptom.fingerprint, now) <= now - _MAX_SILENT_TIME
             is_overdue = is_overdue and not _may_yet_fail_fix(symptom, times, now)
             is_overdue = is_overdue or (recovery is None and _began_with_fix(symptom, times, now))
-            failures.append(NewFailure(f"a failure began after the fix: {message}", is_overdue))
+            is_outage = recovery is None and _is_steady_outage(symptom, times, now)
+            failures.append(NewFailure(f"a failure began after the fix: {message}", is_overdue, is_outage))
         elif symptom.is_refusal and recovery is not None and recovery.course in _DECISIVE_AFTER:
             is_overdue = (times.delivered_at or now) <= now - _MAX_SILENT_TIME
             failures.append(NewFailure(f"requests get client errors (4xx) after the fix: {message}", is_overdue))
-    return max(failures, key=lambda failure: failure.is_overdue, default=None)
+    return max(failures, key=lambda failure: (failure.is_overdue, failure.is_outage), default=None)
 
 
 def _may_yet_fail_fix(symptom: Symptom, times: FixTimes, now: datetime) -> bool:
@@ -195,8 +199,19 @@ def _assess(symptom: Symptom, times: FixTimes, now: datetime) -> Recovery | None
     return early if early is not None and early.course is Course.RECOVERED else recovery
 
 
-def _began_with_fix(symptom: Symptom, times: FixTimes, now: datetime) -> bool:
-    """Return True for lasting errors that began with the rollout. Only an alert reveals a team's own metrics."""
+def _is_steady_outage(symptom: Symptom, times: FixTimes, now: datetime) -> bool:
+    """Return True if most requests have failed since the rollout. Without any decline, a shorter time shows that."""
+    if symptom.step is None or symptom.is_refusal or not _began_with_fix(symptom, times, now, _OUTAGE_RANGES):
+        return False
+    ratios = [value for at, value in symptom.points if at >= symptom.step.first_bad_at]
+    return ratios[-1] >= max(symptom.step.before + _MIN_OUTAGE_INCREASE, max(ratios) - _MAX_OUTAGE_DECLINE)
+
+
+def _began_with_fix(symptom: Symptom, times: FixTimes, now: datetime, ranges: float = 2) -> bool:
+    """Return True for errors that began with the rollout and have lasted for that many of the rule's ``ranges``.
+
+    Only an alert reveals a team's own metrics.
+    """
     step, end = symptom.step, now.timestamp()
     if step is None or times.delivered_at is None or symptom.quantity is not Quantity.ERROR_RATIO:
         return False
@@ -209,7 +224,8 @@ def _began_with_fix(symptom: Symptom, times: FixTimes, now: datetime) -> bool:
     if increase < _MIN_ERROR_INCREASE or are_few:
         return False
     peak = max(step.scale(value) for at, value in symptom.points if at >= step.first_bad_at)
-    is_lasting = end >= visible_at + 2 * symptom.window_seconds and step.scale(current) >= _MIN_LASTING_LEVEL * peak
+    lasts_until = visible_at + ranges * symptom.window_seconds
+    is_lasting = end >= lasts_until and step.scale(current) >= _MIN_LASTING_LEVEL * peak
     return step.last_normal_at <= visible_at and is_lasting and symptom.is_ongoing(now)
 
 

@@ -34,6 +34,8 @@ class NewFailure:
 
     message: str
     is_overdue: bool
+    is_outage: bool = False
+    """Whether most requests have failed steadily since the rollout."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,6 +5,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from incident_commander.actions.action import Situation
+from incident_commander.api._decision_table import find_row
 from incident_commander.api._effect import WorkloadState
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, Check, StepOutcome
@@ -12,6 +13,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Operation, Plan, Step, Undo, Verb
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
+from incident_commander.executor._undo_check import _assess_disruption
 from incident_commander.planning._verifiable import require_verifiable
 from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
 from incident_commander.planning.replacement._references import list_missing_references
@@ -22,8 +24,9 @@ from incident_commander.planning.replacement._undo import (
     predict_undo,
 )
 from incident_commander.verification._outage.assess import assess_effect
-from incident_commander.verification._outage.facts import Effect
+from incident_commander.verification._outage.facts import Effect, Hold, Reversal, Support, UndoState
 from incident_commander.verification._outage.signals import read_checks, read_pods
+from incident_commander.verification._outage.undo import UNDO_TABLE, UndoDecision
 from incident_commander.verification._service.baseline import choose_pods_before
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
@@ -85,6 +88,37 @@ SCALE, REVERT = build_step("ScaleWorkload", "/spec/replicas", "3"), build_step("
 def test_effect_compares_with_the_state_before_the_fix(step, before, after, course, effect):
     checks = [Check(name="SymptomRecovered", result="Fail", reason=course)] if course else []
     assert assess_effect(read_checks(checks) | read_pods(before, after, [step])) is Effect[effect.upper()]
+
+
+NEW_OUTAGE = Check(name="UsersServed", result="Fail", reason="NewOutage")
+NOT_SERVED = Check(name="UsersServed", result="Fail", reason="NotServed")
+HARM = Check(name="ServiceNotWorse", result="Fail", reason="Worse")
+DEGRADED = Check(name="ServiceNotWorse", result="Inconclusive", reason="Degraded")
+
+
+@pytest.mark.parametrize(
+    ("step", "before", "checks", "is_undone"),
+    [
+        pytest.param(ROLLBACK, state(2, CRASH), [NEW_OUTAGE], True, id="most requests fail"),
+        pytest.param(ROLLBACK, state(2, CRASH), [NOT_SERVED, HARM], True, id="all requests fail"),
+        pytest.param(ROLLBACK, state(2, CRASH), [NOT_SERVED], False, id="all requests failed before"),
+        pytest.param(ROLLBACK, state(2, CRASH), [HARM], False, id="most requests succeed"),
+        pytest.param(ROLLBACK, state(2, CRASH), [NEW_OUTAGE, DEGRADED], False, id="doubtful origin"),
+        pytest.param(ROLLBACK, state(3), [NEW_OUTAGE, HARM], False, id="the pod's failure is new"),
+        pytest.param(ROLLBACK, state(0, CRASH), [NEW_OUTAGE], False, id="no pod served before"),
+        pytest.param(ROLLBACK, state(2, CRASH, updated=0), [NEW_OUTAGE], False, id="only older pods served"),
+        pytest.param(RESIZE, state(2, CRASH), [NEW_OUTAGE], False, id="the pods may need the resources"),
+    ],
+)
+def test_an_undo_stops_the_peers_of_a_failing_pod_only_if_the_fix_made_them_useless(step, before, checks, is_undone):
+    plan, after = Plan.model_construct(steps=[step]), state(2, CRASH)
+    signals = read_checks(checks) | read_pods(before, after, [step])
+    change = predict_undo(plan, build_situation(strategy="Recreate"), after, None, NOW)
+    disruption = _assess_disruption(change, plan, signals, None)
+    facts = UndoState(
+        assess_effect(signals), Reversal.AUTOMATIC, Hold.NONE, disruption=disruption, support=Support.NONE
+    )
+    assert (find_row(UNDO_TABLE, facts).decision is UndoDecision.UNDO) is is_undone
 
 
 def test_one_failing_pod_does_not_outweigh_recovered_requests():

@@ -72,6 +72,15 @@ def test_a_diagnosed_fix_is_doubtful_while_many_requests_fail(errors, result):
     assert (check and check.result) == result
 
 
+@pytest.mark.parametrize(
+    ("errors", "reason"),
+    [(step(0, 0.8), "NewOutage"), (step(0, 0.3), "StillFailing"), (step(0.45, 0.6), "StillFailing")],
+)
+def test_an_outage_beside_a_failing_pod_is_new_only_if_half_of_the_requests_were_lost(errors, reason):
+    pods = build_pods(serving=2, failure="CrashLoopBackOff")
+    assert judge(replace(serve(errors), pods=pods), pods=pods) == f"Fail {reason}"
+
+
 def test_client_errors_are_no_recovery():
     intervals = [
         replace(i, requests=0, failures=0, client_errors=i.requests) if i.end > WRITE.timestamp() else i

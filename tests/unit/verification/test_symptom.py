@@ -108,3 +108,15 @@ def test_the_page_for_new_errors_does_not_prevent_the_undo_of_a_slow_rollout(del
     alert = Alert(fingerprint="alert", status="firing", starts_at=FIX + timedelta(seconds=45))
     failure = find_new_failure([errors], [alert], FixTimes(FIX, FIX, delivered_at), FIX + timedelta(minutes=4))
     assert failure.is_overdue is is_overdue
+
+
+@pytest.mark.parametrize(
+    ("minutes", "is_outage"),
+    [([0.8, 0.8], True), ([0.8], False), ([0.3, 0.3], False), ([0.9, 0.7], False)],
+    ids=["steady", "too recent", "most requests succeed", "warming up"],
+)
+def test_new_errors_are_an_outage_if_most_requests_fail_steadily(minutes, is_outage):
+    errors = build_symptom(minutes)
+    errors = replace(errors, points=tuple((at, value * (at > FIX.timestamp())) for at, value in errors.points))
+    failure = find_new_failure([errors], [], FixTimes(FIX, FIX, FIX), FIX + timedelta(minutes=len(minutes)))
+    assert failure.is_outage is is_outage

@@ -60,6 +60,8 @@ _EFFECT = (
     (Signal.SYMPTOM_WORSE | Signal.PODS_COMPARABLE, Effect.WORSE),
     (Signal.REQUESTS_BETTER, Effect.BETTER),
     (Signal.PODS_WORSE, Effect.WORSE),
+    (Signal.NEW_OUTAGE | Signal.PODS_FAIL_AS_BEFORE | Signal.DOUBT, Effect.UNCHANGED),
+    (Signal.NEW_OUTAGE | Signal.PODS_FAIL_AS_BEFORE, Effect.WORSE),
     (Signal.PODS_STILL_CRASH, Effect.UNCHANGED),
     (Signal.PODS_BETTER | Signal.SYMPTOM_UNCHANGED, Effect.PODS_ONLY),
     (Signal.PODS_BETTER, Effect.BETTER),

@@ -32,6 +32,8 @@ class Signal(Flag):
     REQUESTS_FAIL = auto()
     NOT_SERVED = auto()
     """Nearly all requests fail, are refused or have vanished with the write."""
+    NEW_OUTAGE = auto()
+    """Most requests fail beside failing pods, and succeeded before the write."""
     REQUESTS_BETTER = auto()
     NOTHING_FAILED = auto()
     SYMPTOM_RECOVERED = auto()
@@ -48,6 +50,8 @@ class Signal(Flag):
     PODS_BETTER = auto()
     PODS_STILL_CRASH = auto()
     """The number of Ready pods only shows where they are between two crashes."""
+    PODS_FAIL_AS_BEFORE = auto()
+    """At least half of the pods serve and the others fail, exactly as before the fix, which added no capacity."""
     ONLY_OLD_PODS_SERVE = auto()
     PODS_COMPARABLE = auto()
     """Pods served before and the fix added no capacity, so a change in the symptom is the fix's own."""
@@ -83,6 +87,7 @@ _BY_REASON: dict[str, dict[str | None, Signal]] = {
     USERS_SERVED: {
         ServedReason.BETTER: Signal.IMPROVING,
         ServedReason.NOTHING_FAILED: Signal.NOTHING_FAILED,
+        ServedReason.NEW_OUTAGE: Signal.NEW_OUTAGE,
         ServedReason.NOT_SERVED: Signal.NOT_SERVED,
         ServedReason.NO_LONGER_SERVED: Signal.HARM,
     },
@@ -119,6 +124,7 @@ def read_pods(before: WorkloadState | None, after: WorkloadState | None, steps: 
             Signal.PODS_WORSE: trend is Trend.WORSE or (_is_resize(steps) and _has_lost_pods(before, after)),
             Signal.PODS_BETTER: trend is Trend.BETTER,
             Signal.PODS_STILL_CRASH: bool(before.seconds_until_crash and after.seconds_until_crash),
+            Signal.PODS_FAIL_AS_BEFORE: _fails_as_before(before, after) and not has_grown,
             Signal.ONLY_OLD_PODS_SERVE: _has_never_served(steps, after),
             Signal.PODS_COMPARABLE: was_serving and not has_grown,
             Signal.MORE_CAPACITY: has_grown,
@@ -134,6 +140,11 @@ def combine(readings: dict[Signal, bool]) -> Signal:
 def adds_capacity(before: WorkloadState | None, after: WorkloadState, steps: Sequence[StepRecord]) -> bool:
     """Return True if the workload has more or larger pods since the fix."""
     return _is_resize(steps) or (before is not None and after.desired > before.desired)
+
+
+def _fails_as_before(before: WorkloadState, after: WorkloadState) -> bool:
+    is_same = before.serving == before.updated_serving == after.updated_serving
+    return bool(before.failure and after.failure) and is_same and 2 * before.serving >= before.desired
 
 
 def _has_never_served(steps: Sequence[StepRecord], after: WorkloadState) -> bool:

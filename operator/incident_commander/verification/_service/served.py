@@ -43,6 +43,8 @@ class ServedReason(enum.StrEnum):
     NOTHING_FAILED = "NothingFailed"
     BETTER = "Better"
     STILL_FAILING = "StillFailing"
+    NEW_OUTAGE = "NewOutage"
+    """Pods fail, and so do most requests, which succeeded before the write."""
     NOT_SERVED = "NotServed"
     """Requests fail, are refused or were hidden by the write, whatever the pods and the alerts report."""
     NO_LONGER_SERVED = "NoLongerServed"
@@ -161,7 +163,9 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
         is_down = any(_describe_errors(w, _OUTAGE_ERROR_RATIO) for w in whole.workloads if w.name in subjects)
         if is_down or (signals.readiness_doubt and not _describe_successes(whole, subjects)):
             return _build_not_served(failures, not was_failing)
-        return build_served_check(CheckResult.FAIL, ServedReason.STILL_FAILING, failures)
+        is_new = history.target.pods.failure and all(_has_lost_most_requests(before, m) for m in (whole, latest))
+        reason = ServedReason.NEW_OUTAGE if is_new else ServedReason.STILL_FAILING
+        return build_served_check(CheckResult.FAIL, reason, failures)
     if signals.new_harm and not was_failing:
         return _build_not_served(signals.new_harm, True)
     evidence = _describe_successes(whole, subjects | repaired)
@@ -176,6 +180,14 @@ def check_residual_errors(latest: ServiceMeasure) -> Check | None:
     """Doubt a diagnosed fix whose workload fails more requests than any usual level, although no check fails."""
     failures = _describe_errors(latest.target, _MAX_USUAL_ERROR_RATIO)
     return build_unknown_check(failures) if failures else None
+
+
+def add_new_outage(checks: tuple[Check, ...], message: str) -> tuple[Check, ...]:
+    """Fail the check on an outage that only an alert's series shows, unless counted requests already fail it."""
+    if any(check.name == USERS_SERVED and check.result is CheckResult.FAIL for check in checks):
+        return checks
+    others = (check for check in checks if check.name != USERS_SERVED)
+    return (*others, build_served_check(CheckResult.FAIL, ServedReason.NEW_OUTAGE, message))
 
 
 def is_outage_lasting(history: ServiceHistory, change: Change, subjects: Collection[str]) -> bool:
@@ -205,6 +217,12 @@ def _describe_blind_spot(signals: Signals, has_gains: bool, has_successes: bool,
     if signals.readiness_doubt and not has_successes:
         return f"{signals.readiness_doubt}, and no metric shows a successful request"
     return "" if was_failing else signals.unmeasured_alert
+
+
+def _has_lost_most_requests(before: ServiceMeasure, after: ServiceMeasure) -> bool:
+    """Return True if the workload's error ratio has risen by at least half of all requests."""
+    ratios = [counts.error_ratio for counts in before.target.requests if counts.requests]
+    return bool(ratios and _describe_errors(after.target, max(ratios) + _MAJOR_ERROR_RATIO))
 
 
 def _build_not_served(message: str, was_serving: bool) -> Check:
