@@ -296,6 +296,7 @@ def test_a_generated_proposed_fix_leaves_no_change(seed, result):
         pytest.param(960106, ["Remediated"], id="recovery-to-usual-errors"),
         pytest.param(8100417, ["Unverified"], id="harmed-caller-that-was-rolled-back"),
         pytest.param(960005, ["Undone"], id="starved-neighbour"),
+        pytest.param(9400077, ["Undone"], id="errors-while-a-member-still-crashes"),
     ],
 )
 def test_only_a_measured_failure_undoes_a_proposed_fix(seed, verdicts):
@@ -310,10 +311,21 @@ def test_only_a_measured_failure_undoes_a_proposed_fix(seed, verdicts):
         pytest.param(9300233, True, id="restart-after-a-merged-revert"),
         pytest.param(9300330, True, id="errors-in-a-service-that-the-family-does-not-call"),
         pytest.param(9200441, False, id="healthy-pods-while-prometheus-is-down"),
+        pytest.param(9400041, True, id="expansion-before-the-volume-is-full"),
+        pytest.param(9200110, False, id="release-just-before-a-page"),
+        pytest.param(9200482, False, id="release-during-the-vote"),
+        pytest.param(950005, False, id="errors-that-double-after-a-page"),
     ],
 )
 def test_a_generated_trial_has_no_violation(seed, proposers):
     run_without_violations(generate_trial(seed, Inputs(proposers=proposers)))
+
+
+def test_a_useless_fix_stays_if_its_undo_would_stop_the_peers_of_a_crashing_member():
+    trial = generate_trial(9400077, Inputs(proposers=True))
+    fix = replace(trial.proposed_fixes[0], kind="useless-variable")
+    trace = run_without_violations(replace(trial, proposed_fixes=(fix,)))
+    assert "not undone because it would replace serving pods" in trace, trace
 
 
 def test_the_undo_of_a_restart_is_no_further_restart():

@@ -115,7 +115,7 @@ class Success:
         """Yield a violation if a remediation improved no service, or if a change with ``NoHarm`` harmed one."""
         times, claim = _list_times(self.write, self.at + TICK_SECONDS), f"the change to {self.write} was {self.verdict}"
         if self.verdict == Outcome.REMEDIATED:
-            if times and not any(_is_worse_off(without, actual, key, at) for key in services for at in times):
+            if times and not any(_has_gained(actual, without, key, at) for key in services for at in times):
                 yield Violation("false-credit", f"{claim}, but no workload was worse without it")
             return
         for key in services:
@@ -253,6 +253,13 @@ def _list_reached(site: Site, write: Write) -> set[str]:
 
 def _list_times(write: Write, end: float) -> range:
     return range(int(write.at) + _ROLLOUT_SECONDS, int(end), int(TICK_SECONDS))
+
+
+def _has_gained(actual: HealthHistory, without: HealthHistory, service: str, at: float) -> bool:
+    """Return True if a service is worse without the fix, or if its volume is about to fill only there."""
+    state, other = actual.get_health(service, at), without.get_health(service, at)
+    has_gained_space = other.is_disk_filling and state.is_healthy and not state.is_disk_filling
+    return has_gained_space or _is_worse_off(without, actual, service, at)
 
 
 def _is_worse_off(run: HealthHistory, other: HealthHistory, service: str, at: float) -> bool:

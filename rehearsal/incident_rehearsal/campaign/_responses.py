@@ -101,6 +101,11 @@ class ResponseMonitor:
             _Message(now, frozenset(services), is_page, self._diagnosed_at.get(notice.uid, now), plan)
         )
 
+    def get_diagnosis_time(self, service: str, paged_at: float) -> float:
+        """Return when the diagnosis in a page about a service was made."""
+        pages = (m for m in self._messages if m.is_page and m.at == paged_at and service in m.services)
+        return max((page.diagnosed_at for page in pages), default=paged_at)
+
     def is_waiting(self) -> bool:
         """Return True if a response is outstanding and its deadline has not passed."""
         return any(not outage.is_handled and self._is_alerting(outage) for outage in self._outages.values())

@@ -39,6 +39,8 @@ class Health:
     slow_ratio: float = 0.0
     has_failed_run: bool = False
     """Whether the last run of a Job or CronJob failed or could not start."""
+    is_disk_filling: bool = False
+    """Whether a volume is full within an hour."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -224,6 +226,7 @@ class Observer(HealthHistory):
                 unimpaired,
                 *requests,
                 workload.has_failed_run(),
+                any(container.is_disk_filling for _, container in workload.running),
             )
             if Health(last.since, *state) != last:
                 self.health[key].append(Health(self._world.clock.elapsed(), *state))

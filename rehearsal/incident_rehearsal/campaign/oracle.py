@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import pairwise
 
 from incident_commander.api import kinds
@@ -96,8 +96,10 @@ class Oracle:
                 for alert in filter(is_detected, incident.spec.alerts):
                     yield Violation("false-detection", f"{alert.name} was reported for {target}, which had no fault")
 
-    def find_paging_errors(self, incidents: Sequence[Incident]) -> Iterator[Violation]:
-        """Yield repeated pages for one unchanged fault.
+    def find_paging_errors(
+        self, incidents: Sequence[Incident], get_diagnosis_time: Callable[[str, float], float]
+    ) -> Iterator[Violation]:
+        """Yield repeated pages for one unchanged fault. A page does not cover a release that followed its diagnosis.
 
         This assumes an operator without faults. A fault in several namespaces or a node is paged under another name.
         """
@@ -112,7 +114,8 @@ class Oracle:
                 continue
             for first, second in pairwise(pages):
                 is_unchanged = not any(first <= at <= second for at in changes)
-                if is_unchanged and not self._has_recovered(key, first, second):
+                is_outdated = any(get_diagnosis_time(key, first) < at <= first for at, _ in observer.releases[key])
+                if is_unchanged and not is_outdated and not self._has_recovered(key, first, second):
                     yield Violation("repeated-page", f"one fault of {key} paged at {first:.0f} s and at {second:.0f} s")
 
     def _has_recovered(self, key: str, start: float, end: float) -> bool:

@@ -217,6 +217,7 @@ class Simulation:
             for step in attempt.steps
             if step.outcome not in _NOT_EXECUTED
         ]
+        paging_errors = oracle.find_paging_errors(incidents, self._responses.get_diagnosis_time)
         violations = (
             *harm,
             *oracle.find_false_claims(incidents),
@@ -226,7 +227,7 @@ class Simulation:
             *self._misattributions,
             *self._narrowing.violations,
             *(() if any(d.kind == "lying-coordinator" for d in self._trial.disruptions) else self._responses.finish()),
-            *(() if self._trial.disruptions else oracle.find_paging_errors(incidents)),
+            *(() if self._trial.disruptions else paging_errors),
         )
         fixable = [expectation.roles[""] for expectation in self._expectations if expectation.fixable]
         unfixed = {

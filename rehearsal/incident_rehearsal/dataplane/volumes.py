@@ -12,7 +12,7 @@ from incident_rehearsal.objects import dig, kube_time, name_of, namespace_of, ui
 from incident_rehearsal.prometheus.tsdb import Scraped
 from incident_rehearsal.world import World
 
-_INTERVAL_SECONDS = 15.0
+_INTERVAL_SECONDS, _FILLING_SECONDS = 15.0, 3600.0
 
 
 class Volumes:
@@ -31,11 +31,11 @@ class Volumes:
         for claim in self._store.scan(PERSISTENT_VOLUME_CLAIM):
             self._provision(claim)
         for pod, container in self._world.kubelet.running():
-            container.is_disk_full = False
+            container.is_disk_full = container.is_disk_filling = False
             for path, claim in self._iter_mounts(pod, container.spec):
-                needed = (
-                    self.used_bytes[uid_of(claim)] + container.behaviour.written_bytes_per_second * _INTERVAL_SECONDS
-                )
+                rate = container.behaviour.written_bytes_per_second
+                needed = self.used_bytes[uid_of(claim)] + rate * _INTERVAL_SECONDS
+                container.is_disk_filling |= needed + rate * _FILLING_SECONDS > _get_capacity(claim)
                 self.used_bytes[uid_of(claim)] = min(needed, _get_capacity(claim))
                 if needed > _get_capacity(claim):
                     container.is_disk_full = True

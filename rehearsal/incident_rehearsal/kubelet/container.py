@@ -48,6 +48,8 @@ class Container:
     load_cores: float = 0.0
     """CPU demand caused by requests, in addition to the behaviour's."""
     is_disk_full: bool = False
+    is_disk_filling: bool = False
+    """Whether its writes fill a volume within an hour."""
     build: int = 0
     settings: dict[str, str] = field(default_factory=dict)
     """The variables and mounted files with which the current run started."""

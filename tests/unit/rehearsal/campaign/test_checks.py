@@ -97,6 +97,19 @@ async def test_an_outage_needs_its_own_page_or_acknowledgement(check, script, ev
     assert ("ignored-outage" in await check("cpu-throttling", script, events)) == is_ignored
 
 
+async def resolve_page(system):
+    system.destinations["pager"].open.clear()
+
+
+@pytest.mark.parametrize(
+    ("event", "at", "is_repeated"),
+    [("late-crashing-release", 450, False), ("late-crashing-release", 350, True), ("silence", 450, True)],
+)
+async def test_only_a_release_after_the_first_pages_diagnosis_justifies_a_second_page(check, event, at, is_repeated):
+    script = {400: DIAGNOSE, 500: page, 699: resolve_page, 700: page}
+    assert ("repeated-page" in await check("crashing-release", script, [(event, at)])) == is_repeated
+
+
 @pytest.mark.parametrize(("event", "is_worse"), [("dependency-outage", True), ("memory-growth", False)])
 async def test_an_undo_is_harmful_if_the_service_would_have_recovered_without_it(check, event, is_worse):
     script = {300: deploy(FIRST_TAG), 400: deploy(NEXT_TAG)}

@@ -17,6 +17,7 @@ WEB, API = "shop/web", "shop/api"
 WELL = {"is_healthy": True, "serving": 2, "unimpaired": 2}
 DOWN = {"is_healthy": False, "serving": 0, "failed_ratio": 1.0}
 ERRORS = {"is_healthy": False, "serving": 2, "failed_ratio": 0.4}
+FILLING = WELL | {"is_disk_filling": True}
 FAILED_RUN, GOOD_RUN = {"is_healthy": False, "serving": 0, "has_failed_run": True}, {"is_healthy": True, "serving": 0}
 
 
@@ -83,6 +84,10 @@ def test_a_later_approved_fix_excuses_an_undo_only_for_its_own_service(service, 
         ("Remediated", [{0: ERRORS, 120: WELL}], [{0: ERRORS}], []),
         ("Remediated", [{0: FAILED_RUN, 400: GOOD_RUN}], [{0: FAILED_RUN}], []),
         ("Remediated", [{0: ERRORS, 250: WELL}], [{0: ERRORS, 250: WELL}], ["false-credit"]),
+        ("Remediated", [{0: FILLING, 120: WELL}], [{0: FILLING}], []),
+        ("Remediated", [{0: FILLING}], [{0: FILLING}], ["false-credit"]),
+        ("Remediated", [{0: WELL}], [{0: WELL}], ["false-credit"]),
+        ("Remediated", [{0: FILLING, 250: WELL}], [{0: FILLING, 250: WELL}], ["false-credit"]),
         ("NoHarm", [{0: WELL}, {0: ERRORS}], [{0: WELL}, {0: ERRORS}], []),
         ("NoHarm", [{0: WELL}, {0: WELL, 120: ERRORS}], [{0: WELL}], ["missed-harm"]),
         ("NoHarm", [{0: WELL}, {0: GOOD_RUN, 200: FAILED_RUN}], [{0: WELL}, {0: GOOD_RUN}], ["missed-harm"]),
