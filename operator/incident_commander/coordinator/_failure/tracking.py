@@ -58,7 +58,8 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
     is_silenced = (incident.status.problem or Problem()).silenced_since is not None
     if is_silenced and not has_new_alert(symptoms.identity, failure.identity):
         return view  # The silence may cover maintenance. An alert that it does not match still arrives.
-    if metrics is not None and (is_released or incident.status.phase is not Phase.VERIFYING) and ready_pods(target):
+    may_serve = ready_pods(target) or fields.text(target, "kind") == kinds.SERVICE.kind  # A Service counts no pods.
+    if metrics is not None and (is_released or incident.status.phase is not Phase.VERIFYING) and may_serve:
         harm = await _measure_new_harm(cluster, metrics, view, failure, is_released)
         symptoms = replace(symptoms, new_harm=harm or await _measure_alerts(cluster, metrics, view, failure, symptoms))
     observed = replace(view, symptoms=symptoms)
