@@ -49,7 +49,7 @@ class Subject:
         if self.entry is None or self.reason != Reason.FIX_OVERDUE:
             return "", "", ""
         attention = self.incident.status.attention
-        if (detail := attention and attention.detail) is None:  # An earlier release stored only the message.
+        if (detail := attention.detail if attention else None) is None:  # Earlier releases stored only the message.
             return parse_overdue_fix(self.strip_codes(self.entry.message))
         return self.strip_codes(detail.outage), self.strip_codes(detail.wait), self.strip_codes(detail.diagnosis)
 
