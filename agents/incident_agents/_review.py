@@ -66,9 +66,10 @@ class Review:
     """The agent's own hypothesis, if the logs that it has not read could resolve the objection."""
 
     @property
-    def disputes_plan(self) -> bool:
-        """Whether there is an objection that a user's approval would not resolve."""
-        return self.objection is not None and self.objection.reason != VoteReason.APPROVAL_NEEDED
+    def needs_confirmation(self) -> bool:
+        """Whether the voter could not derive the plan, although it sees no other cause and misses no approval."""
+        settled = (VoteReason.APPROVAL_NEEDED, VoteReason.CAUSE_NOT_SUPPORTED)
+        return self.objection is not None and self.objection.reason not in settled
 
     def build_ballot(self) -> Ballot | None:
         """Return the objection as a vote, if there is one."""

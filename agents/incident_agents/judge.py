@@ -79,7 +79,7 @@ class Judge:
             return await self._fixes.review(case, plan, plan.fix_proposal)
         own = await self._check_own_evidence(case, plan)
         logged = adopt_logged_hypothesis(case, plan, own, relies_on_readers=self._relies_on_readers)
-        if self._relies_on_readers and plan.cause is Cause.HARMFUL_CHANGE and own.disputes_plan:
+        if self._relies_on_readers and plan.cause is Cause.HARMFUL_CHANGE and own.needs_confirmation:
             evidence, _ = await self._source.diagnosis(case.incident, changes=True, narrow=False)
             logged = confirm_reported_change(case, plan, evidence)
         review = own if logged is None else await self._rederive_plan(case, plan, logged, read_logs=False)

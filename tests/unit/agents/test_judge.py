@@ -2,11 +2,19 @@
 
 from __future__ import annotations
 
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from incident_agents import judge
+from incident_agents._review import Review
+from incident_agents.agent import Ballot
 from incident_agents.judge import compare_with_candidates
 from incident_agents.preflight import Rulebook
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason, VoteReason
+from incident_commander.api.statement import Decision
 from incident_commander.planning.planner import Candidates
 from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.agents.board import a_case
@@ -49,3 +57,17 @@ def test_a_plan_may_tell_people_besides_and_may_not_keep_it_from_them() -> None:
     told = find(*(book for book in RUNBOOKS if book.metadata.name == "restart-connection-leak"), hypotheses=[leak])
     silent = found(Cause.APP_NOT_ANSWERING, "restart-unresponsive-workload")
     assert (said(told.plans[0], silent), said(silent.plans[0], told)) == (None, VoteReason.OTHER_PLAN)
+
+
+@pytest.mark.parametrize(
+    ("reason", "decision"), [(VoteReason.CAUSE_UNKNOWN, None), (VoteReason.CAUSE_NOT_SUPPORTED, Decision.ABSTAIN)]
+)
+async def test_a_voter_without_logs_confirms_a_change_only_if_it_sees_no_other_cause(reason, decision, monkeypatch):
+    [plan] = found(Cause.CRASH_AFTER_ROLLOUT, "rollback-bad-rollout").plans
+    voter = judge.Judge(Mock(diagnosis=AsyncMock(return_value=(None, None))), None, None, [], relies_on_readers=True)
+    own = Review(Ballot(Decision.REJECT, reason, "-"), read_logs=False)
+    monkeypatch.setattr(voter, "_check_own_evidence", AsyncMock(return_value=own))
+    monkeypatch.setattr(voter, "_rederive_plan", AsyncMock(return_value=Review(None, read_logs=False)))
+    monkeypatch.setattr(judge, "confirm_reported_change", lambda *_: hypothesis(Cause.HARMFUL_CHANGE))
+    objection = await voter.objection(a_case(incident()), plan.model_copy(update={"cause": Cause.HARMFUL_CHANGE}))
+    assert (objection and objection.decision) is decision
