@@ -18,7 +18,7 @@ class ScaleWorkload(Action):
     """Parameter ``replicas``. Refused for workloads managed by an autoscaler.
 
     Scaling from or to zero needs an approver who may patch the workload. Only a stateless Deployment, such as a canary,
-    is scaled to zero, and only if each of its Services has at least as many other ready pods.
+    is scaled to zero, only by a proposed fix, and only if each of its Services has at least as many other ready pods.
     """
 
     name = ActionName.SCALE_WORKLOAD

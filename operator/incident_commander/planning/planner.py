@@ -51,7 +51,7 @@ from incident_commander.planning._fix_proposals.provenance import require_revers
 from incident_commander.planning._fix_proposals.steps import ProposedFix
 from incident_commander.planning._offer.ranking import insert_offer, mention_offer
 from incident_commander.planning._symptoms import build_verification, needs_symptom
-from incident_commander.planning._verifiable import require_verifiable
+from incident_commander.planning._verifiable import require_backends_kept, require_verifiable
 from incident_commander.planning.data import require_data_kept
 from incident_commander.planning.delivery import choose_delivery, unwrap_proposal
 from incident_commander.planning.policy import get_bounds
@@ -384,6 +384,7 @@ def derive(
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
     require_data_kept(plan, hypothesis, situations, policy)
     require_startable(list_writes(plan, situations))
+    require_backends_kept(plan, situations)
     if plan.is_proposed_fix:
         require_reversible(plan)
         require_volumes_kept(list_writes(plan, situations))

@@ -29,7 +29,7 @@ def written_by(manager, operation="Update"):
     return workload(0, managedFields=[entry])
 
 
-def step(now, *before, minutes=2, stood=600, scalers=()):
+def step(now, *before, minutes=2, stood=600, scalers=(), action=ActionName.REVERT_CHANGE, **parameters):
     versions = [
         Version(
             kinds.DEPLOYMENT,
@@ -44,7 +44,7 @@ def step(now, *before, minutes=2, stood=600, scalers=()):
         for place, obj in enumerate((now, *before))
     ]
     situation = Situation(now, {kinds.HORIZONTAL_POD_AUTOSCALER.resource: scalers}, versions=versions)
-    return CATALOGUE[ActionName.REVERT_CHANGE].plan(situation, {}, bounds=Bounds(), issued_at=NOW, step_name="it")
+    return CATALOGUE[action].plan(situation, parameters, bounds=Bounds(), issued_at=NOW, step_name="it")
 
 
 @pytest.mark.parametrize(
@@ -95,3 +95,17 @@ def test_otherwise_it_stays_as_it_is(told, how, reason):
     with pytest.raises(Refusal) as refused:
         step(*told, **how)
     assert refused.value.reason == reason
+
+
+@pytest.mark.parametrize(
+    "how",
+    [
+        {"action": ActionName.SCALE_WORKLOAD, "replicas": "3"},
+        {"action": ActionName.PATCH_OBJECT, "patch": '{"spec": {"replicas": 3}}'},
+    ],
+)
+def test_a_note_on_the_stop_refuses_every_start(how):
+    note = {"annotations": {"note": "until Monday"}}
+    assert step(workload(0, **note), workload(3, **note), **how).operations
+    with pytest.raises(Refusal, match="annotated with note"):
+        step(workload(0, **note), workload(3), **how)

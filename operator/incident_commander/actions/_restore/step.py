@@ -8,7 +8,7 @@ from incident_commander.actions import objects, rollouts
 from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused, compute_restore, format_paths
 from incident_commander.actions._restore.diff import MAX_CHANGED_FIELDS, is_within
 from incident_commander.actions._restore.span import VERSIONS, Span, get_span, recreates_target
-from incident_commander.actions._restore.table import OWNERSHIP_PREFIXES, Method, Reverter, find_reverter, get_rules
+from incident_commander.actions._restore.table import Method, Reverter, find_reverter, get_rules
 from incident_commander.actions._restore.zero_replicas import require_may_start
 from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.edits import MAX_EDIT_AGE
@@ -53,7 +53,6 @@ def build_restore_step(request: StepRequest) -> Step:
     _require_replica_bounds(restore, name, request.bounds.max_replicas)
     if _REPLICAS in restore.values and read(target, _REPLICAS) == 0:
         require_may_start(situation)
-        _require_no_note(span, situation)
     summary = _SUMMARIES[restore.method].format(name=name, fields=format_paths(list(restore.values)))
     summary = f"{summary} ({'; '.join(restore.hazards)})"[:1024] if restore.hazards else summary
     marker = objects.compute_step_marker(request)
@@ -138,16 +137,6 @@ def _require_replica_bounds(restore: Restore, name: str, limit: int) -> None:
         if restored > max(current, limit):
             message = f"{key} of {name} was {restored}, and the policy allows {limit} (spec.limits.maxReplicas)"
             raise Refusal("AboveBound", message)
-
-
-def _require_no_note(span: Span, situation: Situation) -> None:
-    """Raise ``Refusal`` (``StoppedOnPurpose``) if the edit that stopped a workload also annotated it."""
-    before, after = (
-        fields.strings(version and version.content, "metadata", "annotations")
-        for version in span.select(situation.versions or ())
-    )
-    if notes := [key for key in after.keys() - before.keys() if not key.startswith(OWNERSHIP_PREFIXES)]:
-        raise Refusal("StoppedOnPurpose", f"the edit that stopped {reference(situation.target)} added {min(notes)}")
 
 
 def _require_recorded(restore: Restore, situation: Situation) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from datetime import datetime
 
 from incident_commander.actions._patch.effects import is_low_risk, stops_workload
+from incident_commander.actions._restore.span import get_span
 from incident_commander.actions._restore.zero_replicas import has_other_backends
 from incident_commander.actions.action import Situation
 from incident_commander.api.plan import Plan, Step, Verb
@@ -23,6 +24,17 @@ _MONITORING_IMAGE = re.compile(
 )
 _MONITORING_CONFIG = re.compile(r"^[ -]*(?:prober|scrape_configs|expr):", re.MULTILINE)
 _PROBE_STRENGTHS = {"tcpSocket": 1, "exec": 2, "httpGet": 3, "grpc": 3}
+
+
+def require_backends_kept(plan: Plan, situations: Mapping[str, Situation]) -> None:
+    """Raise ``Refusal`` if a Runbook stops a backend. Only for a FixProposal are the remaining ones measured.
+
+    The revert of a workload's creation may stop it, if a diagnosis blames that creation.
+    """
+    for step in filter(stops_workload, () if plan.fix_proposal else plan.steps):
+        if has_other_backends(situations[str(step.target)]) and (plan.is_standing_fix or get_span(step) is None):
+            message = f"a Runbook cannot scale {step.target.short_ref} to zero; propose that as a fix"
+            raise Refusal("BelowHealthyFloor", message)
 
 
 def require_verifiable(plan: Plan, situations: Mapping[str, Situation]) -> None:
