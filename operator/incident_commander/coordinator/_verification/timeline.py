@@ -13,6 +13,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit, list_all_changes
 from incident_commander.evidence._workloads.possible_calls import PossibleCalls
+from incident_commander.evidence.collect.gaps import JOURNAL, Gap
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import Scope
 from incident_commander.evidence.evidence import Evidence, reference
@@ -86,7 +87,7 @@ async def read_surroundings(
     are_older = ((fields.created(pod) or written_at) < written_at - CREATION_WINDOW for pod in members)
     has_older_pods = any(are_older) and all(map(pods.is_ready, members))
     timeline = Timeline(fix, others, PossibleCalls(topology).callees, not plan.is_proposed_fix, has_older_pods)
-    return Surroundings(timeline, topology)
+    return Surroundings(replace(timeline, is_complete=_has_all_changes(evidence)), topology)
 
 
 async def read_configured_topology(cluster: Cluster, namespace: str | None, objects: Objects) -> Topology:
@@ -94,6 +95,13 @@ async def read_configured_topology(cluster: Cluster, namespace: str | None, obje
     sources = dict.fromkeys(source for workload in Topology(objects).workloads for source in get_sources(workload))
     config_maps = await read_config_maps(cluster, namespace, list(sources))
     return Topology({**objects, kinds.CONFIG_MAP.resource: list(filter(None, config_maps.values()))})
+
+
+def _has_all_changes(evidence: Evidence) -> bool:
+    """Return False if a list or the journal could not be read. A forbidden journal is the same as none."""
+    gaps = () if evidence.versions else map(Gap.of, evidence.gaps)
+    lacks_journal = any(JOURNAL in gap.sources and not gap.is_forbidden for gap in gaps)
+    return not lacks_journal and all(kind.resource in evidence.objects for kind in _SCOPE.kinds)
 
 
 def _split_changes(

@@ -8,6 +8,8 @@ from typing import Self
 from incident_commander.evidence.lines import clean_line
 
 NOT_IN_BUNDLE = "not in the bundle"
+JOURNAL = "change journal"
+"""The source of a gap in the recorded versions."""
 OWN_DNS_FAILURE = "DNS fails for the operator too"
 """Part of the gap of a data source whose host name did not resolve."""
 CAPTURE_PREFIX = "when it was captured: "

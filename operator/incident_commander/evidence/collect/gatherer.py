@@ -17,7 +17,7 @@ from incident_commander.evidence._workloads.dependents import list_foreign_depen
 from incident_commander.evidence.collect import ingress_controllers
 from incident_commander.evidence.collect._metric_reader import MetricReader
 from incident_commander.evidence.collect._object_reader import ObjectReader
-from incident_commander.evidence.collect.gaps import Gaps
+from incident_commander.evidence.collect.gaps import JOURNAL, Gaps
 from incident_commander.evidence.collect.log_reader import live_logs, read_log_baselines, recorded_logs
 from incident_commander.evidence.collect.log_selection import find_called_pods, select_logs
 from incident_commander.evidence.collect.request_budget import RequestBudget
@@ -205,7 +205,7 @@ class _Gathering:
 
     async def read_versions(self, history: ChangeHistory) -> None:
         """Read recent versions from the change journal, newest first. An empty journal is not a gap."""
-        now, source = self._calls.started, "change journal"
+        now, source = self._calls.started, JOURNAL
         read = partial(self._read_journal, history, now - _JOURNAL_LOOKBACK)
         self._versions = limit_versions(await self._calls.run(source, read) or (), self._limits.versions)
         for finding in await self._calls.run(source, lambda: history.findings(now)) or () if self._versions else ():

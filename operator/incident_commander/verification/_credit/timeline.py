@@ -34,6 +34,8 @@ class Timeline:
     is_diagnosed: bool = True
     has_older_pods: bool = False
     """Whether pods from before the write run the fix's revision, as after a rollback in mid-rollout."""
+    is_complete: bool = True
+    """False if a read failed, so that ``others`` may lack a change."""
 
     def list_neighbours(self) -> list[str]:
         """Return the workloads that share a dependency with those of the fix."""
@@ -70,6 +72,8 @@ class Timeline:
             rank, change = max(rivals, key=lambda rival: (rival[0], rival[1].at))
             message = f"a change at {change.at:%H:%M:%S} UTC may be the reason: {change.description}"
             return Owner(Attribution.OTHER if rank > rank_change(own) else Attribution.DOUBTFUL, message)
+        if not self.is_complete:
+            return Owner(Attribution.DOUBTFUL, "the other changes in the namespace could not be read")
         if self._is_enough(attribute_change(own).decision, step, link):
             return Owner()
         return Owner(Attribution.DOUBTFUL, _UNEXPLAINED[step.trend])

@@ -65,7 +65,7 @@ class Attribution(Flag):
     UNCLEAR = auto()
     """The service recovered in between, or the fix only added capacity under a growing load."""
     DOUBTFUL = auto()
-    """Another change fits as well, or the step did not begin when the fix took effect."""
+    """Another change fits as well or could not be read, or the step did not begin when the fix took effect."""
     OTHER = auto()
     """Another change fits better, or has scaled the workload to zero."""
 
