@@ -27,12 +27,6 @@ def describe_correction(incident: Incident) -> str:
     return f"{feedback.by} marked the diagnosis as wrong" + (f"; real cause: {cause}" if cause else "")
 
 
-def is_advice_refuted(incident: Incident) -> bool:
-    """Return True if the status message is a Runbook's advice for a diagnosis that a user has corrected."""
-    reasons = {condition.reason for condition in incident.status.conditions}
-    return bool(describe_correction(incident) and reasons & {Reason.ESCALATED, Reason.ESCALATION_PLANNED})
-
-
 def get_remaining_advice(incident: Incident, hypothesis: Hypothesis) -> str:
     """Return the hypothesis's advice without the commands that were carried out. A refuted diagnosis has none."""
     if describe_correction(incident) and hypothesis.cause == incident.status.cause:
