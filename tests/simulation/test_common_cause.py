@@ -134,7 +134,7 @@ async def test_each_audience_is_notified_without_the_names_of_other_namespaces()
         (notice,) = inbox.notices
         assert "Suspected shared cause: 203.0.113.7" in str(notice)
         visible = f"{notice} {tenants.system.incidents(team)[0].status.model_dump(exclude={'delivered'})}"
-        assert [name for name in TEAMS if name in visible] == [team]
+        assert [name for name in TEAMS if name in visible.replace("v1alpha1", "")] == [team]
 
 
 async def test_a_workload_that_does_not_recover_with_the_others_is_escalated() -> None:

@@ -122,8 +122,15 @@ class Coordinator:
             await self._report(unreported)
         view = await self._gather_view(incident)
         async with AsyncExitStack() as locks:
-            while (transition := decide(view)).lacks is not None:
+            done: set[Read] = set()
+            while (read := (transition := decide(view)).lacks) is not None:
+                if read in done:
+                    raise RuntimeError(f"Incident {incident.key} still lacks {read.name} after reading it")
+                # No other Incident may wait for a slow read. Without its locks, the hold must be read again.
+                await locks.aclose()
                 view = await self._extend(view, transition, locks)
+                view = view if read is Read.HOLD else replace(view, hold=None)
+                done = done - {Read.HOLD} | {read}
             return await self.store(view, transition)
 
     async def store(self, view: View, transition: Transition) -> float | None:

@@ -5,18 +5,26 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.plan import ActionName
+from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Severity
-from incident_commander.coordinator._relations.facts import Fix, Stage, Step
-from incident_commander.coordinator._relations.failure import Failure, notifies_for
+from incident_commander.coordinator._relations.facts import Fix, Kind, Stage, Step
+from incident_commander.coordinator._relations.failure import Failure, notifies_for, summarise_failure
 from incident_commander.coordinator._relations.hold import decide_hold
+from incident_commander.coordinator._relations.index import PeerIndex
 from incident_commander.coordinator._relations.intent import Intent
 from incident_commander.coordinator._relations.peers import Peers, iter_peer_links
 from incident_commander.coordinator._relations.table import Decision
 from incident_commander.coordinator._relations.transitions import apply_hold
 from incident_commander.coordinator.transition import Draft
 from incident_commander.coordinator.view import CoordinatorSettings, View
-from tests.unit.coordinator.board import NOW
+from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal.world import World
+from tests.unit.coordinator.board import NOW, a_plan, a_step
 
 ONSET = NOW - timedelta(minutes=2)
 OWN = Failure("b/crash", "Deployment/b/api", ONSET, "Exiting", frozenset(), Severity.WARNING, frozenset({"sre"}))
@@ -105,3 +113,37 @@ def test_only_an_automatic_fix_waits_and_only_while_a_peer_could_still_show(own,
     assert waits == [NOW + timedelta(seconds=seconds)] * bool(seconds)
     for step in (Step.OFFER, Step.PAGE):
         assert derive(replace(OWN, **own), [], step, **unseen).decision is Decision.PROCEED
+
+
+@pytest.mark.parametrize(("outcome", "waits"), [("Escalated", True), (None, False)], ids=["recurrence", "pause"])
+def test_a_recurrence_waits_for_peers_again_and_reports_no_earlier_shared_cause(outcome, waits):
+    entry = {"at": NOW - timedelta(minutes=9), "actor": "coordinator"}
+    timeline = [entry | {"reason": Reason.CORRELATING}, entry | {"reason": "SharedCause", "outcome": outcome}]
+    status = STATUS | {"startedAt": NOW, "timeline": timeline}
+    incident = Incident.model_validate({"metadata": {"name": "c"}, "spec": {}, "status": status})
+    intent = Intent(replace(VIEW, incident=incident), incident, Step.WRITE)
+    assert bool(list(iter_peer_links(intent, Peers(OWN, may_be_hidden=True)))) is waits
+    assert summarise_failure(incident, lambda _: frozenset()).has_shared_cause is not waits
+
+
+def test_a_remote_host_in_the_log_does_not_let_timing_remove_a_revert():
+    own = replace(OWN, endpoints=frozenset({"pay.example"}))
+    peers = Peers(own, build_peers(*[{"incident": ""}] * 2))
+    for action, kind in ((ActionName.ROLLBACK_ROLLOUT, Kind.TIMING), (ActionName.RESTART_ROLLOUT, Kind.SHARED_ERROR)):
+        intent = Intent(VIEW, VIEW.incident, Step.OFFER, a_plan("fix", a_step(action)))
+        assert {link.kind for link in iter_peer_links(intent, peers)} == {kind}
+
+
+@pytest.mark.parametrize("follows_change", [False, True])
+async def test_an_undiagnosed_incident_in_the_same_namespace_is_awaited(follows_change):
+    world = World(1)
+    world.add_node("node-1", cpu="32", memory="64Gi")
+    world.add_namespace("b", managed=True)
+    for name in ("api", "web"):
+        Service(world, "b", name, lambda _: Behaviour(), ("1",), 1).deploy()
+    await RehearsedSystem(world).engine.run(seconds=60)
+    spec = {"severity": "Warning", "targetRef": kinds.DEPLOYMENT.body(namespace="b", name="web")}
+    world.apply(kinds.INCIDENT, "b", {"metadata": {"name": "web"}, "spec": spec})
+    index = PeerIndex(world.cluster(), None, world.clock, lambda _: frozenset())
+    peers = await index.read_undiagnosed(replace(OWN, follows_change=follows_change), is_grouped=False)
+    assert peers.awaits_diagnosis is not follows_change

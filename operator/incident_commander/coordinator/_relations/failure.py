@@ -109,9 +109,17 @@ def find_specific_cause(incident: Incident) -> Hypothesis | None:
 
 
 def find_current_entry(incident: Incident, reason: Reason) -> TimelineEntry | None:
-    """Return the last timeline entry with this reason, unless the failure has changed since."""
-    entries = [entry for entry in incident.status.timeline if entry.reason in (reason, Reason.FAILURE_CHANGED)]
-    return next((entry for entry in entries[-1:] if entry.reason == reason), None)
+    """Return the last timeline entry with this reason, unless the failure has changed or recurred since.
+
+    A pause between two crashes restarts the diagnosis without an outcome, so the entries before it still apply.
+    """
+    started_at = incident.status.started_at
+    for entry in reversed(incident.status.timeline):
+        if entry.reason == Reason.FAILURE_CHANGED or (entry.outcome and started_at and entry.at < started_at):
+            break
+        if entry.reason == reason:
+            return entry
+    return None
 
 
 def is_automatic(mode: str | None, plan: Plan | None) -> bool:
@@ -162,7 +170,7 @@ def summarise_failure(incident: Incident, audience: Audience) -> Failure:
         incident_uid=incident.metadata.uid,
         fixed_at=status.verification.started_at if status.verification and status.phase is Phase.VERIFYING else None,
         is_overdue=find_waiting_page(incident) is not None,
-        has_shared_cause=find_current_entry(incident, Reason.SHARED_CAUSE) is not None,
+        has_shared_cause=_reports_shared_cause(incident),
         is_offering=status.phase is Phase.VOTING and not is_automatic(status.mode, status.plan),
     )
 
@@ -212,6 +220,13 @@ def notifies_for(peer: Failure, failure: Failure, now: datetime) -> bool:
     if peer.silenced and not failure.silenced:
         return False
     return peer.escalated and (peer.recovered_at is None or now - peer.recovered_at < RECOVERY_GRACE)
+
+
+def _reports_shared_cause(incident: Incident) -> bool:
+    """Return True if the current page or offer does. A reopened Incident may restore its outcome without an entry."""
+    resolved = find_condition(incident.status.conditions, ConditionType.RESOLVED)
+    is_outcome = resolved is not None and resolved.reason == Reason.SHARED_CAUSE
+    return is_outcome or find_current_entry(incident, Reason.SHARED_CAUSE) is not None
 
 
 def _identify_diagnosis(top: Hypothesis) -> str:

@@ -94,7 +94,7 @@ class Relations:
             self._incidents.forget(key)
 
     async def _derive(self, intent: Intent, found: Peers | None) -> Hold:
-        around = Surroundings()
+        around = Surroundings(is_unread=True)
         with suppress(ClusterError):
             around = await self._read_namespace(intent)
         if found is not None:
@@ -130,7 +130,9 @@ class Relations:
                 around = replace(around, topology=await context.topologies.get(namespace))
         if find_applied_fix(intent, around.neighbours) is None:
             return around
-        health = (view if view.is_final_check else await recheck_health(context, view)).observation
+        # Only the pods matter, and a slow Prometheus must not prolong the locks.
+        checked = view if view.is_final_check else await recheck_health(replace(context, metrics=None), view)
+        health = checked.observation
         return replace(around, is_healthy=health is not None and health.result(WORKLOAD_HEALTHY) is CheckResult.PASS)
 
     async def _list(self, namespace: str, *, with_resolved: bool) -> list[Incident]:

@@ -91,11 +91,13 @@ class PeerIndex:
                 measured = await self._measured.get((own.incident, own.started_at.isoformat()), read)
         except TimeoutError:
             return Peers(own, unready, may_be_hidden=True)
+        # The namespace's own workloads are not measured. The diagnosis of a change has already compared them.
+        neighbours = [] if own.follows_change else [w for w in serving if w.ref.namespace == own.namespace]
         return Peers(
             own,
             [*unready, *measured.degraded],
             may_be_hidden=own.names_remote_host and any(map(search.is_linked, measured.unmeasured)),
-            awaits_diagnosis=any(str(workload.ref) in listing.undiagnosed for workload in measured.unmeasured),
+            awaits_diagnosis=any(str(w.ref) in listing.undiagnosed for w in (*measured.unmeasured, *neighbours)),
         )
 
     async def add_diagnosed(self, found: Peers) -> Peers:

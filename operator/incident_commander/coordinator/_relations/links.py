@@ -20,7 +20,7 @@ from incident_commander.coordinator._relations.failure import (
 from incident_commander.coordinator._relations.hold import Link, SharedFix
 from incident_commander.coordinator._relations.intent import MAX_RELATED_GAP, Intent, lacks_explanation
 from incident_commander.coordinator._relations.messages import summarise_related
-from incident_commander.coordinator._relations.peers import Peers, iter_peer_links
+from incident_commander.coordinator._relations.peers import CORRELATION_SECONDS, Peers, iter_peer_links
 from incident_commander.coordinator._relations.roots import (
     NamespaceTopology,
     drop_outdated_roots,
@@ -52,17 +52,21 @@ class Surroundings:
     is_healthy: bool = False
     """Whether the target's pods are healthy; read only if another Incident has fixed a dependency."""
     peers: Peers | None = None
+    is_unread: bool = False
+    """Whether the namespace could not be read, so that any of its Incidents could be linked."""
 
 
 def find_links(intent: Intent, around: Surroundings, audience: Audience) -> list[Link]:
     """Return the Incident's links. Within each kind, the best comes first."""
     ongoing = list(filter(is_ongoing, around.neighbours))
+    unknown = Link(Kind.UNKNOWN, Scope.NAMESPACE, Peer.NEITHER, detail=intent.view.after(CORRELATION_SECONDS))
     return [
         *_iter_applied_fixes(intent, around, audience),
         *_iter_pending_fixes(intent, ongoing),
         *_iter_roots(intent, around, audience),
         *(iter_peer_links(intent, around.peers) if around.peers is not None else ()),
         *_iter_explained(intent, ongoing),
+        *([unknown] if around.is_unread else []),
     ]
 
 

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.causes import Cause
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
-from incident_commander.coordinator._relations.facts import Breadth, Kind, Peer, Scope
+from incident_commander.coordinator._relations.facts import Breadth, Fix, Kind, Peer, Scope
 from incident_commander.coordinator._relations.failure import (
     Failure,
     find_current_entry,
@@ -67,7 +67,7 @@ def iter_peer_links(intent: Intent, peers: Peers) -> Iterator[Link]:
             other, fixing=other.fixing and other.is_dependency, escalated=has_paged and _conveys(other, own)
         )
         peer = Peer.NEITHER if has_new_fault else classify_peer(failure, own, view.now)
-        yield Link(_classify(own, other, peer, breadth), Scope.CLUSTER, peer, failure, breadth=breadth)
+        yield Link(_classify(own, other, peer, breadth, intent.fix), Scope.CLUSTER, peer, failure, breadth=breadth)
     if view.now < (until := _find_wait_end(intent, peers)):
         yield Link(Kind.UNKNOWN, Scope.CLUSTER, Peer.NEITHER, detail=until)
 
@@ -92,13 +92,14 @@ def _are_several(failures: Collection[Failure]) -> bool:
     return len({failure.workload for failure in failures}) >= MIN_PEERS
 
 
-def _classify(own: Failure, other: Failure, peer: Peer, breadth: Breadth) -> Kind:
+def _classify(own: Failure, other: Failure, peer: Peer, breadth: Breadth, fix: Fix) -> Kind:
     # A dependency that still serves can explain failed requests, but not failing pods.
     can_explain = other.mode != FailureMode.ALERT_ONLY or own.mode == FailureMode.ALERT_ONLY
     if other.is_dependency and can_explain and (other.recovered_at is None or peer is not Peer.NEITHER):
         return Kind.DEPENDENCY
     # Errors about a remote host explain why several undiagnosed workloads fail in the same way.
-    is_presumed = breadth is Breadth.WIDE and not other.incident and own.names_remote_host
+    # That is a guess from timing, so it does not remove a revert.
+    is_presumed = breadth is Breadth.WIDE and not other.incident and own.names_remote_host and fix is not Fix.REVERT
     return Kind.SHARED_ERROR if is_presumed or _shares_error(own, other) else Kind.TIMING
 
 
