@@ -5845,12 +5845,18 @@ spec:
                       x-kubernetes-map-type: atomic
                       required: [outage]
                       properties:
-                        outage: {type: string, maxLength: 1024}
+                        outage:
+                          description: The measured impact, or the failure that paged.
+                          type: string
+                          maxLength: 1024
                         wait:
                           description: Why no fix is in effect. Empty if the page is about an applied fix.
                           type: string
                           maxLength: 1024
-                        diagnosis: {type: string, maxLength: 1024}
+                        diagnosis:
+                          description: The summary of the suspected cause, if there is one.
+                          type: string
+                          maxLength: 1024
                 finalCheck:
                   description: >-
                     A check just before an escalation that found the unchanged target better than its diagnosis suggests.

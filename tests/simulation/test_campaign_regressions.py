@@ -203,7 +203,7 @@ def test_errors_that_begin_during_a_verification_page_before_its_end():
     service = ServiceSpec("market", "payments", replicas=2, traits=("recreate",))
     errors = SecondEvent("broken-previous-release", service.key, "Verifying", 240)
     trial = Trial(5000305, (service,), (Fault("crashing-release", service.key, 714),), second_events=(errors,))
-    assert "could not be verified: a failure began after the fix" in run_without_violations(trial)
+    assert re.search("could not be verified: .*a failure began after the fix", run_without_violations(trial))
 
 
 def test_the_late_alert_of_a_failure_that_verification_found_does_not_page_again():
@@ -336,7 +336,10 @@ def test_an_incident_about_a_service_pages_again_when_a_release_fails_more_reque
 
 
 def test_the_undo_of_a_restart_is_no_further_restart():
-    trace = run_without_violations(generate_trial(930019, Inputs()))
+    trial = generate_trial(930019, Inputs())
+    downtime, *others = trial.disruptions  # It must end so late that the next deadlock falls into the verification.
+    downtime = replace(downtime, params={**downtime.params, "seconds": 480})
+    trace = run_without_violations(replace(trial, disruptions=(downtime, *others)))
     assert "nothing to undo, because the restart has replaced every pod" in trace, trace
 
 

@@ -215,5 +215,5 @@ def test_a_page_quotes_a_hold_only_while_it_applies(is_certified, guard, seconds
         board.status = defer_vote(board.view(), Draft(board.incident, NOW), a_plan(), hold).status
     proposal = board.statement(Role.RESOLUTION, Proposal(plans=[], serial=1, hold=hold))
     board.status = board.status.model_copy(update={"planning_serial": 1})
-    message = describe_page(AttentionReason.FIX_OVERDUE, board.view(proposal, now=later(seconds)), board.incident)
-    assert (hold.message in message) == is_quoted
+    detail = describe_page(AttentionReason.FIX_OVERDUE, board.view(proposal, now=later(seconds)), board.incident)
+    assert (hold.message in detail.wait) == is_quoted

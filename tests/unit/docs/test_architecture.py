@@ -13,6 +13,8 @@ from types import FunctionType, ModuleType
 from generators.reference import ROOT
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.coordinator import decide
+from incident_commander.coordinator._relations.facts import Stage
+from incident_commander.coordinator._relations.table import HOLD_TABLE, Decision
 
 PAGE = (ROOT / "docs" / "reference" / "lifecycle.md").read_text()
 _ROW = re.compile(r"^\| (?!Phase )(?P<phase>[A-Z]\w+) \|(?:[^|]*\|){2} (?P<then>[\w, ]*?) ?\|$", re.M)
@@ -41,6 +43,10 @@ def following() -> dict[str, set[str]]:
     """What the code lets follow each phase by itself."""
     overtaken = set(reached(decide._finish_if_obsolete, set()))
     found = {phase: set(reached(handler, set())) for phase, handler in decide._PHASE_HANDLERS.items()}
+    # The code can reach every hold from any phase, but the table lets an Incident wait for a root only before a vote.
+    assert all(Stage.NEW in row.conditions for row in HOLD_TABLE if row.decision is Decision.WAIT)
+    for phase in found.keys() - {Phase.DIAGNOSING, Phase.PLANNING}:
+        found[phase].discard(Phase.PENDING)
     return {phase: (then if phase is Phase.PENDING else then | overtaken) - {phase} for phase, then in found.items()}
 
 

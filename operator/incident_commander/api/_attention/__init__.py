@@ -45,9 +45,11 @@ class PageDetail(Model):
     """The parts of a page that no change of phase announces."""
 
     outage: Text
+    """The measured impact, or the failure that paged."""
     wait: Text = ""
     """Why no fix is in effect. Empty if the page is about an applied fix."""
     diagnosis: Text = ""
+    """The summary of the suspected cause, if there is one."""
 
 
 class Attention(Model):
