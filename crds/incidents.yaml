@@ -1554,7 +1554,7 @@ spec:
                       facts:
                         description: Parameters that runbooks may refer to as ${facts.NAME}.
                         type: object
-                        maxProperties: 42
+                        maxProperties: 44
                         additionalProperties: {type: string, maxLength: 256}
                       analyser:
                         description: Name of the analyser that produced the hypothesis.

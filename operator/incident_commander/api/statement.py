@@ -93,7 +93,7 @@ MIN_CONFIDENCE = 60
 """Minimum confidence to act, in percent. Below it, the coordinator waits for a better diagnosis, then escalates."""
 
 
-MAX_FACTS = 42
+MAX_FACTS = 44
 """Maximum number of facts per hypothesis."""
 
 

@@ -220,10 +220,11 @@ STALE_CONFIGURATION = Scenario(
 
 
 def _prepare_unhelpful_fix(world: World) -> Stage:
-    """Set up a harmless release that coincides with a breaking change to shared configuration."""
+    """Set up a harmless release that coincides with a breaking change to settings outside the cluster."""
+    shared_settings = {"SCHEMA_VERSION": "1"}
 
     def program(context: Context) -> Behaviour:
-        if context.env.get("SCHEMA_VERSION") == "1":
+        if shared_settings["SCHEMA_VERSION"] == "1":
             return _run_healthy_server(context)
         trace = ("Traceback (most recent call last):", f'  File "/app/{service.name}/store.py", line 88, in open')
         return Behaviour(
@@ -233,13 +234,12 @@ def _prepare_unhelpful_fix(world: World) -> Stage:
             exit=Exit(1, (*trace, "AssertionError: unexpected record layout")),
         )
 
-    service = Service.generate(world, program, strategy="Recreate", config="shared-settings")
-    world.set_config(service.namespace, "shared-settings", {"SCHEMA_VERSION": "1"})
+    service = Service.generate(world, program, strategy="Recreate")
     service.deploy()
     after = world.rng.uniform(360, 720)
 
     def release() -> None:
-        world.set_config(service.namespace, "shared-settings", {"SCHEMA_VERSION": "2"})
+        shared_settings["SCHEMA_VERSION"] = "2"
         service.roll_out(tag=service.tags[1], change=f"release {service.tags[1]}")
 
     world.clock.after(after, release)
