@@ -1018,8 +1018,7 @@ spec:
                               maximum: 7200
                             settleSeconds:
                               description: >-
-                                Grace period after the write, in seconds. Only a permanent failure ends verification during
-                                this time.
+                                Grace period after the write, in seconds. Verification reaches no verdict during this time.
                               type: integer
                               minimum: 0
                               maximum: 3600
@@ -2162,8 +2161,7 @@ spec:
                           maximum: 7200
                         settleSeconds:
                           description: >-
-                            Grace period after the write, in seconds. Only a permanent failure ends verification during this
-                            time.
+                            Grace period after the write, in seconds. Verification reaches no verdict during this time.
                           type: integer
                           minimum: 0
                           maximum: 3600
@@ -2997,8 +2995,7 @@ spec:
                               maximum: 7200
                             settleSeconds:
                               description: >-
-                                Grace period after the write, in seconds. Only a permanent failure ends verification during
-                                this time.
+                                Grace period after the write, in seconds. Verification reaches no verdict during this time.
                               type: integer
                               minimum: 0
                               maximum: 3600

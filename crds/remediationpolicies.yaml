@@ -443,6 +443,7 @@ spec:
                   description: >-
                     Whether to judge each rollout and ConfigMap edit from request metrics. Report records the verdict as an
                     Event. Enabled also opens an Incident for a regression. Both require the chart value detector.releaseAnalysis.
+                    With detector.changeAnalysis, this applies to every recorded change.
                   type: string
                   enum: [Disabled, Report, Enabled]
                   default: Disabled

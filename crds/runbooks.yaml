@@ -264,7 +264,7 @@ spec:
                       default: 300
                     settleSeconds:
                       description: >-
-                        Grace period after the write, in seconds. Only a permanent failure ends verification during this time.
+                        Grace period after the write, in seconds. Verification reaches no verdict during this time.
                       type: integer
                       minimum: 0
                       maximum: 3600

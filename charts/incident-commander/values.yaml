@@ -271,7 +271,7 @@ scanner:
 detector:
   # -- Open Incidents from the cluster's state, without waiting for an alert, where a policy sets detection to Watch. See docs/detection.md.
   enabled: false
-  # -- Judge releases from request metrics, where a policy sets releaseAnalysis. This lets the detector query Prometheus and read ConfigMaps. See docs/detection.md.
+  # -- Judge releases from request metrics, where a policy sets releaseAnalysis. Requires detector.enabled and prometheus.url. This lets the detector query Prometheus and read ConfigMaps. See docs/detection.md.
   releaseAnalysis: false
   # -- Also judge every other recorded change on a service's path, such as an edited Service or a dependency that is scaled to zero. Requires releaseAnalysis and changes.enabled. This lets the detector list Jobs. See docs/detection.md.
   changeAnalysis: false

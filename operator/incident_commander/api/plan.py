@@ -328,7 +328,7 @@ class VerificationPlan(Model):
     window_seconds: Annotated[int, Field(ge=5, le=7200)] = 300
     """Length of the verification window in seconds."""
     settle_seconds: Annotated[int, Field(ge=0, le=3600)] = 30
-    """Grace period after the write, in seconds. Only a permanent failure ends verification during this time."""
+    """Grace period after the write, in seconds. Verification reaches no verdict during this time."""
     poll_seconds: Annotated[int, Field(ge=1, le=600)] = 15
     """Interval between checks in seconds."""
     workload_healthy: bool = True
