@@ -51,6 +51,15 @@ class TwoAlertShop(ThrottledShop):
     def incident(self) -> Incident:
         return next(incident for incident in self.system.incidents() if incident.spec.target_ref.name == "web")
 
+    async def escalate(self):
+        """Wait for the Incident of ``web``, although that of ``pages`` may finish before it opens."""
+        await self.wait(600)
+        self.has_fault = True
+        await self.until(lambda: any(i.spec.target_ref.name == "web" for i in self.system.incidents()))
+        await self.until(self.system.settled)
+        assert self.incident.status.phase == "Escalated"
+        return await self.wait(5)
+
     def set_page_errors(self, ratio: float) -> None:
         self.page_errors = ratio
         self.world.kubelet.reconsider(self.pages.repository)

@@ -41,6 +41,9 @@ def observe_alert(case: Case, failure: Undated, change: Change, findings: Sequen
         yield from ((Link.NEIGHBOUR, note), (Harm.INDIRECT, ""), (Alternative.NONE, ""))
     if change.main_edit.is_shared:
         yield Reach.MISFITS, "only one workload is known to fail"
+    workload = failure.workload
+    if workload and workload.ref in change.workloads and len(workload.ready) < len(workload.active_pods):
+        yield Harm.NONE, "its new pods are still starting"
     is_open = any(_needs_explanation(case, alert, change) for alert in failure.alerts)
     yield (Harm.INDIRECT if is_open else Harm.NONE), ""
     for finding in findings:
