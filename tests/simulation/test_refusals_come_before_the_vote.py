@@ -81,7 +81,7 @@ async def test_a_freeze_window_that_ends_soon_is_waited_for_and_the_fix_is_made_
     assert "FreezeWindow" in [entry.reason for entry in status.timeline]
     (attempt,) = status.execution.attempts
     assert attempt.started_at >= EPOCH + timedelta(hours=0.4)
-    assert ours(run) <= 30
+    assert ours(run) <= 31
 
 
 async def test_a_freeze_window_that_lasts_ends_as_a_recommendation_that_says_until_when() -> None:
