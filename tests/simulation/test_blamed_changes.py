@@ -263,3 +263,8 @@ async def test_setting_that_this_operator_wrote_is_an_ordinary_suspect():
 
     status = await Site().run(edit, after(600, Site.restart))
     assert_offer(status, "RevertChange ConfigMap/api", "RestartRollout Deployment/api")
+
+
+async def test_callers_of_a_deleted_service_are_within_its_reach():
+    status = await Site().run(lambda s: s.delete(kinds.SERVICE))
+    assert "does not depend on it" not in describe(status)

@@ -47,7 +47,7 @@ async def test_pods_that_serve_on_without_what_the_next_one_needs_are_no_proof()
     )
 
 
-async def test_two_releases_taken_back_do_not_mend_the_settings_that_both_read() -> None:
+async def test_two_releases_are_not_rolled_back_without_the_settings_that_both_read() -> None:
     """An edit broke them, and the pods that serve on have not read it yet."""
 
     def needs_euro(context: Context) -> Behaviour:
@@ -72,9 +72,8 @@ async def test_two_releases_taken_back_do_not_mend_the_settings_that_both_read()
     assert await system.engine.run(seconds=2 * 3600, until=lambda: len(system.incidents()) == 2 and system.settled())
     for incident in system.incidents():
         status = incident.status
-        assert [attempt.outcome for attempt in status.execution.attempts] == [StepOutcome.APPLIED], status.message
-        assert (status.phase, status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED), status.message
-        assert "may fail: ConfigMap/settings changed" in status.message
+        assert (status.phase, status.execution.attempts) == (Phase.ESCALATED, []), status.message
+        assert "ConfigMap/settings was edited" in status.hypotheses[0].summary
 
 
 async def test_a_healthy_workload_that_a_person_asks_about_needs_nobody() -> None:

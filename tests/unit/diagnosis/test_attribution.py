@@ -510,3 +510,24 @@ async def test_the_pod_that_is_scraped_first_is_not_a_degraded_replica():
         hypotheses = diagnose(replace(evidence, symptoms=(measured,)), None, now).hypotheses
         assert measured.is_ongoing(now)
         assert any(h.cause is Cause.REPLICA_DEGRADED for h in hypotheses) is is_named
+
+
+@pytest.mark.parametrize(("confidence", "is_offered"), [(55, True), (80, False)])
+async def test_a_finding_that_is_too_uncertain_to_act_on_does_not_displace_a_change(confidence, is_offered):
+    shop = Shop()
+    shop.web.roll_out(tag="failing")
+    evidence = await shop.gather()
+    case = build_case(evidence, None, evidence.captured_at)
+    slow = Finding(Cause.DEPENDENCY_SLOW, None, confidence, "", ())
+    assert (choose_suspect(case, list_suspects(case, [slow])) is not None) is is_offered
+
+
+async def test_a_finding_about_the_service_that_a_new_client_uses_is_its_effect():
+    shop = Shop()
+    Service(shop.world, "shop", "export", lambda _: Behaviour(), ("1",), 1, env={"URL": "http://api:8080"}).deploy()
+    shop.degrade("web")
+    evidence = await shop.gather()
+    case = build_case(evidence, None, evidence.captured_at)
+    for dependency, is_offered in (("api", True), ("vendor.example", False)):
+        full = Finding(Cause.DATABASE_CONNECTIONS_EXHAUSTED, evidence.target, 84, "", (), {"dependency": dependency})
+        assert (choose_suspect(case, list_suspects(case, [full])) is not None) is is_offered

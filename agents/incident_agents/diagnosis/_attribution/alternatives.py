@@ -14,6 +14,7 @@ from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.topology.calls import transitive_callees
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api.causes import Cause
+from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.evidence._attribution.facts import Alternative
 from incident_commander.evidence._attribution.timing import PROPAGATION_SECONDS, is_loaded_by_pods
 from incident_commander.evidence._symptoms.symptom import Quantity
@@ -86,7 +87,8 @@ def _is_rival(case: Case, outage: Outage, change: Change, reached: frozenset[str
     if finding.coincides or finding.cause.record.inferred or finding.cause is Cause.DEPENDENCY_ADDRESS_WRONG:
         return False
     graph, touched = build_request_graph(case), reached | set(map(str, change.objects))
-    if finding.depends_on & touched or is_about_lost_backend(case, change, finding):
+    is_dependency = finding.facts.get("dependency") in {ref.rpartition("/")[2] for ref in reached - change.workloads}
+    if finding.depends_on & touched or is_dependency or is_about_lost_backend(case, change, finding):
         return False
     callers = touched | change.callers | list_dependants(case, reached)
     if finding.cause is Cause.APPLICATION_ERROR:
@@ -112,6 +114,8 @@ def is_about_lost_backend(case: Case, change: Change, finding: Finding) -> bool:
 
 def _may_be_effect(change: Change, finding: Finding) -> bool:
     """Return True if the finding blames something else, but the change would produce the same evidence."""
+    if finding.confidence < MIN_CONFIDENCE:
+        return True
     if str(finding.object).startswith("NetworkPolicy/"):
         # Policies add up, so the one that blocks need not be the one that stopped allowing.
         return change.kind is ChangeKind.NETWORK_POLICY and change.main_edit.verb != "created"

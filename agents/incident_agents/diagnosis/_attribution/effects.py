@@ -19,8 +19,6 @@ from incident_commander.ports import Object
 
 _DESCRIPTIVE = re.compile(r"metadata\.(?!annotations\.[^/]+/)|spec\.clusterIP")
 """Controllers read only annotations with a prefix."""
-_NODE_LIFECYCLE = re.compile(r"spec\.unschedulable|node\.kubernetes\.io/|ClusterAutoscaler|karpenter\.sh/")
-"""Cordons, node conditions and the removal of a node have their own causes and fixes."""
 _HOOK_ANNOTATIONS = frozenset({"helm.sh/hook", "argocd.argoproj.io/hook"})
 _CAPACITY = re.compile(r"[rR]eplicas$|\.(?:limits|hard|max)\.|Seconds$|failureThreshold$")
 _OPTIONAL = re.compile(r"\.env(?:\[[^\]]+\])?$|^data\.\S+$")
@@ -92,8 +90,6 @@ def is_inert(case: Case, edit: ObjectEdit) -> bool:
     entry = edit.recorded
     if entry is None or entry.unavailable or (entry.version.redacted and entry.version.changed_redactions != ()):
         return False
-    if edit.kind is ChangeKind.NODE:
-        return all(_NODE_LIFECYCLE.search(repr(difference)) for difference in entry.differences)
     if edit.kind is ChangeKind.QUOTA:
         return is_minor(Change((edit,)))
     if edit.kind in (ChangeKind.SERVICE, ChangeKind.ROUTE):

@@ -138,7 +138,7 @@ def _iter_misfits(
             yield "the old pods were affected too"
         if any(pod in new_pods for pod in replicas.partition()[1]):
             yield "some of the new pods serve normally"
-    dependants = list_dependants(case, change.workloads)
+    dependants = list_dependants(case, change.workloads | change.callers)
     unrelated = sorted({r.subject for r in outage.stepped if r.subject in case.by_ref} - dependants - outage.path)
     if len(unrelated) > 1:
         yield f"{unrelated[0]} and other unrelated services got worse at the same time"
@@ -149,7 +149,7 @@ def _iter_misfits(
 
 
 def _iter_wider_failures(case: Case, outage: Outage, change: Change) -> Iterator[str]:
-    dependants = list_dependants(case, change.workloads)
+    dependants = list_dependants(case, change.workloads | change.callers)
     for reading in outage.stepped if _is_on_path(case, outage, change) else ():
         # A changed proxy can fail the requests that it counts for a backend, but not those that the backend counts.
         is_seen_by_proxy = reading.exporter in change.workloads

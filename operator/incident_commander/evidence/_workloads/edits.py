@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
@@ -37,6 +38,8 @@ _MAX_ROLLOUT_PAUSE = timedelta(minutes=1)
 """A pod created later than this after the previous one became ready is a replacement, not part of the rollout."""
 _MAX_REVISION_LAG = timedelta(minutes=2)
 """With the Recreate strategy, a ReplicaSet appears only after the old pods have stopped."""
+_NODE_LIFECYCLE = re.compile(r"spec\.unschedulable|node\.kubernetes\.io/|ClusterAutoscaler|karpenter\.sh/")
+"""Cordons, node conditions and the removal of a node have their own causes and fixes."""
 _CONTROLLER_MANAGER = "kube-controller-manager"
 _REVISED_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT)
 
@@ -364,8 +367,8 @@ class EditReader:
                 and (write.verb != "created" or (fields.created(workload) or write.at) + _MAX_ROLLOUT_PAUSE < write.at)
             ]
 
-        if kind == kinds.NODE and (write.verb != "edited" or write.recorded is None):
-            return None  # Its managedFields also change with every write of the kubelet and the network plugin.
+        if kind == kinds.NODE and not _changes_placement(write):
+            return None
         if write.verb == "created" and write.at <= self._installed_at + _MAX_ROLLOUT_PAUSE:
             return None
         affected = select(self._dependents.find_affected(kind, obj, write.recorded))
@@ -434,6 +437,12 @@ def _select_writes(live: Object | None, entries: Sequence[ObjectChange]) -> Iter
         is_disruptive = entry.is_recreation and entry.version.kind in (*WORKLOAD_KINDS, kinds.SERVICE_ACCOUNT)
         if is_disruptive or write.alters_behaviour or (write.alters_behaviour is None and not entry.differences):
             yield write
+
+
+def _changes_placement(write: Write) -> bool:
+    """Return True for a recorded edit of a node's labels or taints. Its managedFields also change with its status."""
+    differences = write.recorded.differences if write.recorded and write.verb == "edited" else ()
+    return not all(_NODE_LIFECYCLE.search(repr(difference)) for difference in differences)
 
 
 def _rebuild(entry: ObjectChange) -> Object:
