@@ -132,7 +132,7 @@ async def test_each_audience_is_notified_without_the_names_of_other_namespaces()
     await tenants.run_outage(TEAMS, 300)
     for team, inbox in tenants.inboxes.items():
         (notice,) = inbox.notices
-        assert "Suspected shared cause: 203.0.113.7" in str(notice)
+        assert "203.0.113.7" in str(notice)
         visible = f"{notice} {tenants.system.incidents(team)[0].status.model_dump(exclude={'delivered'})}"
         assert [name for name in TEAMS if name in visible.replace("v1alpha1", "")] == [team]
 

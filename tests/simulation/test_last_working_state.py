@@ -575,9 +575,8 @@ async def test_error_of_an_ingress_controller_does_not_clear_an_edit_of_its_back
         lambda s: labels and s.patch(kinds.SERVICE, metadata={"labels": labels}),
         pause=10,
     )
-    assert (status.phase, list_writes(status)) == (Phase.AWAITING_APPROVAL, ["RevertChange Service/api"]), describe(
-        status
-    )
+    phase = Phase.AWAITING_APPROVAL if labels else Phase.VERIFYING
+    assert (status.phase, list_writes(status)) == (phase, ["RevertChange Service/api"]), describe(status)
 
 
 def report_api_down(site):

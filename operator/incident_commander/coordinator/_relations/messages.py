@@ -28,12 +28,13 @@ def describe_coincidence(failure: Failure, peers: Sequence[Failure]) -> str:
 
 
 def describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:
-    """Name the host that the workload's own errors point to, and the number of workloads that fail with it."""
+    """Name the host that the failures are known to share, and the number of workloads that fail with it."""
     common = Counter(host for peer in peers for host in sorted(peer.endpoints & failure.endpoints))
     called = {peer.namespace for peer in peers if peer.is_dependency} - {failure.namespace}
     common.update(host for host in sorted(failure.endpoints) if parse_service_host(host, "")[0] in called)
-    hosts = [host for host, _ in common.most_common(1)] or sorted(host for host in failure.endpoints if "." in host)
-    suspect = hosts[0][:253] if hosts else "a common dependency, DNS or the network"
+    remote = sorted(host for host in failure.endpoints if "." in host)
+    own = f" (this workload's errors name {remote[0][:253]})" if remote else ""
+    suspect = common.most_common(1)[0][0][:253] if common else f"a common dependency, DNS or the network{own}"
     count = max(1, len({peer.workload for peer in peers}))
     return (
         f"Suspected shared cause: {suspect}. This workload and at least {count} more were healthy and began failing "
