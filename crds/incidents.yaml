@@ -1362,6 +1362,12 @@ spec:
                     UID of the Incident of a dependency that failed at the same time. It reveals no name from another namespace.
                   type: string
                   maxLength: 256
+                coincidence:
+                  description: >-
+                    Set with the reason SharedCause if only the timing links the other failures, and this one has its own
+                    errors.
+                  type: string
+                  maxLength: 1024
                 assessment:
                   description: The detection agent's assessment.
                   type: object

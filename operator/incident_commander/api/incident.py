@@ -855,6 +855,8 @@ class IncidentStatus(Model):
     """True if the installation accepted FixProposals at the time of the diagnosis. It is only displayed."""
     root_uid: ShortText | None = None
     """UID of the Incident of a dependency that failed at the same time. It reveals no name from another namespace."""
+    coincidence: Text | None = None
+    """Set with the reason SharedCause if only the timing links the other failures, and this one has its own errors."""
     assessment: Assessment | None = None
     """The detection agent's assessment."""
     hypotheses: Annotated[list[Hypothesis], Field(max_length=8)] = []

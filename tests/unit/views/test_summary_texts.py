@@ -237,3 +237,11 @@ def test_the_plan_of_another_incident_does_not_become_an_instruction() -> None:
 @pytest.mark.parametrize(("amounts", "total"), [("1 7 6", "8"), ("192Mi 704Mi 600Mi", "896Mi"), ("100m 2 1", "2100m")])
 def test_an_exceeded_quota_states_the_total_that_is_needed(amounts: str, total: str) -> None:
     assert _format_usage(*(f"r={amount}" for amount in amounts.split())).endswith(f"at least {total}")
+
+
+def test_a_coincidence_replaces_neither_the_cause_nor_the_next_step() -> None:
+    note = "5 other workloads also began failing at about 09:00 UTC, so the cause may be a shared one"
+    shared, own = (page_in(Phase.ESCALATED, Reason.SHARED_CAUSE, coincidence=value) for value in (None, note))
+    assert ("Second suspect" in shared, "check the shared dependency" in shared) == (True, True)
+    assert ("Second suspect" in own, "check the shared dependency" in own) == (False, False)
+    assert (note in own, "--to-revision=3" in own) == (True, True)

@@ -96,6 +96,19 @@ class Failure:
         return any("." in host and parse_service_host(host, "")[0] != self.namespace for host in self.endpoints)
 
 
+def list_shared_hosts(own: Failure, other: Failure) -> list[str]:
+    """Return the hosts in the failure's errors that the other workload uses too. A short name is per namespace."""
+    return sorted(host for host in own.endpoints & other.endpoints if "." in host or own.namespace == other.namespace)
+
+
+def shares_error(own: Failure, other: Failure) -> bool:
+    """Return True for a common host, or for the same error if it names no host."""
+    if own.endpoints and other.endpoints and other.incident:
+        return bool(list_shared_hosts(own, other))
+    is_same = (own.errors and own.errors == other.errors) or (own.diagnosis and own.diagnosis == other.diagnosis)
+    return bool(is_same or list_shared_hosts(own, other))
+
+
 def get_onset(incident: Incident) -> datetime | None:
     """Return when the failure began according to the diagnosis, or else when its first alert did."""
     diagnosed = (fields.parse_moment(top.facts.get("failingSince", "")) for top in incident.status.hypotheses[:1])

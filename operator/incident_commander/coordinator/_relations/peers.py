@@ -15,6 +15,8 @@ from incident_commander.coordinator._relations.failure import (
     find_current_entry,
     get_planning_reason,
     has_later_release_failed,
+    list_shared_hosts,
+    shares_error,
 )
 from incident_commander.coordinator._relations.hold import Link
 from incident_commander.coordinator._relations.intent import Intent
@@ -83,11 +85,6 @@ def measure_breadth(own: Failure, others: Sequence[Failure]) -> Breadth:
     return Breadth.PAIR if is_pair else Breadth.ISOLATED
 
 
-def list_shared_hosts(own: Failure, other: Failure) -> list[str]:
-    """Return the hosts in the failure's errors that the other workload uses too. A short name is per namespace."""
-    return sorted(host for host in own.endpoints & other.endpoints if "." in host or own.namespace == other.namespace)
-
-
 def _are_several(failures: Collection[Failure]) -> bool:
     return len({failure.workload for failure in failures}) >= MIN_PEERS
 
@@ -100,29 +97,21 @@ def _classify(own: Failure, other: Failure, peer: Peer, breadth: Breadth, fix: F
     # Errors about a remote host explain why several undiagnosed workloads fail in the same way.
     # That is a guess from timing, so it does not remove a revert.
     is_presumed = breadth is Breadth.WIDE and not other.incident and own.names_remote_host and fix is not Fix.REVERT
-    return Kind.SHARED_ERROR if is_presumed or _shares_error(own, other) else Kind.TIMING
-
-
-def _shares_error(own: Failure, other: Failure) -> bool:
-    """Return True for a common host, or for the same error if it names no host."""
-    if own.endpoints and other.endpoints and other.incident:
-        return bool(list_shared_hosts(own, other))
-    is_same = (own.errors and own.errors == other.errors) or (own.diagnosis and own.diagnosis == other.diagnosis)
-    return bool(is_same or list_shared_hosts(own, other))
+    return Kind.SHARED_ERROR if is_presumed or shares_error(own, other) else Kind.TIMING
 
 
 def _has_other_error(own: Failure, other: Failure) -> bool:
     """Return True if errors set two failures apart. An undiagnosed workload may share an error about a remote host."""
     if not other.incident:
         return bool(own.errors or own.diagnosis) and not own.names_remote_host
-    return any(failure.errors or failure.diagnosis for failure in (own, other)) and not _shares_error(own, other)
+    return any(failure.errors or failure.diagnosis for failure in (own, other)) and not shares_error(own, other)
 
 
 def _conveys(peer: Failure, own: Failure) -> bool:
     """Return True if the peer's page reports the same cause, and omits no change that this Incident suspects."""
     if peer.is_dependency or list_shared_hosts(own, peer):
         return True
-    is_same = _shares_error(own, peer) or (peer.has_shared_cause and not _has_other_error(own, peer))
+    is_same = shares_error(own, peer) or (peer.has_shared_cause and not _has_other_error(own, peer))
     return is_same and own.revert_commands in ((), peer.revert_commands)
 
 

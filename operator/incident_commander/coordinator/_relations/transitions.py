@@ -20,6 +20,7 @@ from incident_commander.coordinator._relations.failure import (
     get_planning_reason,
     has_later_release_failed,
     is_waiting,
+    shares_error,
 )
 from incident_commander.coordinator._relations.hold import Hold, SharedFix
 from incident_commander.coordinator._relations.messages import (
@@ -166,6 +167,9 @@ def _join_group(draft: Draft, hold: Hold, failure: Failure) -> Transition:
     draft.set(root_uid=next((peer.incident_uid for peer in peers if peer.is_dependency), None) or None)
     if hold.matches[0].kind is not Kind.TIMING and not failure.diagnosis:
         draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
+    is_known = any(peer.is_dependency or shares_error(failure, peer) for peer in peers)
+    has_own_evidence = not is_known and (failure.errors or failure.diagnosis)
+    draft.set(coincidence=describe_coincidence(failure, peers) if has_own_evidence else None)
     has_later_release = has_later_release_failed(incident, failure)
     hypotheses = draft.fields.get("hypotheses", incident.status.hypotheses)
     cause = describe_shared_cause(failure, peers)

@@ -22,7 +22,7 @@ _BROAD_CAUSES = (Cause.APP_NOT_ANSWERING, Cause.MEMORY_LEAK)
 def select_subject(subject: Subject) -> str:
     """Return the cause's name for a title only if the summary presents it as likely, and otherwise the alert."""
     status, suspect = subject.incident.status, subject.suspect
-    is_overruled = status.related or subject.reason == Reason.SHARED_CAUSE or describe_correction(subject.incident)
+    is_overruled = status.related or subject.has_shared_cause or describe_correction(subject.incident)
     if suspect is None or is_overruled:
         return status.alert
     is_refined = suspect.cause in _BROAD_CAUSES and "remedy" in suspect.facts
@@ -37,7 +37,7 @@ def describe_cause(subject: Subject) -> list[str]:
     first, *rest = _describe_diagnosis(subject)
     if outage and not wait:  # Only a page about an applied fix names no wait.
         return ["possibly the fix itself", f"the diagnosis before the fix was: {first}"]
-    return [first, *rest]
+    return [first, *rest, *filter(None, [subject.coincidence])]
 
 
 def _describe_diagnosis(subject: Subject) -> list[str]:
@@ -47,7 +47,7 @@ def _describe_diagnosis(subject: Subject) -> list[str]:
         return [correction]
     if status.related is not None and reason != Reason.SHARED_APPROVAL:
         return [status.related.message]
-    if reason == Reason.SHARED_CAUSE:
+    if subject.has_shared_cause:
         planned = find_condition(status.conditions, ConditionType.PLANNED)
         shared = strip_shared_cause_advice(planned.message if planned else status.message)
         return [shared, *(_explain(incident, suspect, "second suspect") if suspect else ())]

@@ -165,7 +165,7 @@ def _read_final_stage(subject: Subject) -> Stage:
     incident, status = subject.incident, subject.incident.status
     if get_closure(incident) is not None:
         return Stage.CLOSED
-    stage = _STAGES_BY_REASON.get(subject.reason, Stage.MANUAL)
+    stage = Stage.MANUAL if subject.coincidence else _STAGES_BY_REASON.get(subject.reason, Stage.MANUAL)
     if stage is Stage.REQUEST and any(attempt.needs_follow_up for attempt in status.execution.attempts):
         return stage
     if status.outcome in (Outcome.RECOMMENDED, Outcome.EXPIRED) and status.plan is not None:

@@ -39,6 +39,16 @@ class Subject:
         return self.entry.reason if self.entry else ""
 
     @property
+    def coincidence(self) -> str:
+        """The note on other failures that only timing links. It replaces neither the cause nor the next step."""
+        return (self.incident.status.coincidence or "") if self.reason == Reason.SHARED_CAUSE else ""
+
+    @property
+    def has_shared_cause(self) -> bool:
+        """Whether the Incident was escalated for a cause that several workloads probably share."""
+        return self.reason == Reason.SHARED_CAUSE and not self.coincidence
+
+    @property
     def is_reopened(self) -> bool:
         """Whether the operator works on an escalated Incident again, whose page is still open."""
         return bool(self.entry and self.entry.phase is Phase.ESCALATED) and not self.incident.status.phase.terminal
