@@ -95,7 +95,7 @@ class View:
     waits_seconds: float = 0.0
     """The requeue delay while the Incident is queued for diagnosis, otherwise 0."""
     hold: Hold | None = None
-    """What other Incidents do to the next step; read only before a step that they could change."""
+    """The effect of other Incidents on the next step; read only before a step that they could change."""
     undo_seen: bool | None = None
     """Whether the target shows the pre-image again; None when it could not be read."""
     undo_waits: str = ""

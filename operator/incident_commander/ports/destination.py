@@ -18,7 +18,7 @@ class Summary:
     subject: str = ""
     """The name of the cause or alert, for a title."""
     options: tuple[str, ...] = ()
-    """What else a user can do, one sentence each."""
+    """A user's other options, one sentence each."""
 
     @property
     def rows(self) -> tuple[tuple[str, str], ...]:

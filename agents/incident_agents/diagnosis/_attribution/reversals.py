@@ -46,7 +46,7 @@ class Revert:
     writes: list[Reversal] = field(default_factory=list)
     """Empty unless the executor can revert every part that can be reverted at all."""
     previews: list[Preview] = field(default_factory=list)
-    """What ``kubectl incident revert`` does to each object."""
+    """The effect of ``kubectl incident revert`` on each object."""
     restarts: list[str] = field(default_factory=list)
     """The workloads, as ``Kind/name``, whose pods loaded reverted configuration."""
     deviations: list[str] = field(default_factory=list)

@@ -1,4 +1,4 @@
-"""The table that chooses how one object of a change is taken back."""
+"""The table that chooses how one object of a change is reverted."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ class Record(Flag):
 
 
 class Shape(Flag):
-    """What the edits did to the object."""
+    """The kind of edits that the object received."""
 
     RELEASE = auto()
     """They include the workload's current release."""
     REPLACED_RELEASE = auto()
     PLAIN_EDIT = auto()
-    """The last edit, of fields that RevertChange takes back without recorded versions."""
+    """The last edit, of fields that RevertChange reverts without recorded versions."""
     UNUSUAL_EDIT = auto()
     """The last edit, but of other fields, repeated or old."""
     OTHER = auto()
@@ -48,7 +48,7 @@ class WayFacts:
 
 
 class Way(Enum):
-    """How the object is taken back."""
+    """The method that reverts the object."""
 
     NOTHING = auto()
     COMMAND = auto()

@@ -1,4 +1,4 @@
-"""What ``show`` reads from the cluster to complete an Incident's summary."""
+"""Read the cluster state with which ``show`` completes an Incident's summary."""
 
 from __future__ import annotations
 

@@ -7,7 +7,7 @@ from enum import Flag, auto
 
 
 class Kind(Flag):
-    """What links the Incident to another Incident or workload."""
+    """The kind of link to another Incident or workload."""
 
     DEPENDENCY = auto()
     """The target depends on the other workload or node, which is failing."""
@@ -50,7 +50,7 @@ class Peer(Flag):
 
 
 class Step(Flag):
-    """What the Incident would do next if it were alone."""
+    """The Incident's next step if it were alone."""
 
     WRITE = auto()
     """Vote on a fix that needs no approval."""
@@ -78,7 +78,7 @@ class Fix(Flag):
 
 
 class Stage(Flag):
-    """What the Incident has done so far."""
+    """The Incident's progress so far."""
 
     NEW = auto()
     """It has neither voted nor paged."""

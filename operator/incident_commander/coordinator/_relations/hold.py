@@ -38,13 +38,13 @@ class Link:
     failure: Failure | None = None
     """The other side, if it is known."""
     detail: Effect | SharedFix | RelatedIncident | datetime | None = None
-    """What the status may say about it. For an unknown peer, the time until which it is awaited."""
+    """The details that the status may report. For an unknown peer, the time until which it is awaited."""
     breadth: Breadth = Breadth.ISOLATED
 
 
 @dataclass(frozen=True, slots=True)
 class Hold:
-    """What other Incidents do to an Incident's next step."""
+    """The effect of other Incidents on an Incident's next step."""
 
     step: Step
     rule: Rule = Rule.UNRELATED

@@ -1,4 +1,4 @@
-"""What an Incident would do next if it were alone. Pure."""
+"""The next step that an Incident would take if it were alone. Pure."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ class Intent:
 
     @property
     def stage(self) -> Stage:
-        """What the Incident has done before this step."""
+        """The Incident's progress before this step."""
         incident, status = self.view.incident, self.view.incident.status
         if status.phase is Phase.PENDING:
             return Stage.NEW  # A proposed fix may have interrupted its wait.

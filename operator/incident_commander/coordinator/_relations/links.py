@@ -42,7 +42,7 @@ _MAX_WAIT = timedelta(minutes=15)
 
 @dataclass(frozen=True, slots=True)
 class Surroundings:
-    """What was read about other Incidents and workloads. A part that the step does not need is empty."""
+    """The state of other Incidents and workloads. A part that the step does not need is empty."""
 
     neighbours: Sequence[Incident] = ()
     """The other Incidents of the namespace."""

@@ -9,7 +9,7 @@ from incident_commander.coordinator._relations.facts import Breadth, Fix, Kind, 
 
 
 class Decision(enum.Enum):
-    """What the Incident does instead of its next step."""
+    """The action that replaces the Incident's next step."""
 
     PROCEED = "Proceed"
     CREDIT = "Name the fix"

@@ -46,7 +46,7 @@ class Reach(Flag):
     """Whether the failure has the kind and the breadth that the change could cause."""
 
     FITS = auto()
-    """What fails depends on the change, and such a change can cause this kind of failure."""
+    """The failing workloads depend on the change, and such a change can cause this kind of failure."""
     UNCERTAIN = auto()
     """Something that does not depend on it got worse too, or something that does is unaffected."""
     MISFITS = auto()

@@ -24,7 +24,7 @@ from incident_commander.views._summary.subject import Subject
 
 
 class Stage(Flag):
-    """What the Incident waits for."""
+    """The event or action that the Incident waits for."""
 
     BLOCKED = auto()
     """No plan can be applied, because of an obstacle that a user must remove."""
@@ -53,7 +53,7 @@ class Stage(Flag):
 
 
 class Diagnosis(Flag):
-    """What is known about the cause."""
+    """The state of the diagnosis."""
 
     NONE = auto()
     """No cause is suspected."""
@@ -66,7 +66,7 @@ class Diagnosis(Flag):
 
 
 class Fix(Flag):
-    """What the operator's writes have achieved."""
+    """The result of the operator's writes."""
 
     NONE = auto()
     """Nothing was written for the current failure."""

@@ -1,4 +1,4 @@
-"""What else a user can do, besides the next step. Pure."""
+"""A user's options besides the next step. Pure."""
 
 from __future__ import annotations
 

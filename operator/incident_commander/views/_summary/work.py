@@ -1,4 +1,4 @@
-"""What the operator has changed or plans to change, and why it waits or has stopped. Pure."""
+"""Describe the operator's applied and planned changes, and why it waits or has stopped. Pure."""
 
 from __future__ import annotations
 
