@@ -1,4 +1,4 @@
-"""The user-facing summary of a plan: its status and the next step. Pure and deterministic.
+"""The user-facing summary of a plan: its steps and its status. Pure and deterministic.
 
 The reasoning is in the Incident's hypotheses, assessment and forecast.
 """
@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from incident_agents.agent import Case
-from incident_agents.wording import format_duration
 from incident_commander.api._forwarding import list_own_alerts
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Incident
@@ -28,13 +27,8 @@ def build_account(
 
     ``objects`` has the keys ``target`` and ``namespace`` if those objects could be read.
     """
-    next_step = (
-        "Next: the agents reject the plan and the Incident is escalated."
-        if denial is not None
-        else _describe_next_step(plan, policy)
-    )
     return Account(
-        story=f"{_describe_status(plan, policy, denial)}\n{next_step}"[:8192],
+        story=_describe_status(plan, policy, denial)[:8192],
         audience=list_audience(case.incident, objects),
         approval_required=needs_approval(get_mode(policy), plan),
         hold=denial.message[:1024] if denial is not None else "",
@@ -58,19 +52,3 @@ def _describe_status(plan: Plan, policy: RemediationPolicy | None, denial: Guard
     if needs_approval(get_mode(policy), plan):
         return f"Waiting for approval: {steps}"
     return f"About to {'open a pull request' if plan.delivery is Delivery.PULL_REQUEST else 'be applied'}: {steps}"
-
-
-def _describe_next_step(plan: Plan, policy: RemediationPolicy | None) -> str:
-    window = format_duration(plan.verification.window_seconds)
-    if get_mode(policy) is Mode.OBSERVE:
-        return "Next: no automatic change is made; apply the fix manually."
-    is_request = plan.delivery is Delivery.PULL_REQUEST
-    can_undo = not (is_request or plan.has_manual_undo) and any(step.undo.possible for step in plan.steps)
-    verification = f"verified for {window}{' and rolled back if it does not help' if can_undo else ''}"
-    if needs_approval(get_mode(policy), plan) and policy is not None:
-        limit = format_duration(policy.spec.approval.expires_after_seconds)
-        done = "merged" if is_request else "applied"
-        return f"Next: the plan expires unless it is approved within {limit}. Once {done}, it is {verification}."
-    if is_request:
-        return f"Next: the pull request opens as soon as a quorum agrees. Once merged, it is {verification}."
-    return f"Next: the plan is applied as soon as a quorum agrees, then {verification}."

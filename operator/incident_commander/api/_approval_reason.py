@@ -5,6 +5,8 @@ It holds only text, because a new field would change the digest that earlier ver
 
 from __future__ import annotations
 
+import re
+
 LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"
 """Makes the diagnosis agent's vote mandatory, but only as the first reason."""
 MUTABLE_IMAGE = "which has no digest"
@@ -22,3 +24,8 @@ def parse_approval_markers(text: str) -> set[str]:
     """Return the markers in an approval reason."""
     markers = {m for m in (MUTABLE_IMAGE, DATA_ON_VOLUME, DELETES_LOCAL_DATA, MIN_HEALTHY_SETTING) if m in text}
     return markers | {LOG_APPROVAL_REASON} if text.startswith(LOG_APPROVAL_REASON) else markers
+
+
+def strip_setting_marker(text: str) -> str:
+    """Remove the parenthesis with ``MIN_HEALTHY_SETTING``, which an approver does not need."""
+    return re.sub(rf" \([^()]*{re.escape(MIN_HEALTHY_SETTING)}\)", "", text)

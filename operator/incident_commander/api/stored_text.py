@@ -23,6 +23,10 @@ COMMAND_SEPARATOR = ": kubectl "
 """Separates advice from its command in signed facts, which hold only text."""
 
 _LOGS_UNREAD = "the workload's logs could not be read after the fix; check the kubelet and the pods/log permission"
+_CAUSE_CODE = re.compile(r"((?<=no sign of )[A-Z]\w+|[A-Z]\w+(?= is still present: ))|[A-Z]\w+(?= may affect new pods)")
+_VERDICT = re.compile(
+    r"(did not help|service worse|still unhealthy)(?: and was undone)?(?: \((?:[^()]|\([^()]*\))*\))?"
+)
 _REJECTED_PLAN = re.compile(r"([a-z0-9.-]{1,253}): ([A-Z]\w{1,255}) \((.*?)(?:\); (?=[a-z0-9.-]+: [A-Z]\w+ \()|\)?$)")
 
 
@@ -86,6 +90,30 @@ def strip_check_names(message: str, checks: Iterable[Check]) -> str:
     for check in checks:
         message = message.replace(f"{check.name}: ", "")
     return message
+
+
+def strip_cause_codes(message: str) -> str:
+    """Replace the causes that earlier releases named in the messages of verification checks."""
+    return _CAUSE_CODE.sub(lambda match: "the cause" if match[1] else "a problem", message)
+
+
+def strip_step_name(message: str) -> str:
+    """Remove the name of the plan's step from the message of a guard."""
+    return re.sub(r"(?:^|(?<=: ))step [\w-]+: ", "", message)
+
+
+def parse_conclusion(message: str, failed_checks: Iterable[str], undo_command: str) -> str:
+    """Reduce a status message to what the field ``conclusion`` would hold: no prefix, check or undo command."""
+    for detail in failed_checks:
+        message = message.replace(f" ({detail})", "").replace(f": {detail}", "")
+    message = _VERDICT.sub(r"\1", re.sub(r"^(proposed fix \S+|waiting|undoing): ", "", message))
+    return strip_step_name(message).replace(f". To revert the change, run {undo_command}", "")
+
+
+def split_confirming_command(summary: str) -> tuple[str, str]:
+    """Split a signed summary into the cause and the command that tells its variants apart, which may be empty."""
+    cause, _, command = summary.partition("; to tell them apart: ")
+    return cause, command
 
 
 def format_series_ref(name: str, labels: Mapping[str, str]) -> str:

@@ -27,7 +27,7 @@ SETTLE = timedelta(seconds=1)
 POLL_SECONDS = 2.0
 MIN_REPORTED_WAIT = timedelta(seconds=2)
 """Minimum wait before the Queued status is written."""
-QUEUED_MESSAGE = "queued: other Incidents are being diagnosed, critical ones first"
+QUEUED_MESSAGE = "the diagnosis is queued behind other Incidents, critical ones first"
 _BUSY_PHASES = frozenset({Phase.DIAGNOSING, Phase.PLANNING, Phase.VOTING})
 _ENTRY_TTL = timedelta(seconds=10)
 """An entry that has not polled for this long is evicted: its Incident was deleted or is blocked elsewhere."""

@@ -14,7 +14,7 @@ from types import MappingProxyType
 from incident_commander.api.causes import Cause
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry
-from incident_commander.api.names import ANNOTATION_RESTARTED_AT
+from incident_commander.api.names import ANNOTATION_RESTARTED_AT, ANNOTATION_RETRIED_AT
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.paging import PageState, Problem
@@ -22,6 +22,7 @@ from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Citation, CitationKind, Severity
 from incident_commander.api.stored_text import strip_rejected_plans
+from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence.kube.fields import parse_moment
 from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.history._attempts import AttemptState, get_attempt_state, has_undoable_change
@@ -286,10 +287,13 @@ def _describe_plan(incident: Incident, plan: Plan) -> str:
 def _list_other_changes(plan: Plan, plan_text: str) -> Iterator[str]:
     """Yield the changed fields that the plan's description does not already mention."""
     diff = [change for step in plan.steps for change in list_changes(step.operations, step.pre_image)]
-    descriptions = [
-        describe_changes([change]) for change in diff if ANNOTATION_RESTARTED_AT not in f"{change.path}{change.after}"
-    ]
+    descriptions = [describe_changes([change]) for change in diff if not _is_trigger(f"{change.path}{change.after}")]
     yield from [text for text in descriptions if text not in plan_text][:_MAX_CHANGE_LINES]
+
+
+def _is_trigger(change: str) -> bool:
+    """Return True for an annotation that only makes a controller act."""
+    return ANNOTATION_RESTARTED_AT in change or ANNOTATION_RETRIED_AT in change
 
 
 def _describe_impact(impact: Impact | None) -> str:
@@ -324,7 +328,7 @@ def _select_evidence(incident: Incident, message: str, *, cites: bool) -> Iterat
     new = {
         item.value: item
         for item in citations
-        if _is_informative(item.value) and item.value.split(":")[-1] not in message
+        if item.path != SYMPTOM_QUERY and _is_informative(item.value) and item.value.split(":")[-1] not in message
     }
     preferred = sorted(
         (item for item in new.values() if item.kind in _PREFERRED_EVIDENCE),

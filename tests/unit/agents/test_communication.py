@@ -14,7 +14,7 @@ from incident_agents.communication.vote import vote
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.kinds import DEPLOYMENT, REMEDIATION_POLICY
 from incident_commander.api.meta import ObjectMeta
-from incident_commander.api.plan import ActionName, Plan, Undo, Verb
+from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.api.policy import Mode, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.role import Role
@@ -82,20 +82,13 @@ class TestStory:
         assert "applied" not in story
         assert "rolled back" not in story
 
-    @pytest.mark.parametrize("possible", [True, False])
-    def test_rollback_is_promised_only_with_an_undo(self, possible) -> None:
-        steps = [step.model_copy(update={"undo": Undo(possible=possible)}) for step in a_plan().steps]
-        plan = a_plan().model_copy(update={"steps": steps})
-        story = build_account(a_case(an_incident()), plan, policy(Mode.AUTO), None, {}).story
-        assert ("rolled back" in story) is possible
-
     def test_says_what_is_in_the_way(self) -> None:
         told = self.tell(found=FROZEN)
         assert told.story.startswith("Blocked (FreezeWindow): scale web from 2 to 3\nReason: freeze window christmas")
         assert told.hold == FROZEN.message
 
-    def test_says_what_comes_next(self) -> None:
-        assert "\nNext: the plan is applied as soon as a quorum agrees, then verified for" in self.tell().story
+    def test_leaves_the_next_step_to_the_summary(self) -> None:
+        assert "Next" not in self.tell().story
 
     def test_the_same_facts_give_the_same_words(self) -> None:
         assert self.tell() == self.tell()

@@ -531,3 +531,13 @@ async def test_a_finding_about_the_service_that_a_new_client_uses_is_its_effect(
     for dependency, is_offered in (("api", True), ("vendor.example", False)):
         full = Finding(Cause.DATABASE_CONNECTIONS_EXHAUSTED, evidence.target, 84, "", (), {"dependency": dependency})
         assert (choose_suspect(case, list_suspects(case, [full])) is not None) is is_offered
+
+
+async def test_the_brief_says_whose_requests_fail_and_names_the_changed_field_plainly():
+    shop = Shop()
+    shop.web.roll_out(tag="failing")
+    top, *_ = await shop.diagnose()
+    print(top.brief)
+    assert top.brief.symptom.startswith("requests to Deployment/shop/web fail: the error ratio rose from 0% to")
+    assert ("is affected" in top.brief.symptom, "is affected" in top.brief.cause) == (True, False)
+    assert top.brief.cause.startswith("Deployment/web was released (image ")

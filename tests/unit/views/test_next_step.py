@@ -6,14 +6,16 @@ from typing import get_type_hints
 
 import pytest
 
+from incident_commander.adapters.destinations.content import build_content
 from incident_commander.api._attention import FinalCheck, FinalCheckResult
 from incident_commander.api._decision_table import find_row
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
-from incident_commander.api.incident import Phase, StepOutcome, Verification
+from incident_commander.api.incident import Phase, StepOutcome, TimelineEntry, Verification
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis, RejectedPlan
 from incident_commander.cli.work.targets import TARGETS
+from incident_commander.notifier.messages import build_notice
 from incident_commander.views._summary import suggest_manual_fix, summarise
 from incident_commander.views._summary.clauses import mark_commands
 from incident_commander.views._summary.facts import Facts
@@ -21,7 +23,7 @@ from incident_commander.views._summary.options import suggest_trigger
 from incident_commander.views._summary.steps import _WORDINGS
 from incident_commander.views._summary.table import NEXT_STEP_TABLE, NextStep
 from tests.unit.cli.stage import applied, incident
-from tests.unit.consensus.council import WEB
+from tests.unit.consensus.council import NOW, WEB
 from tests.unit.views.test_summary_texts import CRASH, escalate
 
 REVERT = "kubectl incident revert 0123456789ab -n shop"
@@ -113,4 +115,31 @@ def test_of_two_fixes_the_revert_is_the_step_and_the_other_an_option():
     status = escalated.status.model_copy(update={"hypotheses": [top, CHANGE]})
     summary = summarise(escalated.model_copy(update={"status": status}))
     assert summary.next == f"Revert it: `{REVERT}`."
-    assert summary.options == ("Recreate it: `kubectl expose deploy/web`.",)
+    assert summary.options == (
+        "If the change must stay, fix its effect instead. Recreate it: `kubectl expose deploy/web`.",
+    )
+
+
+def test_an_approval_has_no_competing_revert_and_each_caution_is_a_sentence():
+    plan = incident(Phase.AWAITING_APPROVAL).status.plan
+    reason = f"it may not help: {CHANGE.summary}; the policy requires 1 (51 %, spec.limits.minHealthyPercent)"
+    entry = TimelineEntry(at=NOW, actor="c", reason="ApprovalRequired", phase=Phase.AWAITING_APPROVAL, serial=1)
+    plan = plan.model_copy(update={"approval_reason": reason})
+    waiting = incident(Phase.AWAITING_APPROVAL, hypotheses=[CHANGE], plan=plan, timeline=[entry])
+    assert summarise(waiting).next.endswith(" Caution: it may not help. The policy requires 1.")
+    notice = build_notice(waiting, 1, "ApprovalRequired", NOW)
+    assert (notice.revert_commands, REVERT in build_content(notice).text()) == ((REVERT,), False)
+
+
+@pytest.mark.parametrize("confidence", [55, 88])
+def test_a_change_behind_another_cause_is_named_and_offered_unless_that_cause_is_likely(confidence):
+    escalated = escalate(top := CRASH.model_copy(update={"confidence": confidence, "facts": {}}))
+    change = SUSPECT.model_copy(update={"summary": "Deployment/web was released"})
+    status = escalated.status.model_copy(update={"hypotheses": [top, change]})
+    summary = summarise(escalated.model_copy(update={"status": status}))
+    assert summary.cause.endswith("Possible trigger: Deployment/web was released.")
+    assert any("rollout undo" in option for option in summary.options) is (confidence == 55)
+
+
+def test_without_a_cause_the_recent_changes_are_an_option():
+    assert "`kubectl incident changes -n shop`" in summarise(escalate(LOCATION, Reason.CAUSE_UNKNOWN)).advice

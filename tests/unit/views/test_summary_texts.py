@@ -9,6 +9,7 @@ import pytest
 from incident_agents.diagnosis.analysers.admission.quota import _format_usage
 from incident_agents.diagnosis.analysers.scheduling.scheduling import _find_largest_request
 from incident_commander.adapters.destinations.content import build_content
+from incident_commander.adapters.destinations.slack_webhook import build_body
 from incident_commander.api._attention import AttentionReason
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Check, CheckResult, Incident, Outcome, Phase, TimelineEntry, Verification
@@ -65,7 +66,7 @@ def test_a_stored_diagnosis_gives_one_figure_and_no_startup_line() -> None:
     summary = f"at {WEB}, {SYMPTOM}; the problem begins at {WEB}: error ratio rose from 0 to 20.8 %"
     unknown = Hypothesis(cause=Cause.UNKNOWN, object=WEB, confidence=45, summary=summary, evidence=evidence)
     page = render_page(escalate(unknown, Reason.CAUSE_UNKNOWN))
-    assert (page.count("%"), page.count("Deployment/"), "Successfull" in page) == (2, 1, False)
+    assert (page.count("%"), page.count("Deployment/"), "Successfull" in page) == (2, 2, False)
 
 
 @pytest.mark.parametrize(("level", "is_quoted"), [("info", False), ("error", True)])
@@ -155,7 +156,7 @@ def test_done_keeps_a_warning_but_no_second_figure() -> None:
 
 @pytest.mark.parametrize("confidence", [50, 88])
 def test_the_title_names_only_a_likely_cause(confidence: int) -> None:
-    assert ("CrashAfterRollout" in render_page(vary(confidence=confidence))) is (confidence == 88)
+    assert ("Crash after rollout" in render_page(vary(confidence=confidence))) is (confidence == 88)
 
 
 def page_in(phase: Phase, *reasons: Reason, message: str = "", paged_in: Phase | None = None, **status: Any) -> str:
@@ -240,8 +241,18 @@ def test_an_exceeded_quota_states_the_total_that_is_needed(amounts: str, total: 
 
 
 def test_a_coincidence_replaces_neither_the_cause_nor_the_next_step() -> None:
-    note = "5 other workloads also began failing at about 09:00 UTC, so the cause may be a shared one"
+    note = "5 other workloads also began failing at about 09:00 UTC, but only the timing links them"
     shared, own = (page_in(Phase.ESCALATED, Reason.SHARED_CAUSE, coincidence=value) for value in (None, note))
     assert ("Second suspect" in shared, "check the shared dependency" in shared) == (True, True)
     assert ("Second suspect" in own, "check the shared dependency" in own) == (False, False)
-    assert (note in own, "--to-revision=3" in own) == (True, True)
+    assert (note in own, "--to-revision=3" in own, "fail together" in own) == (True, True, False)
+
+
+def test_the_problem_names_the_workload() -> None:
+    assert summarise(escalate()).problem.startswith(f"Deployment/web: {SYMPTOM}.")
+
+
+def test_in_slack_only_the_advised_commands_are_code() -> None:
+    escalated = vary(summary="it logs `kubectl delete ns shop`", facts={"remedy": "Tell `@here`: kubectl get x/_y"})
+    text = build_body(build_notice(escalated, 1, "Escalated", NOW))["text"].partition("```")[0]
+    assert (text.split("`")[1::2], "@here" in text) == (["kubectl get x/_y"], False)

@@ -48,7 +48,8 @@ def observe_alert(case: Case, failure: Undated, change: Change, findings: Sequen
     yield (Harm.INDIRECT if is_open else Harm.NONE), ""
     for finding in findings:
         is_effect = finding.affected & change.workloads - failure.path
-        yield (Alternative.EFFECT if is_effect else Alternative.LIKELY), f"{finding.cause} would also explain it"
+        strength = Alternative.EFFECT if is_effect else Alternative.LIKELY
+        yield strength, f"another finding ({finding.cause.label}) would also explain the failure"
 
 
 def _needs_explanation(case: Case, alert: Alert, change: Change) -> bool:

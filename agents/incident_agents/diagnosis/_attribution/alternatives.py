@@ -38,7 +38,7 @@ def iter_alternatives(
     rivals = [finding for finding in findings if _is_rival(case, outage, change, reached, finding)]
     for rival in sorted(rivals, key=lambda finding: _may_be_effect(change, finding)):
         strength = Alternative.FINDING if _may_be_effect(change, rival) else Alternative.LIKELY
-        yield strength, f"{rival.cause} would also explain it"
+        yield strength, f"another finding ({rival.cause.label}) would also explain the failure"
     for ref in sorted(broken & outage.path):
         yield (Alternative.LIKELY if is_minor(change) else Alternative.POSSIBLE), f"the pods of {ref} fail"
     yield from ((Alternative.POSSIBLE, note) for note in _iter_unhealthy_workloads(case, outage, reached))

@@ -43,7 +43,7 @@ def iter_caveats(symptom: Symptom, step: Step) -> Iterator[str]:
         if rate * share * seconds < _MIN_AFFECTED_REQUESTS:
             yield f"fewer than {_MIN_AFFECTED_REQUESTS} requests were affected"
     if is_recovering(symptom, step):
-        yield "it is already recovering, as after a warm-up"
+        yield "the service is already recovering, as after a warm-up"
 
 
 def iter_change_caveats(case: Case, outage: Outage, change: Change) -> Iterator[str]:

@@ -41,11 +41,14 @@ def explain(
     change, failure, link = suspect.change, suspect.failure, suspect.link
     is_measured = suspect.decision is Decision.APPLY
     doubt = _DOUBT_BY_RULE.get(suspect.rule) or suspect.doubt
-    doubt = doubt or ("its harm was not measured" if link else "only the timing links them")
-    cause = f"{change.description} at {change.at:%H:%M}Z" + (f"; {link}" if link else "")
-    cause += "" if is_measured or (link and not suspect.doubt) else f", but {doubt}"
+    doubt = doubt or ("no request metric confirms the harm" if link else "only the timing links it to the failure")
+    event = f"{change.description} at {change.at:%H:%M}Z"
+    grounds = f"; {link}" if link else ""
+    grounds += "" if is_measured or (link and not suspect.doubt) else f", but {doubt}"
     mechanism = next((finding for finding in effects if not finding.cause.record.inferred), None)
-    cause = "; ".join(filter(None, (cause, *_list_notes(case, suspect), mechanism.summary if mechanism else "")))
+    effect = f"; {mechanism.summary}" if mechanism else ""
+    cause = "; ".join(filter(None, (event + grounds, *_list_notes(case, suspect)))) + effect
+    explanation = f"{event}{change.author and f' by {change.author}'}{grounds}{effect}"
     error = None if mechanism else _cite_error(case, suspect, findings)
     summary = f"{failure.describe()}, {'when' if is_measured else 'after' if link else 'possibly because'} {cause}"
     summary += f"; it logs: {extract_message(error.value, _MAX_QUOTE_LENGTH)}" if error else ""
@@ -68,7 +71,8 @@ def explain(
         command = shlex.join(("kubectl", "logs", job.short_ref, "-n", job.namespace or ""))
         facts["remedy"] = Remedy(f"Find out what {job.short_ref} changed, and undo that", command=command)
     affected = finding.affected | ({failure.workload.ref} if failure.workload else set())
-    return replace(finding, facts=facts, affected=affected, explanation=cause, coincides=is_offer or not is_measured)
+    coincides = is_offer or not is_measured
+    return replace(finding, facts=facts, affected=affected, explanation=explanation, coincides=coincides)
 
 
 def _estimate(suspect: Suspect, findings: Sequence[Finding], *, is_confirmed: bool) -> int:

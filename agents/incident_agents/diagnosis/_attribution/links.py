@@ -91,7 +91,7 @@ def iter_reports(
                 yield Link.PROOF, f"Kubernetes reports the changed {difference.key} as the problem"
             is_plain_setting = is_addition(difference) or difference.key == "value"
             if not is_plain_setting and _is_quoted(difference, text):
-                yield Link.PROOF, "Kubernetes reports a value that it changed as the problem"
+                yield Link.PROOF, "Kubernetes reports the changed value as the problem"
 
 
 def iter_logged_links(case: Case, change: Change, path: Set[str], findings: Sequence[Finding]) -> Iterator[Observation]:
@@ -102,7 +102,7 @@ def iter_logged_links(case: Case, change: Change, path: Set[str], findings: Sequ
     cited = (*(c for failing in logged for c in failing.citations), *(c for finding in own for c in finding.evidence))
     text = "\n".join(extract_message(c.value, _MAX_MESSAGE_LENGTH) for c in cited if c.kind is CitationKind.LOG)
     if any(_is_quoted(difference, text) for edit in change.edits for difference in list_differences(edit)):
-        yield Link.LOGGED, "its errors quote a value that it set"
+        yield Link.LOGGED, "the logged errors quote the new value"
     for finding in own if change.kind is ChangeKind.RELEASE and not is_minor(change) else ():
         if finding.cause in _USED_UP:
             yield Link.LOGGED, f"its pods have since used up {_USED_UP[finding.cause]}"
@@ -122,7 +122,7 @@ def iter_links(case: Case, change: Change, refs: Set[str], findings: Sequence[Fi
         for finding in (f for f in confident if not is_workload and refs & (reached | f.affected)):
             is_found = str(finding.object) == str(edit.object) and not finding.cause.record.inferred
             if is_found and not (is_new_client(case, edit) and str(edit.object) in refs):
-                yield Link.SYMPTOM, f"{finding.cause} was found in {edit.object.short_ref}"
+                yield Link.SYMPTOM, f"{edit.object.short_ref} has a fault ({finding.cause.label})"
 
 
 def iter_neighbour_links(case: Case, change: Change, path: frozenset[str]) -> Iterator[Observation]:
@@ -182,7 +182,7 @@ def _iter_links(case: Case, edit: ObjectEdit, workload: Workload, findings: Sequ
             yield f"the pods of {workload.short_ref} wait for {name}"
     for cause in (finding.cause for finding in own if finding.cause is not Cause.MEMORY_LEAK):
         if cause.record.resource and lowers_limit(edit, cause.record.resource):
-            yield f"it lowered the {cause.record.resource} limit that {workload.short_ref} now reaches"
+            yield f"the change lowered the {cause.record.resource} limit that {workload.short_ref} now reaches"
     if edit.kind is ChangeKind.DNS and any(OWN_DNS_FAILURE in gap for gap in case.evidence.gaps):
         yield OWN_DNS_FAILURE
     for log in case.listen_to(workload) if edit.kind in LOGGED_EFFECTS else ():

@@ -140,7 +140,7 @@ def _iter_alternatives(
         is_dependency = any(case.by_ref[ref].health.healthy is False for ref in blamed & case.by_ref.keys())
         can_be_released = finding.cause.record.brought_by or finding.cause is Cause.CRASH_LOOP
         if is_outside or is_dependency or (is_minor(change) and not can_be_released):
-            yield Alternative.CERTAIN, f"{finding.cause} explains it"
+            yield Alternative.CERTAIN, f"another finding ({finding.cause.label}) explains the failure"
     if own:
         yield Alternative.EFFECT, ""
 

@@ -145,7 +145,7 @@ def _iter_misfits(
     if failing := sorted(broken & outage.path - (frozenset() if change.kind is ChangeKind.ROUTE else dependants)):
         yield f"the pods of {failing[0]} fail, which do not depend on it"
     if not _is_on_path(case, outage, change) and outage.is_healthy_at(change.workloads):
-        yield "its own requests are served as before"
+        yield "only its callers fail, while its own metrics are normal"
 
 
 def _iter_wider_failures(case: Case, outage: Outage, change: Change) -> Iterator[str]:
@@ -157,7 +157,7 @@ def _iter_wider_failures(case: Case, outage: Outage, change: Change) -> Iterator
             yield f"{reading.subject}, which does not depend on it, got worse too"
     is_dependency = outage.workload.ref in dependants - change.workloads
     if is_dependency and change.kind is ChangeKind.RELEASE and outage.is_healthy_at(change.workloads):
-        yield "its own requests are served as before"
+        yield "only its callers fail, while its own metrics are normal"
 
 
 def _iter_harm(case: Case, outage: Outage, change: Change, broken: Set[str]) -> Iterator[Observation]:

@@ -193,15 +193,19 @@ def add_symptom(case: Case, finding: Finding) -> Finding:
         return finding
     if finding.cause is not Cause.UNKNOWN:
         return replace(finding, evidence=(*finding.evidence, outage.cite()))
-    summary = "; ".join(filter(None, (outage.describe(), *list_outage_notes(case, outage), finding.summary)))
+    notes = (describe_lead(case, outage), *list_extent(outage))
+    summary = "; ".join(filter(None, (outage.describe(), *notes, finding.summary)))
     return replace(finding, summary=summary, evidence=(outage.cite(), *finding.evidence))
 
 
-def list_outage_notes(case: Case, outage: Outage) -> list[str]:
-    """Describe what the measurement rules out, and which pods and requests are affected."""
-    change = find_traffic_change(outage) or _describe_counter_evidence(case, outage)
-    notes = (change, describe_affected_pods(outage, outage.workload), describe_affected_group(outage))
-    return [note for note in notes if note]
+def describe_lead(case: Case, outage: Outage) -> str | None:
+    """Describe a change of the traffic, or else what the measurement rules out."""
+    return find_traffic_change(outage) or _describe_counter_evidence(case, outage)
+
+
+def list_extent(outage: Outage) -> list[str]:
+    """Describe which pods and requests are affected."""
+    return list(filter(None, (describe_affected_pods(outage, outage.workload), describe_affected_group(outage))))
 
 
 def _describe_counter_evidence(case: Case, outage: Outage) -> str | None:

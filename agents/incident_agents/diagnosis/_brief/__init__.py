@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis._attribution.outages import Outage, find_outages
-from incident_agents.diagnosis._attribution.stage import list_outage_notes
+from incident_agents.diagnosis._attribution.outages import Outage, find_outages, list_dependants
+from incident_agents.diagnosis._attribution.stage import describe_lead, list_extent
+from incident_agents.diagnosis._attribution.traffic import find_traffic_change
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.collection import Complaint, Source
 from incident_agents.diagnosis.complaints.lead import Lead, quote_message
@@ -14,8 +15,19 @@ from incident_agents.diagnosis.onset import list_preceding_changes
 from incident_agents.diagnosis.symptoms.failure_rate import find_failure_origin
 from incident_commander.api.statement import LOCALISER, Brief
 from incident_commander.evidence import citing
+from incident_commander.evidence._symptoms.symptom import Quantity
+from incident_commander.evidence.collect.gaps import format_names
 from incident_commander.evidence.logs._errors import is_error_line
 from incident_commander.history.words.citations import quote_error
+from incident_commander.history.words.text import shorten_clauses
+
+_MAX_CALLERS = 3
+_TRAFFIC_ADVICE = "find out where the new traffic comes from, and add replicas if it is legitimate"
+_FAILURES = {
+    Quantity.ERROR_RATIO: "requests to {} fail:",
+    Quantity.SLOW_RATIO: "requests to {} are slow:",
+    Quantity.LATENCY: "requests to {} are slow:",
+}
 
 
 def build_brief(case: Case, finding: Finding) -> Brief | None:
@@ -27,8 +39,8 @@ def build_brief(case: Case, finding: Finding) -> Brief | None:
 def build_unknown_brief(case: Case, unknown: Finding, lead: Lead | None, observation: str) -> Brief:
     """Return the leads for a failure without a cause, recent changes first."""
     outage, origin = _find_cited_outage(case, unknown), find_failure_origin(case)
-    leads = [*list_preceding_changes(case), *(list_outage_notes(case, outage) if outage else [observation])]
-    suspect, advice = unknown.object, ""
+    leads = [*list_preceding_changes(case), describe_lead(case, outage) if outage else observation]
+    suspect, advice = unknown.object, _TRAFFIC_ADVICE if outage and find_traffic_change(outage) else ""
     if unknown.analyser == LOCALISER:
         located = localise(case)[0]
         if outage is None or outage.workload.ref != located.workload.ref:
@@ -40,9 +52,9 @@ def build_unknown_brief(case: Case, unknown: Finding, lead: Lead | None, observa
         leads.append(f"the errors begin at {suspect}")
     if lead is not None and _is_new_error(case, lead.error):
         source = lead.error.subject or suspect
-        leads.append(f"{'it' if str(source) == str(suspect) else source} reports {quote_error(lead.error.citation)}")
+        leads.append(f"{source or 'it'} reports {quote_error(lead.error.citation)}")
         if lead.remedy != quote_message(lead.error.message):
-            advice = unknown.facts.get("remedy", "")
+            advice = unknown.facts.get("remedy", advice)
         suspect = suspect if unknown.analyser == LOCALISER else source
     brief = _assemble(case, outage, "; ".join(filter(None, leads)))
     return brief.model_copy(update={"suspect": suspect, "advice": citing.redact_and_truncate(advice, 256)})
@@ -60,7 +72,15 @@ def _find_cited_outage(case: Case, finding: Finding) -> Outage | None:
 
 
 def _assemble(case: Case, outage: Outage | None, cause: str) -> Brief:
-    symptom = ""
-    if outage is not None:
-        symptom = outage.symptom.describe() if outage.workload.ref == str(case.evidence.target) else outage.describe()
+    symptom = shorten_clauses(_describe_symptom(case, outage), 255) if outage else ""
     return Brief(symptom=citing.redact_and_truncate(symptom, 256), cause=citing.redact_and_truncate(cause, 1024))
+
+
+def _describe_symptom(case: Case, outage: Outage) -> str:
+    """State whose requests fail, by how much, which of them, and which workloads make them."""
+    workload, symptom = outage.workload, outage.symptom
+    failure = _FAILURES.get(symptom.quantity, "at {},").format(workload.ref)
+    refs = list_dependants(case, frozenset({workload.ref})) - {workload.ref}
+    callers = sorted(w.short_ref for w in case.workloads if w.ref in refs and w.namespace == workload.namespace)
+    dependants = f"it serves {format_names(callers, _MAX_CALLERS)}" if callers else ""
+    return "; ".join(filter(None, (f"{failure} {symptom.describe()}", *list_extent(outage), dependants)))

@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import enum
+import html
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from functools import partial
 
 from yarl import URL
 
+from incident_commander.api._phrases import split_camel_case, strip_namespace
 from incident_commander.api.causes import Cause
+from incident_commander.api.detection import DetectedFailure
 from incident_commander.api.meta import format_deadline
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.ports import Notice
@@ -20,6 +25,9 @@ _MAX_MESSAGE_LENGTH = 800
 """Longer than other lines, because an escalation's message holds both the cause and the advice."""
 _MAX_PART_LENGTH = 1100
 _MAX_LINKS, _MAX_LINK_LENGTH = 4, 1000
+_OPTIONS = "Also"
+_OWN_NAMES = frozenset((*Cause, *DetectedFailure))
+_COMMAND = re.compile(r"(?<![^ (])`((?:kubectl|helm) [^`]+)`")
 
 
 class Stage(enum.Enum):
@@ -101,16 +109,21 @@ class Content:
     commands: tuple[str, ...]
     links: tuple[tuple[str, str], ...]
 
-    def text(self, max_length: int = 20_000, inert: Callable[[str], str] = str) -> str:
+    def text(self, max_length: int = 20_000, inert: Callable[[str], str] = str, *, has_code: bool = False) -> str:
         """Render the text. Above ``max_length`` characters, drop the links and then facts, last first.
 
-        ``inert`` escapes the destination's markup. It is not applied to URLs.
+        ``inert`` escapes the destination's markup. It is not applied to URLs. If the destination ``has_code`` spans,
+        the commands in the next step and the options keep theirs.
         """
-        facts = [inert(f"{name}: {line}" if name else line) for name, line in self.facts]
+        advise = partial(escape_around_commands, escape=inert) if has_code else inert
+        facts = [
+            (advise if name == _OPTIONS else inert)(f"{name}: {line}" if name else line) for name, line in self.facts
+        ]
         optional_lines = [*facts, " · ".join(f"{name}: {address}" for name, address in self.links)]
-        before, after = (self.verdict, self.message, self.next_step), (self.footer, *self.commands)
+        before = (inert(self.verdict), inert(self.message), advise(self.next_step))
+        after = [inert(line) for line in (self.footer, *self.commands)]
         while True:
-            rendered = "\n".join(filter(None, [*map(inert, before), *optional_lines, *map(inert, after)]))
+            rendered = "\n".join(filter(None, [*before, *optional_lines, *after]))
             if len(rendered) <= max_length or not optional_lines:
                 return rendered
             optional_lines.pop()
@@ -121,7 +134,7 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     title, stage = classify_notice(notice)
     cause = notice.cause if notice.cause != Cause.UNKNOWN else ""
     summary = notice.summary or notice.escalation
-    cause = summary.subject if summary else cause
+    cause = _name_subject(summary.subject or notice.alert) if summary else cause
     subject = ", ".join(filter(None, [cause or notice.alert, notice.target or notice.name]))
     location = f" in {notice.namespace}" if notice.namespace else ""
     location += f" ({notice.cluster})" if notice.cluster else ""
@@ -137,11 +150,13 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     if summary is not None:
         *lines, next_step = list_escalation_lines(summary)
         message, advice = "\n".join(lines), " ".join((next_step, *(text for _, text in options)))
-        command_lines = tuple(command for command in command_lines if f"`{command}`" not in advice)
+        rivals = notice.revert_commands if notice.act_by else ()  # The plan that awaits approval is the revert.
+        command_lines = tuple(line for line in command_lines if f"`{line}`" not in advice and line not in rivals)
+    is_change_explained = summary is not None and summary.subject == Cause.HARMFUL_CHANGE
     facts = {
-        "Plan": [notice.plan],
+        "Plan": [strip_namespace(notice.plan, notice.namespace) if summary else notice.plan],
         "Blast radius": [] if notice.escalation else [notice.blast_radius],
-        "Last change": list(notice.changed),
+        "Last change": [line for line in notice.changed if not is_change_explained or line.startswith("commit ")],
         "Evidence" if notice.name and notice.event != "Insights" else "": list(notice.evidence),
         "Change": [] if notice.proposed_by else list(notice.changes),
         "Votes": [notice.votes],
@@ -177,7 +192,7 @@ def list_option_facts(notice: Notice) -> tuple[tuple[str, str], ...]:
     decisions = [f"`{command}`" for command in list_commands(notice) if command not in notice.revert_commands]
     options = notice.summary.options if notice.summary else ()
     text = " ".join(option for option in options if not any(command in option for command in decisions))
-    return (("Also", sanitise_line(text, _MAX_PART_LENGTH)),) if text else ()
+    return ((_OPTIONS, sanitise_line(text, _MAX_PART_LENGTH)),) if text else ()
 
 
 def list_proposal_facts(notice: Notice) -> tuple[tuple[str, str], ...]:
@@ -205,10 +220,26 @@ def list_commands(notice: Notice) -> list[str]:
     return [show, *notice.revert_commands, *others]
 
 
+def escape_around_commands(advice: str, escape: Callable[[str], str]) -> str:
+    """Escape advice, but leave its commands as code that can be pasted. They can neither mention nor link."""
+    parts = _COMMAND.split(advice)
+    return "".join(f"`{_escape_command(part)}`" if index % 2 else escape(part) for index, part in enumerate(parts))
+
+
+def _escape_command(command: str) -> str:
+    command = re.sub(r"(?<!\w)@(?=\w)", "\N{FULLWIDTH COMMERCIAL AT}", command)
+    return html.escape(command, quote=False).replace("](", "] (")
+
+
 def sanitise_line(text: str, max_length: int = MAX_LINE_LENGTH) -> str:
     """Reduce text to one printable line, which prevents header injection and bidirectional overrides."""
     plain = "".join(character for character in " ".join(text.split()) if character.isprintable())
     return plain if len(plain) <= max_length else f"{plain[: max_length - 1].rstrip()}…"
+
+
+def _name_subject(name: str) -> str:
+    """Spell out the name of a cause or of the detector's alert. A user's alert keeps its name."""
+    return split_camel_case(name) if name.partition(" ")[0] in _OWN_NAMES else name
 
 
 def _select_tone(stage: Stage, severity: str) -> Tone:

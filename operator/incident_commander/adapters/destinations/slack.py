@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from incident_commander.adapters.destinations.content import (
     classify_notice,
+    escape_around_commands,
     list_commands,
     list_escalation_lines,
     list_option_facts,
@@ -34,7 +35,12 @@ def slack_body(notice: Notice) -> dict[str, str]:
         if notice.act_by and not (notice.diff_omitted or summary)
         else "",
     ]
-    text = "\n".join(_escape_markup(line) for line in lines if line)
+    text = "\n".join(
+        escape_around_commands(line, _escape_markup)
+        if summary and line.startswith(("Next: ", "Also: "))
+        else _escape_markup(line)
+        for line in filter(None, lines)
+    )
     command_lines = "\n".join(_escape_markup(command) for command in list_commands(notice))
     return {"text": f"{text[:3000]}\n```{command_lines}```" if command_lines else text[:3000]}
 

@@ -21,9 +21,8 @@ def build_body(notice: Notice) -> dict[str, str]:
     """Build a payload with only ``text``, which every Slack-compatible receiver displays."""
     notification = build_content(notice)
     command_lines = "\n".join(notification.commands)
-    verdict, _, rest = (
-        notification.text(_MAX_TEXT_LENGTH, _escape_markup).removesuffix(command_lines).strip().partition("\n")
-    )
+    text = notification.text(_MAX_TEXT_LENGTH, _escape_markup, has_code=True)
+    verdict, _, rest = text.removesuffix(command_lines).strip().partition("\n")
     # Markdown treats text on the opening fence's line as a language name and hides it.
     return {"text": "\n".join(filter(None, [f"*{verdict}*", rest, command_lines and f"```\n{command_lines}\n```"]))}
 

@@ -86,6 +86,7 @@ SHARED_FACTS: Mapping[str, str] = {
     "exitCode": "the container's exit code",
     "expandable": "`true` or `false`: the StorageClass allows volume expansion",
     "expected": "the address or backend that appears to be correct",
+    "externalHost": "the called host, if it is outside the cluster",
     "failure": "why the Job failed",
     "failureLink": "what ties the change to the failure, apart from timing",
     "failures": "the number of failed or missed runs",

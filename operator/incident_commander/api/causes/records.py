@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal, Self
 
+from incident_commander.api._phrases import split_camel_case
 from incident_commander.api.causes.instruction import Instruction
 
 
@@ -237,6 +238,12 @@ class Cause(enum.StrEnum):
         member._value_ = record.name
         member.record = record
         return member
+
+    @property
+    def label(self) -> str:
+        """The name as words for the middle of a sentence, such as ``dependency down``."""
+        words = split_camel_case(self.value)
+        return words if words[:2].isupper() else words[0].lower() + words[1:]
 
     # Admission: the API server refuses an object before it is stored.
     QUOTA_EXCEEDED = Record(
@@ -1062,7 +1069,7 @@ class Cause(enum.StrEnum):
         "DependencyDown",
         "A dependency of the workload is unavailable.",
         object="the dependency's workload or Service; absent if neither is known",
-        facts="dependency dependent reason remedy",
+        facts="dependency dependent externalHost reason remedy",
         values={
             "reason": "how calls fail: `TimedOut`, `RateLimited`, `CircuitBreakerOpen`, `ServerErrors`, "
             "`NotReached` (no connection) or `NameNotResolved` (DNS); set for external hosts and "
@@ -1070,7 +1077,10 @@ class Cause(enum.StrEnum):
         },
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout CPUThrottled NetworkLatency",
         in_chains=True,
-        next_steps=("Fix ${facts.dependency} first; ${facts.dependent} depends on it.",),
+        next_steps=(
+            "Check the status page of ${facts.externalHost} or contact its owner, because it is outside the cluster.",
+            "Fix ${facts.dependency} first; ${facts.dependent} depends on it.",
+        ),
         advice=Advice(
             "dependency",
             "The cause is in a dependency, which has its own Incident.",

@@ -24,7 +24,7 @@ _MAX_CAUSE_LENGTH, _MAX_PLAN_LENGTH, _MAX_SUSPECT_LENGTH = 240, 200, 300
 def describe_coincidence(failure: Failure, peers: Sequence[Failure]) -> str:
     """State that other workloads began failing too, without suspecting anything."""
     others = format_count(len({peer.workload for peer in peers}), "other workload")
-    return f"{others} also began failing at about {failure.started_at:%H:%M} UTC, so the cause may be a shared one"
+    return f"{others} also began failing at about {failure.started_at:%H:%M} UTC, but only the timing links them"
 
 
 def describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:

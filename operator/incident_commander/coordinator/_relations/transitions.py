@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime
 
 from incident_commander.api._approval_reason import format_approval_reason
@@ -83,7 +84,8 @@ def turn_into_offer(view: View, draft: Draft, plan: Plan) -> Plan:
     if hold is None or hold.decision is not Decision.OFFER or hold.failure is None:
         return plan
     is_wide = hold.matches[0].breadth is Breadth.WIDE
-    note = (describe_shared_cause if is_wide else describe_coincidence)(hold.failure, hold.peers)
+    is_linked = _has_known_link(hold.failure, hold.peers)
+    note = (describe_shared_cause if is_wide and is_linked else describe_coincidence)(hold.failure, hold.peers)
     if is_wide and find_current_entry(view.incident, Reason.SHARED_CAUSE) is None:
         draft.record(Reason.SHARED_CAUSE, note, event=False)  # The request then pages for the others too.
     if plan.proposal_only:
@@ -167,8 +169,7 @@ def _join_group(draft: Draft, hold: Hold, failure: Failure) -> Transition:
     draft.set(root_uid=next((peer.incident_uid for peer in peers if peer.is_dependency), None) or None)
     if hold.matches[0].kind is not Kind.TIMING and not failure.diagnosis:
         draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
-    is_known = any(peer.is_dependency or shares_error(failure, peer) for peer in peers)
-    has_own_evidence = not is_known and (failure.errors or failure.diagnosis)
+    has_own_evidence = not _has_known_link(failure, peers) and (failure.errors or failure.diagnosis)
     draft.set(coincidence=describe_coincidence(failure, peers) if has_own_evidence else None)
     has_later_release = has_later_release_failed(incident, failure)
     hypotheses = draft.fields.get("hypotheses", incident.status.hypotheses)
@@ -185,6 +186,11 @@ def _join_group(draft: Draft, hold: Hold, failure: Failure) -> Transition:
     draft.condition(ConditionType.PLANNED, False, Reason.SHARED_CAUSE, cause + note)
     message = f"{cause} No fix was applied, and {advice}."
     return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.SHARED_CAUSE, message, resolved=False).build()
+
+
+def _has_known_link(failure: Failure, peers: Sequence[Failure]) -> bool:
+    """Return True if more than timing links the failure to one of its peers."""
+    return any(peer.is_dependency or shares_error(failure, peer) for peer in peers)
 
 
 def _mention(draft: Draft, related: RelatedIncident) -> None:

@@ -40,6 +40,10 @@ _MAX_REVISION_LAG = timedelta(minutes=2)
 """With the Recreate strategy, a ReplicaSet appears only after the old pods have stopped."""
 _NODE_LIFECYCLE = re.compile(r"spec\.unschedulable|node\.kubernetes\.io/|ClusterAutoscaler|karpenter\.sh/")
 """Cordons, node conditions and the removal of a node have their own causes and fixes."""
+_CONTAINER_FIELD = re.compile(
+    r"^containers\[(?P<container>[^\]]*)\]\.(?:env\[(?P<variable>[^\]]*)\](?:\.value)?|(?P<field>\S+)):(?= )"
+)
+_VARIABLE = re.compile(r'\{"name": "[^"]*", "value": ("[^"]*")\}')
 _CONTROLLER_MANAGER = "kube-controller-manager"
 _REVISED_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT)
 
@@ -202,7 +206,7 @@ class EditReader:
                     at=at,
                     author=author,
                     verb="restarted" if is_restart else "released",
-                    detail="" if is_restart else ", ".join(describe_differences(old.template, new.template)),
+                    detail="" if is_restart else _describe_release(old.template, new.template),
                     citation=citing.cite_object(new.source, "metadata.creationTimestamp"),
                     workloads=frozenset({reference(workload)}),
                     effective=(Interval(at, self._find_rollout_end(new.since, members)),),
@@ -447,6 +451,18 @@ def _changes_placement(write: Write) -> bool:
 
 def _rebuild(entry: ObjectChange) -> Object:
     return build_stub(entry.before if entry.version.is_deletion and entry.before else entry.version)
+
+
+def _describe_release(old: Object, new: Object) -> str:
+    """List the differences between two pod templates, as in ``env MODE a → b``. A sole container is not named."""
+    is_sole = len(fields.items(new, "spec", "containers")) == 1
+
+    def shorten(match: re.Match[str]) -> str:
+        field = f"env {match['variable']}" if match["variable"] else match["field"]
+        return field if is_sole else f"container {match['container']} {field}"
+
+    texts = (_CONTAINER_FIELD.sub(shorten, text) for text in describe_differences(old, new))
+    return ", ".join(_VARIABLE.sub(r"\1", text) for text in texts)
 
 
 def _get_helm_release(obj: Object, author: str) -> str:

@@ -12,6 +12,8 @@ import unicodedata
 from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta
 
+from incident_commander.api._phrases import split_camel_case as split_camel_case
+
 ASCII_FALLBACKS = {"→": ">", "…": "...", "·": "-", "✓": "+", "✗": "x"}
 """ASCII substitutes for characters that a terminal or font may lack."""
 _UNSAFE_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"})
@@ -116,12 +118,6 @@ def format_signed_duration(value: timedelta) -> str:
 def format_count(count: int, singular: str, plural: str = "") -> str:
     """Format a count with its noun: ``1 entry``, ``2 entries``."""
     return f"{count} {singular if count == 1 else plural or f'{singular}s'}"
-
-
-def split_camel_case(name: str) -> str:
-    """Convert a CamelCase name to a phrase, such as ``Quorum reached``."""
-    words = re.sub(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z]{2})(?=[A-Z][a-z])", " ", name)
-    return words[:1] + re.sub(r"\b[A-Z](?=[a-z])", lambda match: match[0].lower(), words[1:])
 
 
 def _escape_char(char: str) -> str:

@@ -47,8 +47,8 @@ def find_floor_shortfall(
     if not disruption.takes_ready_pods or disruption.remaining >= floor:
         return None
     return Shortfall(
-        f"{step.action} may leave {disruption.remaining} of {disruption.desired} pods of {step.target} ready; "
-        f"the policy requires {floor} ({percent} %, {MIN_HEALTHY_SETTING})",
+        f"the fix may leave {disruption.remaining} of {disruption.desired} pods of {step.target} ready, "
+        f"but the policy requires {floor} ({percent} %, {MIN_HEALTHY_SETTING})",
         disruption.remaining,
         disruption.retry_at,
     )

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 
 from incident_commander.api._decision_table import find_row
+from incident_commander.api._phrases import strip_namespace
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.statement import Hypothesis
 from incident_commander.history.words.text import join_sentences, shorten_clauses
@@ -68,5 +69,4 @@ def _strip_repeated_cause(advice: str, cause: str) -> str:
 
 
 def _render(incident: Incident, sentences: list[str], limit: int = MAX_PART_LENGTH) -> str:
-    own_namespace = rf"\b([A-Z][a-z][A-Za-z]*)/{re.escape(incident.metadata.namespace or '')}/"
-    return shorten_clauses(re.sub(own_namespace, r"\1/", join_sentences(sentences)), limit)
+    return shorten_clauses(strip_namespace(join_sentences(sentences), incident.metadata.namespace or ""), limit)

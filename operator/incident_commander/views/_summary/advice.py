@@ -111,7 +111,9 @@ def advise_on(subject: Subject, hypothesis: Hypothesis) -> list[str]:
         later = advice.permanent_fix and f"before the next release: {select_product(advice.permanent_fix, hypothesis)}"
         return [f"{text}: `{advice.command}`", later]
     if ref is None or "remedy" in hypothesis.facts or is_specific or mentions_command(text):
-        return [mark_commands(text)]
+        revert = hypothesis.facts.get("revertCommand")
+        effects = hypothesis.facts.get("revertEffects") if revert and revert in text else ""
+        return [mark_commands(text), f"that {effects}" if effects else ""]
     return [text, f"start with {format_kubectl('describe', ref)}"]
 
 
@@ -124,7 +126,7 @@ def suggest_inspection(subject: Subject, ref: TargetRef | None) -> str:
     if _may_lack_logs(subject):
         events = shlex.join(("kubectl", "get", "events", "-n", ref.namespace or "", "--field-selector", "type=Warning"))
         return f"see why its pods fail with `{events}`"
-    return f"look for new errors with {format_kubectl('logs', ref)}, then check the services that it calls"
+    return f"read its latest errors with {format_kubectl('logs', ref)}"
 
 
 def _may_lack_logs(subject: Subject) -> bool:

@@ -7,7 +7,7 @@ from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis
+from incident_commander.api.statement import CitationKind, Hypothesis
 from incident_commander.api.stored_text import read_brief, strip_shared_cause_advice
 from incident_commander.history._current import describe_correction
 from incident_commander.history.reports.verdicts import get_root_incident
@@ -26,7 +26,7 @@ def select_subject(subject: Subject) -> str:
     if suspect is None or is_overruled:
         return status.alert
     is_refined = suspect.cause in _BROAD_CAUSES and "remedy" in suspect.facts
-    return status.alert if is_refined or suspect.confidence < MIN_CONFIDENCE else suspect.cause.value
+    return status.alert if is_refined or not subject.is_cause_likely else suspect.cause.value
 
 
 def describe_cause(subject: Subject) -> list[str]:
@@ -37,7 +37,7 @@ def describe_cause(subject: Subject) -> list[str]:
     first, *rest = _describe_diagnosis(subject)
     if outage and not wait:  # Only a page about an applied fix names no wait.
         return ["possibly the fix itself", f"the diagnosis before the fix was: {first}"]
-    return [first, *rest, *filter(None, [subject.coincidence])]
+    return [first, *rest, "" if subject.incident.status.related else subject.coincidence]
 
 
 def _describe_diagnosis(subject: Subject) -> list[str]:
@@ -54,13 +54,20 @@ def _describe_diagnosis(subject: Subject) -> list[str]:
     if alerts and incident.spec.target_ref is None and not any(map(is_measured, alerts)):
         return ["the alert's query failed or returned no data, so its data source may be down"]
     if suspect is not None:
-        certainty = "possible" if suspect.confidence < MIN_CONFIDENCE else "likely"
-        return _explain(incident, suspect, f"{certainty} ({suspect.confidence}%)")
+        certainty = "likely" if subject.is_cause_likely else "possible"
+        return [*_explain(incident, suspect, f"{certainty} ({suspect.confidence}%)"), _describe_trigger(subject)]
     if root := get_root_incident(incident):
         return [f"probably the outage of Incident {root}"]
     unknown = (read_brief(hypothesis) for hypothesis in status.hypotheses if hypothesis.cause is Cause.UNKNOWN)
     verdict = "not identified yet" if status.phase in (Phase.PENDING, Phase.DIAGNOSING) else "not identified"
     return [verdict, *(lead for brief in unknown for lead in split_clauses(brief.cause))]
+
+
+def _describe_trigger(subject: Subject) -> str:
+    """Name the suspected change behind another cause, because the plan or an option reverts it."""
+    if (change := subject.other_change) is None:
+        return ""
+    return f"possible trigger: {read_cause(change)[0][0]}"
 
 
 def _explain(incident: Incident, hypothesis: Hypothesis, label: str) -> list[str]:

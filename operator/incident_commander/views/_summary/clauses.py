@@ -7,8 +7,10 @@ import re
 from incident_commander.api.incident import CheckResult
 from incident_commander.api.statement import CitationKind, Hypothesis
 from incident_commander.api.stored_text import (
+    parse_conclusion,
     parse_workload_failing_after_job,
     read_brief,
+    split_confirming_command,
     strip_rejected_plans,
 )
 from incident_commander.evidence.logs._errors import has_error_wording, is_error_line
@@ -18,13 +20,14 @@ from incident_commander.views._summary.subject import Subject
 
 _PARENTHESES = r"\((?:[^()]|\([^()]*\))*\)"
 _SEPARATOR = re.compile(rf"""{_PARENTHESES}|"[^"]*"|`[^`]*`|(; )""")
-_VERDICT = re.compile(rf"(did not help|service worse|still unhealthy)(?: and was undone)?(?: {_PARENTHESES})?")
 _PRODUCT_OPTIONS = re.compile(r"(?<=\()(?:[A-Z]\w+:? [^(),;]+[,;] )+[A-Z]\w+:? [^(),;]+(?=\))")
 _COMMAND = re.compile(
     r"""(?:(?<=: )|(?<= run ))(?:kubectl|helm) (?:'[^']*'|"[^"]*"|\([^()]*\)|[^`'"()])+?"""
     r"""(?=[.;,] |\.?$| \(|\)| (?:and|or|then) )"""
 )
 _CONTEXT_LENGTH, _MIN_PRODUCT_PREFIX = 8, 6
+_DETAIL_LENGTHS = (700, 500)
+"""The lengths at which the coordinator truncates failed checks in a status message."""
 
 
 def split_clauses(text: str, quoted: str = "") -> list[str]:
@@ -37,7 +40,7 @@ def split_clauses(text: str, quoted: str = "") -> list[str]:
 
 def read_cause(hypothesis: Hypothesis) -> tuple[list[str], str]:
     """Return the sentences of the cause without routine log lines, and the command that confirms it, if any."""
-    text, _, check = (read_brief(hypothesis).cause or hypothesis.summary).partition("; to tell them apart: ")
+    text, check = split_confirming_command(read_brief(hypothesis).cause or hypothesis.summary)
     if workload := parse_workload_failing_after_job(text):
         text = text.replace(f"; {workload} ", f"; possibly as a result, {workload} ")
     lines = [citation.value for citation in hypothesis.evidence if citation.kind is CitationKind.LOG]
@@ -55,17 +58,9 @@ def read_status(subject: Subject) -> list[str]:
     incident, status, verification = subject.incident, subject.incident.status, subject.incident.status.verification
     advice = "".join(advise_by_default(incident, top) for top in status.hypotheses[:1])
     text = subject.strip_codes(strip_rejected_plans(status.message)).removesuffix(advice)
-    if verification and verification.result is CheckResult.FAIL and verification.message:
-        for limit in (700, 500):  # The coordinator's limits for this detail.
-            detail = subject.strip_codes(verification.message[:limit])
-            text = text.replace(f" ({detail})", "").replace(f": {detail}", "")
-    text = _VERDICT.sub(r"\1", re.sub(r"^(proposed fix \S+|waiting|undoing): ", "", text))
-    return split_clauses(strip_step_name(text).replace(f". To revert the change, run {incident.undo_command}", ""))
-
-
-def strip_step_name(message: str) -> str:
-    """Remove the name of the plan's step from the message of a guard."""
-    return re.sub(r"(?:^|(?<=: ))step [\w-]+: ", "", message)
+    failure = verification.message if verification and verification.result is CheckResult.FAIL else ""
+    details = [subject.strip_codes(failure[:limit]) for limit in _DETAIL_LENGTHS if failure]
+    return split_clauses(parse_conclusion(text, details, incident.undo_command))
 
 
 def mark_commands(advice: str) -> str:

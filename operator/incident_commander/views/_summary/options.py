@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.history._attempts import has_undoable_change
+from incident_commander.history.words.text import join_sentences
 from incident_commander.planning._fix_proposals.draft import build_draft_command
 from incident_commander.views._summary.advice import (
     advise_on,
@@ -35,8 +37,8 @@ def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str
     incident = subject.incident
     if facts.stage is not Stage.CLOSED:
         yield from list_tasks(incident)[step is NextStep.FOLLOW_UP :]
-    if facts.stage in Stage.MANUAL | Stage.SHARED_CAUSE | Stage.APPROVAL | Stage.UNAPPLIED:
-        yield _offer_revert(step, subject)
+    if facts.stage in Stage.MANUAL | Stage.SHARED_CAUSE | Stage.UNAPPLIED:
+        yield _offer_revert(step, subject) if list_open_reverts(subject) else _offer_changes(step, subject)
     yield from _iter_final(step, facts, subject) if incident.status.phase.terminal else _iter_open(step, subject)
     if not has_undoable_change(incident) or incident.status.phase in (Phase.EXECUTING, Phase.ROLLING_BACK):
         return
@@ -48,14 +50,26 @@ def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str
 
 def _offer_revert(step: NextStep, subject: Subject) -> str:
     """Offer the revert, or the diagnosis's other advice if the revert is the next step."""
-    if not (commands := list_open_reverts(subject)):
-        return ""
     if step is NextStep.REVERT_CAUSE:
         advice = advise_on(subject, subject.suspect)[0] if subject.suspect else ""
-        return "" if commands[0] in advice else advice
-    condition = "if the dependency is healthy, " if step is NextStep.CHECK_DEPENDENCY else ""
+        is_other = advice and list_open_reverts(subject)[0] not in advice
+        return join_sentences(["if the change must stay, fix its effect instead", advice]) if is_other else ""
+    condition = "the dependency is healthy" if step is NextStep.CHECK_DEPENDENCY else "that does not help"
     effects = describe_revert_effects(subject)
-    return f"{condition}{format_reverts(subject)} reverts the suspected change{effects and f': it {effects}'}"
+    return f"if {condition}, {format_reverts(subject)} reverts the suspected change{effects and f': it {effects}'}"
+
+
+def _offer_changes(step: NextStep, subject: Subject) -> str:
+    """While no cause is likely, offer the revert of a weak suspect, or else the list of recent changes."""
+    if step not in (NextStep.FIX_CAUSE, NextStep.INSPECT) or subject.is_cause_likely:
+        return ""
+    if subject.other_change is not None:
+        return join_sentences(advise_on(subject, subject.other_change))
+    if subject.suspect is not None and subject.suspect.cause is Cause.HARMFUL_CHANGE:
+        return ""
+    target = subject.incident.spec.target_ref
+    command = f"{subject.program} changes -n {target.namespace}" if target and target.namespace else ""
+    return command and f"if you suspect a recent change, `{command}` lists each one with the ID that reverts it"
 
 
 def _iter_open(step: NextStep, subject: Subject) -> Iterator[str]:

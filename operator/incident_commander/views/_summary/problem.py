@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from incident_commander.api._attention import FinalCheckResult
 from incident_commander.api._failure import OutageMode
 from incident_commander.api.incident import AlertStatus, Incident, Phase
@@ -15,7 +17,7 @@ from incident_commander.views._summary.subject import Subject
 _ROUTING_KINDS = frozenset({"Service", "Ingress"})
 _WORKLOAD_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod"})
 _FINAL_CHECKS = {
-    FinalCheckResult.READY: "its pods are ready ({pods}), but {alerts}",
+    FinalCheckResult.READY: "its pods are ready ({pods}), but the alert is still firing",
     FinalCheckResult.HEALTHY: "it may have recovered, because it was healthy just before this escalation ({pods})",
 }
 _OUTAGES = {
@@ -30,7 +32,7 @@ def describe_problem(subject: Subject) -> list[str]:
     if subject.reason == Reason.PAUSE_NEEDS_ATTENTION and any(a.active_pause for a in status.execution.attempts):
         return ["GitOps reconciliation is paused for a fix, so new commits are not deployed"]
     measured = next(filter(None, (read_brief(hypothesis).symptom for hypothesis in status.hypotheses)), "")
-    symptom = measured or _describe_alert(incident)
+    symptom = _name_target(incident, measured or _describe_alert(incident))
     if outage := subject.overdue[0]:
         return [outage] if status.execution.attempts else [symptom, outage]
     # After a fix that failed or is not yet verified, a resolved alert may only be the pause before a relapse.
@@ -42,8 +44,16 @@ def describe_problem(subject: Subject) -> list[str]:
     if subject.has_unverified_recovery:
         return [symptom, "after the fix, the workload became ready and the original alert resolved"]
     if (check := status.final_check) is not None and status.phase is Phase.ESCALATED:
-        return [symptom, _FINAL_CHECKS[check.result].format(pods=check.pods, alerts=check.alerts)]
+        return [symptom, _FINAL_CHECKS[check.result].format(pods=check.pods)]
     return [symptom, _describe_impact(incident, is_measured=bool(measured))]
+
+
+def _name_target(incident: Incident, symptom: str) -> str:
+    """Open the symptom with the target, unless it names that or another object."""
+    target = incident.spec.target_ref
+    if target is None or re.search(rf"\b[A-Z][a-z]\w+/|{target.kind} {re.escape(target.name)}\b", symptom):
+        return symptom
+    return f"{target.short_ref}: {symptom}"
 
 
 def _describe_alert(incident: Incident) -> str:

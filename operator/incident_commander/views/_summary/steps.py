@@ -5,16 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from incident_commander.actions.helm_drift import describe_outdated_releases
+from incident_commander.api._approval_reason import strip_setting_marker
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.meta import format_deadline
 from incident_commander.api.plan import MANUAL_UNDO_NOTE
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import MIN_CONFIDENCE
-from incident_commander.api.stored_text import parse_workload_failing_after_job, read_brief
+from incident_commander.api.stored_text import mentions_command, parse_workload_failing_after_job, read_brief
 from incident_commander.history.reports.verdicts import has_changes
 from incident_commander.history.words.commands import format_commands
 from incident_commander.history.words.git import describe_delivery, describe_git_follow_up
+from incident_commander.history.words.text import join_sentences
 from incident_commander.views._summary.advice import (
     advise_on,
     describe_revert_effects,
@@ -28,6 +29,7 @@ from incident_commander.views._summary.advice import (
     list_tasks,
     suggest_inspection,
 )
+from incident_commander.views._summary.cause import describe_cause
 from incident_commander.views._summary.clauses import mark_commands, read_cause, split_clauses
 from incident_commander.views._summary.subject import Subject
 from incident_commander.views._summary.table import NextStep
@@ -77,8 +79,12 @@ def _decide(subject: Subject) -> list[str]:
 
 
 def _describe_caution(subject: Subject) -> str:
-    plan = subject.incident.status.plan
-    return f"Caution: {mark_commands(plan.approval_reason)}" if plan and plan.approval_reason else ""
+    """Give each reason for approval as a sentence, without the details that the cause already has."""
+    plan, cause = subject.incident.status.plan, " ".join(describe_cause(subject))
+    reasons = split_clauses(strip_setting_marker(plan.approval_reason or "")) if plan else []
+    parts = (reason.partition(": ") for reason in reasons)
+    first, *rest = [lead if detail in cause else f"{lead}: {detail}" for lead, _, detail in parts] or [""]
+    return first and mark_commands(join_sentences([f"Caution: {first}", *rest]))
 
 
 def _describe_delivery(subject: Subject) -> str:
@@ -160,7 +166,7 @@ def _fix_cause(subject: Subject) -> list[str]:
     is_foreign = suspect.object and target and suspect.object.namespace not in (None, target.namespace)
     _, check = read_cause(suspect)
     affected = parse_workload_failing_after_job(suspect.summary)
-    caution = "confirm the cause before you act" if suspect.confidence < MIN_CONFIDENCE else ""
+    caution = "confirm the cause before you act" if not subject.is_cause_likely else ""
     return [
         f"first tell the possible causes apart with `{check}`" if check else caution,
         affected and f"check {affected} before you fix the Job, whose unfinished run may have broken it",
@@ -185,9 +191,9 @@ def _inspect_suspect(subject: Subject) -> str:
 def _inspect(subject: Subject) -> list[str]:
     incident = subject.incident
     brief = next((read_brief(h) for h in incident.status.hypotheses if h.cause is Cause.UNKNOWN), None)
-    if brief is not None and brief.advice:
-        return [mark_commands(brief.advice)]
-    return [suggest_inspection(subject, (brief.suspect if brief else None) or incident.spec.target_ref)]
+    advice, ref = (brief.advice, brief.suspect) if brief else ("", None)
+    inspection = suggest_inspection(subject, ref or incident.spec.target_ref)
+    return [mark_commands(advice), "" if mentions_command(advice) else inspection]
 
 
 _WORDINGS: dict[NextStep, Callable[[Subject], list[str]]] = {

@@ -2,21 +2,19 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass
 from functools import cached_property
 
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import Hypothesis
-from incident_commander.api.stored_text import parse_overdue_fix, strip_check_names
+from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
+from incident_commander.api.stored_text import parse_overdue_fix, strip_cause_codes, strip_check_names
 from incident_commander.history._attempts import has_undoable_change
 from incident_commander.history.attention import find_page_entry
 from incident_commander.history.reports.verdicts import get_applied_attempt, is_mitigated
 from incident_commander.history.words._suspect import find_suspect
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
-
-_CAUSE_CODE = re.compile(r"((?<=no sign of )[A-Z]\w+|[A-Z]\w+(?= is still present: ))|[A-Z]\w+(?= may affect new pods)")
 
 
 @dataclass(frozen=True)
@@ -75,6 +73,19 @@ class Subject:
         return None if self.is_diagnosis_outdated else find_suspect(self.incident.status.hypotheses)
 
     @property
+    def is_cause_likely(self) -> bool:
+        """Whether the suspect has enough confidence to act on."""
+        return self.suspect is not None and self.suspect.confidence >= MIN_CONFIDENCE
+
+    @cached_property
+    def other_change(self) -> Hypothesis | None:
+        """A suspected change that ranks below ``suspect``, and that the operator has not tried to revert."""
+        status = self.incident.status
+        if self.suspect is None or self.suspect.cause is Cause.HARMFUL_CHANGE or status.execution.attempts:
+            return None
+        return find_suspect([h for h in status.hypotheses if h.cause is Cause.HARMFUL_CHANGE])
+
+    @property
     def has_unverified_recovery(self) -> bool:
         """Whether verification was inconclusive although the workload became healthy and its alerts resolved."""
         status = self.incident.status
@@ -103,8 +114,7 @@ class Subject:
     def strip_codes(self, message: str) -> str:
         """Remove the names of verification checks from a stored message, and the causes that earlier releases named."""
         verification = self.incident.status.verification
-        message = strip_check_names(message, verification.checks if verification else [])
-        return _CAUSE_CODE.sub(lambda match: "the cause" if match[1] else "a problem", message)
+        return strip_cause_codes(strip_check_names(message, verification.checks if verification else []))
 
     def format_command(self, verb: str, *flags: str) -> str:
         """Format a command about the Incident as code."""

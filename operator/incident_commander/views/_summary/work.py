@@ -9,6 +9,7 @@ from incident_commander.api.incident import IncidentStatus, Outcome, Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
+from incident_commander.api.stored_text import strip_step_name
 from incident_commander.guards._blockers import SOURCES
 from incident_commander.history._current import list_rejected_plans
 from incident_commander.history.attention import list_follow_ups
@@ -18,7 +19,7 @@ from incident_commander.history.words.headline import describe_operator_change, 
 from incident_commander.verification.cause import SERVICE_RESTORED
 from incident_commander.views._proposed_fix import describe_blind_spot, find_author
 from incident_commander.views._summary.advice import list_open_reverts
-from incident_commander.views._summary.clauses import mark_commands, read_status, split_clauses, strip_step_name
+from incident_commander.views._summary.clauses import mark_commands, read_status, split_clauses
 from incident_commander.views._summary.subject import Subject
 from incident_commander.views.blockers import describe_blocker
 
@@ -108,6 +109,8 @@ def _describe_stop(subject: Subject, change: str) -> list[str]:
         return [change, "that fix stays applied, but the service is not restored"]
     if reason == Reason.CAUSE_REMAINS:
         return [change, "that fix stays applied and the symptom stopped, but a lasting recovery is not confirmed"]
+    if subject.coincidence:
+        return _explain_missing_fix(subject, change)
     if reason in _EXPLANATIONS:
         return [change, _EXPLANATIONS[reason]]
     if objection := find_objection(incident.status, reason):
@@ -131,5 +134,6 @@ def _explain_missing_fix(subject: Subject, change: str) -> list[str]:
         return [change, f"Runbook {blocked.runbook} was ruled out: {strip_step_name(blocked.message)}"]
     if rejected and list_open_reverts(subject):
         return [f"{change}, because only a user may revert this change"]
-    why = "it is not sure of the cause" if subject.reason == Reason.CAUSE_UNKNOWN else "it has no fix that it may apply"
+    is_unsure = subject.reason == Reason.CAUSE_UNKNOWN or (subject.coincidence and not subject.is_cause_likely)
+    why = "it is not sure of the cause" if is_unsure else "it has no fix that it may apply"
     return [f"{change}, because {why}"]

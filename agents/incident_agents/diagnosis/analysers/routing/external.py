@@ -199,7 +199,12 @@ def _build_finding(host: str, callers: list[tuple[int, _FailedCalls]]) -> Findin
         evidence=tuple(
             citing.cite_log(log.log, group.line) for _, calls in callers[:3] for log, group in calls.errors[-2:]
         ),
-        facts={"dependency": host, "dependent": workload.short_ref, "reason": worst.failing.value},
+        facts={
+            "dependency": host,
+            "dependent": workload.short_ref,
+            "reason": worst.failing.value,
+            "externalHost": host,
+        },
         affected=frozenset(calls.workload.ref for _, calls in callers),
     )
 

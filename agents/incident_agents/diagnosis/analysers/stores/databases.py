@@ -374,7 +374,7 @@ def _build_finding(
     ]
     name = server.name if server is not None else fields.name(service) or _describe_unknown_server(errors.kind)
     dependent = "" if from_server else workload.short_ref
-    callers = "its clients" if from_server else workload.ref
+    callers = "its clients" if from_server or (server is workload and not is_client_pool) else workload.ref
     is_login_error = errors.cause is Cause.DATABASE_CREDENTIALS_INVALID
     target = workload if is_login_error or server is None or is_client_pool else server
     statement = _CLIENT_POOL_SUMMARY.format(name) if is_client_pool else f"{name} {_SUMMARY_VERBS[errors.cause]}"
