@@ -109,7 +109,7 @@ async def test_a_wide_outage_without_errors_makes_one_offer_and_changes_nothing(
     await tenants.release("2", 400)
     await tenants.run_outage(TEAMS, 600)
     (notice,) = tenants.inboxes["chat"].notices
-    assert (notice.event, "Suspected shared cause" in str(notice)) == ("ApprovalRequired", True)
+    assert (notice.event, "only the timing links them" in str(notice)) == ("ApprovalRequired", True)
     await tenants.run_outage([], 1300)
     assert [one.status.outcome for one in tenants.system.incidents()] == [Outcome.SELF_HEALED] * 3
     assert not any(one.status.execution.attempts for one in tenants.system.incidents())
@@ -171,7 +171,7 @@ async def test_peers_count_before_their_alerts_arrive(peer_lead_seconds: int, re
     await tenants.run_outage(TEAMS, 300)
     (incident,) = tenants.system.incidents()
     assert bool(incident.status.execution.attempts) == restarts
-    assert ("Suspected shared cause" in str(tenants.inboxes["chat"].notices)) != restarts
+    assert ("also began failing" in str(tenants.inboxes["chat"].notices)) != restarts
 
 
 def use_recreate(deployment):

@@ -164,5 +164,5 @@ async def test_a_release_during_a_shared_outage_gets_its_own_page_with_an_offer(
     await teams.fail(300, **teams.errors)
     assert (teams.list_fixed(), teams.pager.events) == ([], ["Escalated", "ApprovalRequired"])
     own = str(teams.pager.notices[-1])
-    assert "Suspected shared cause" in own
+    assert "3 other workloads also began failing" in own
     assert "Deployment/api was released" in own

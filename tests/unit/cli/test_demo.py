@@ -167,8 +167,8 @@ def test_an_incident_takes_forty_lines_at_most_and_its_message_a_dozen(story: st
 
 def test_a_rollback_is_reported_and_only_the_failed_fix_asks_for_action(story: str) -> None:
     fixed, undone = story.split("2 of 3:")
-    assert "Message      ✓ Fixed: HarmfulChange" in fixed
-    assert "Message      • Action required: CPUThrottled" in undone
+    assert "Message      ✓ Fixed: Harmful change" in fixed
+    assert "Message      • Action required: CPU throttled" in undone
     assert "made the service worse" in " ".join(undone.split())
     assert re.search(r"^ +kubectl incident claim \S+ -n \S+ *$", undone, re.MULTILINE)
 

@@ -537,7 +537,6 @@ async def test_the_brief_says_whose_requests_fail_and_names_the_changed_field_pl
     shop = Shop()
     shop.web.roll_out(tag="failing")
     top, *_ = await shop.diagnose()
-    print(top.brief)
     assert top.brief.symptom.startswith("requests to Deployment/shop/web fail: the error ratio rose from 0% to")
-    assert ("is affected" in top.brief.symptom, "is affected" in top.brief.cause) == (True, False)
+    assert ("all 3 pods" in top.brief.symptom, "all 3 pods" in top.brief.cause) == (True, False)
     assert top.brief.cause.startswith("Deployment/web was released (image ")
