@@ -21,7 +21,7 @@ from incident_commander.api import kinds
 from incident_commander.api.feedback import FollowUpResult
 from incident_commander.api.impact import Estimate, Impact
 from incident_commander.api.incident import Incident, Outcome, Phase
-from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_RESTORED
+from incident_commander.api.names import LABEL_RESTORED
 from incident_commander.api.plan import Verb
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.coordinator.follow_up import JOURNAL_DELAY, read_follow_up
@@ -39,7 +39,8 @@ from incident_commander.history.scorecard.follow_up import get_recommendation
 from incident_commander.history.service_signals import service_signals
 from incident_commander.history.words.story import began_at
 from incident_commander.intake.predictions import classify_prediction
-from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, PatchType, Telemetry
+from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, Telemetry
+from incident_commander.ports._status import write_incident_status
 
 MAX_RECOVERY_WAIT = timedelta(hours=1)
 """How long to wait for an escalated Incident's alerts to resolve before recording the impact so far."""
@@ -184,20 +185,11 @@ class ImpactRecorder:
         await self._store_record(incident.model_copy(update={"status": status}), cost, profile)
         previous = incident.status.impact or Impact(since=started_at, until=started_at)
         removed = dict.fromkeys(previous.to_json())
-        await self._cluster.patch(
-            kinds.INCIDENT,
-            incident.metadata.namespace,
-            incident.metadata.name,
-            {
-                "status": {
-                    "impact": removed | cost.to_json(),
-                    "followUp": follow_up and {"changedAt": None} | follow_up.to_json(),
-                }
-            },
-            patch_type=PatchType.MERGE,
-            subresource="status",
-            field_manager=FIELD_MANAGER_COORDINATOR,
-        )
+        patch = {
+            "impact": removed | cost.to_json(),
+            "followUp": follow_up and {"changedAt": None} | follow_up.to_json(),
+        }
+        await write_incident_status(self._cluster, incident, patch)
         minutes, money = cost.minutes, cost.money
         linked = self._list_linked(incident)
         same_service = (r for r in linked if (r.namespace, r.profile) == (incident.metadata.namespace, cost.profile))

@@ -18,7 +18,7 @@ from pydantic import ValidationError
 from incident_commander.api import kinds
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.incident import Incident, Phase
-from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, OPERATOR_NAMESPACE
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.statement import Severity
 from incident_commander.coordinator.candidates import list_candidates, list_comparable_patterns, read_health
 from incident_commander.coordinator.status_patch import status_patch
@@ -30,7 +30,8 @@ from incident_commander.llm.inquiries import INQUIRIES
 from incident_commander.llm.inquiry import Inquiry, InquiryContext
 from incident_commander.llm.models import AllModelsFailed, Models
 from incident_commander.llm.record import Exchange, compute_digest, is_inquiry_pending, record_exchange, record_failures
-from incident_commander.ports import Clock, Cluster, PatchType
+from incident_commander.ports import Clock, Cluster
+from incident_commander.ports._status import write_incident_status
 
 MAX_INCIDENT_AGE = timedelta(minutes=30)
 """Maximum time after an Incident starts or finishes in which it is still explained."""
@@ -178,15 +179,7 @@ class Explanations:
     async def _store_explanation(self, incident: Incident, explanation: Explanation) -> None:
         """Patch ``status.explanation``, and disable explanations if an outdated CRD drops the field."""
         status = incident.status.model_copy(update={"explanation": explanation})
-        stored = await self._cluster.patch(
-            kinds.INCIDENT,
-            incident.metadata.namespace,
-            incident.metadata.name,
-            {"status": status_patch(incident.status, status)},
-            patch_type=PatchType.MERGE,
-            subresource="status",
-            field_manager=FIELD_MANAGER_COORDINATOR,
-        )
+        stored = await write_incident_status(self._cluster, incident, status_patch(incident.status, status))
         if len(fields.items(stored, "status", "explanation", "answers")) < len(explanation.answers):
             # Otherwise every reconcile would repeat the paid request.
             self._can_store = False

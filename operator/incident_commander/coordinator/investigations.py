@@ -16,7 +16,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.investigation import DEFAULT_QUESTION, MAX_TRANSCRIPT_LENGTH
-from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, OPERATOR_NAMESPACE
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.coordinator._fix_proposals.investigator import (
     is_attempt_due,
@@ -31,7 +31,8 @@ from incident_commander.errors import ClusterError, NotAnswered, NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.planning.stakes import STAKES
-from incident_commander.ports import Clock, Cluster, PatchType
+from incident_commander.ports import Clock, Cluster
+from incident_commander.ports._status import write_incident_status
 from incident_commander.ports.investigator import Investigator
 
 _log = structlog.get_logger(__name__)
@@ -108,15 +109,8 @@ class Investigations:
         text = transcript.model_dump_json(by_alias=True)
         attached = {"transcript": text} if len(text) <= MAX_TRANSCRIPT_LENGTH else {}
         update = {"investigation": transcript.investigation.model_copy(update=attached)}
-        stored = await self._cluster.patch(
-            kinds.INCIDENT,
-            incident.metadata.namespace,
-            incident.metadata.name,
-            {"status": status_patch(incident.status, incident.status.model_copy(update=update)) or {}},
-            patch_type=PatchType.MERGE,
-            subresource="status",
-            field_manager=FIELD_MANAGER_COORDINATOR,
-        )
+        patch = status_patch(incident.status, incident.status.model_copy(update=update))
+        stored = await write_incident_status(self._cluster, incident, patch or {})
         if not fields.mapping(stored, "status", "investigation"):
             self._can_store = False
             _log.error("Disabling investigations because the API server does not store them; upgrade the CRDs")

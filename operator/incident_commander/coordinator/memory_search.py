@@ -12,7 +12,6 @@ from pydantic import ValidationError
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
-from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.pattern import MAX_MEMORY_MATCHES, MemoryMatch, MemorySearch, Pattern
 from incident_commander.coordinator.explanations import BUSY_SECONDS, RETRY_INTERVAL, get_insight_window
 from incident_commander.errors import NotFound, StoreError
@@ -21,7 +20,8 @@ from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.audience import may_recall
 from incident_commander.history.memory import build_search_pattern
 from incident_commander.history.recorded_memory import MAX_STORE_CANDIDATES
-from incident_commander.ports import Clock, Cluster, PatchType, Similar
+from incident_commander.ports import Clock, Cluster, Similar
+from incident_commander.ports._status import write_incident_status
 
 FindNearest = Callable[[str, int], Awaitable[Sequence[Similar]]]
 """``PatternStore.nearest``."""
@@ -62,15 +62,7 @@ class MemorySearcher:
         async with self._lock:
             result = await self._search(query)
         with contextlib.suppress(NotFound):
-            await self._cluster.patch(
-                kinds.INCIDENT,
-                namespace,
-                name,
-                {"status": {"memory": redact(result.to_json())}},
-                patch_type=PatchType.MERGE,
-                subresource="status",
-                field_manager=FIELD_MANAGER_COORDINATOR,
-            )
+            await write_incident_status(self._cluster, incident, {"memory": redact(result.to_json())})
         return RETRY_INTERVAL.total_seconds() if result.failed else None
 
     async def _search(self, query: Pattern) -> MemorySearch:

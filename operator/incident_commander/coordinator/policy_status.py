@@ -7,7 +7,6 @@ from collections.abc import Collection
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
-from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicyStatus
 from incident_commander.coordinator.gather import read_agents
@@ -16,7 +15,8 @@ from incident_commander.coordinator.query_checks import QueryValidator
 from incident_commander.coordinator.rule_status import review_rules, review_runbooks
 from incident_commander.errors import NotFound
 from incident_commander.planning.policy import parse_stored_policy
-from incident_commander.ports import Clock, Cluster, Metrics, Object, PatchType
+from incident_commander.ports import Clock, Cluster, Metrics, Object
+from incident_commander.ports._status import write_status
 
 REVIEW_SECONDS = 10.0
 """A policy's status depends on other policies and on Agents, so all are reviewed together at this interval."""
@@ -72,14 +72,6 @@ class PolicyReviewer:
             return
         meta = body["metadata"]
         try:
-            await self._cluster.patch(
-                kinds.REMEDIATION_POLICY,
-                None,
-                meta["name"],
-                {"metadata": {"uid": meta.get("uid")}, "status": status},
-                patch_type=PatchType.MERGE,
-                subresource="status",
-                field_manager=FIELD_MANAGER_COORDINATOR,
-            )
+            await write_status(self._cluster, kinds.REMEDIATION_POLICY, None, meta["name"], status, uid=meta.get("uid"))
         except NotFound:
             return

@@ -11,7 +11,8 @@ from incident_commander.api.kinds import INCIDENT
 from incident_commander.errors import NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.intake.predictions import classify_prediction, find_risk_end, is_current, is_same_resource
-from incident_commander.ports import Clock, Cluster, Object, PatchType
+from incident_commander.ports import Clock, Cluster, Object
+from incident_commander.ports._status import write_status
 from incident_commander.ports.cluster import iter_pages
 
 
@@ -67,15 +68,7 @@ async def _link_outage(cluster: Cluster, prediction: Object) -> bool:
 
 async def _patch_status(cluster: Cluster, incident: Object, key: str, value: str) -> None:
     with contextlib.suppress(NotFound):
-        await cluster.patch(
-            INCIDENT,
-            fields.namespace(incident),
-            fields.name(incident),
-            {"status": {key: value}},
-            subresource="status",
-            patch_type=PatchType.MERGE,
-            field_manager=names.FIELD_MANAGER_COORDINATOR,
-        )
+        await write_status(cluster, INCIDENT, fields.namespace(incident), fields.name(incident), {key: value})
 
 
 def _get_created(incident: Object) -> str:

@@ -13,7 +13,7 @@ from incident_commander.api import kinds
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import AlertStatus, CheckResult, Incident
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, OPERATOR_NAMESPACE
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.paging import Problem
 from incident_commander.coordinator._attention.decision import add_attention
 from incident_commander.coordinator._attention.impact import LOOKBACK, measure_impact
@@ -42,7 +42,8 @@ from incident_commander.history.words.story import began_at
 from incident_commander.intake.known import summarise_incident
 from incident_commander.intake.revision import revision_digest
 from incident_commander.intake.silences import is_silenced
-from incident_commander.ports import Clock, Cluster, Metrics, PatchType
+from incident_commander.ports import Clock, Cluster, Metrics
+from incident_commander.ports._status import write_incident_status
 from incident_commander.ports.alert_states import AlertStates, Silences
 
 POLL_SECONDS, SLOW_POLL_SECONDS = 30.0, 120.0
@@ -213,18 +214,10 @@ class ProblemMonitor:
 
     async def _store(self, incident: Incident, problem: Problem) -> None:
         """Patch the Incident's ``status.problem`` if it has changed, with the page decision that follows from it."""
-        meta, status = incident.metadata, incident.status
+        status = incident.status
         if problem == (status.problem or Problem()):
             return
         view = View(self._clock.now(), incident, CoordinatorSettings())
         decided = add_attention(view, Transition(status.model_copy(update={"problem": problem})))
         patch = status_patch(status, decided.status)
-        await self._cluster.patch(
-            kinds.INCIDENT,
-            meta.namespace,
-            meta.name,
-            {"metadata": {"resourceVersion": meta.resource_version}, "status": patch or {}},
-            patch_type=PatchType.MERGE,
-            subresource="status",
-            field_manager=FIELD_MANAGER_COORDINATOR,
-        )
+        await write_incident_status(self._cluster, incident, patch or {}, if_unchanged=True)

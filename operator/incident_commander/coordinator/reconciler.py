@@ -39,7 +39,8 @@ from incident_commander.history.changes.memory import Memory
 from incident_commander.history.events import build_event
 from incident_commander.history.reports.verdicts import get_applied_attempt
 from incident_commander.history.timeline import last_serial
-from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, PatchType, Telemetry
+from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, Telemetry
+from incident_commander.ports._status import write_incident_status, write_status
 from incident_commander.ports.cache import TTLCache
 
 _log = structlog.get_logger(__name__)
@@ -147,18 +148,9 @@ class Coordinator:
         if patch is None:
             return transition.requeue_seconds
         patch |= self._build_bookkeeping_patch(incident, transition.status)
-        body = {"metadata": {"resourceVersion": incident.metadata.resource_version}, "status": patch}
         self._unreported[incident.metadata.uid] = written = _SentTransition(incident, transition, view)
         try:
-            await self._context.cluster.patch(
-                kinds.INCIDENT,
-                incident.metadata.namespace,
-                incident.metadata.name,
-                body,
-                patch_type=PatchType.MERGE,
-                subresource="status",
-                field_manager=FIELD_MANAGER_COORDINATOR,
-            )
+            await write_incident_status(self._context.cluster, incident, patch, if_unchanged=True)
         except Conflict:
             return 0.0
         except NotFound:
@@ -282,15 +274,7 @@ class Coordinator:
             resource = next((a for a in view.agents if a.metadata.name == agent), None)
             if resource is None or resource.status.quarantine is not None:
                 continue
-            await self._context.cluster.patch(
-                kinds.AGENT,
-                None,
-                agent,
-                {"status": {"quarantine": quarantine.to_json()}},
-                patch_type=PatchType.MERGE,
-                subresource="status",
-                field_manager=FIELD_MANAGER_COORDINATOR,
-            )
+            await write_status(self._context.cluster, kinds.AGENT, None, agent, {"quarantine": quarantine.to_json()})
             self._telemetry.agent_quarantined(resource.spec.role.value, quarantine.offence.value)
 
     async def _raise_suspicion(self, view: View, transition: Transition) -> None:
@@ -300,14 +284,8 @@ class Coordinator:
             if resource is None:
                 continue
             try:
-                await self._context.cluster.patch(
-                    kinds.AGENT,
-                    None,
-                    agent,
-                    {"status": {"suspicion": resource.status.suspicion + 1}},
-                    patch_type=PatchType.MERGE,
-                    subresource="status",
-                    field_manager=FIELD_MANAGER_COORDINATOR,
+                await write_status(
+                    self._context.cluster, kinds.AGENT, None, agent, {"suspicion": resource.status.suspicion + 1}
                 )
             except ClusterError:
                 continue

@@ -8,14 +8,14 @@ from datetime import datetime
 from incident_commander.api import kinds
 from incident_commander.api.conditions import PolicyConditionType, set_condition
 from incident_commander.api.diagnosis_rule import DiagnosisRuleStatus
-from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.reasons import PolicyReason
 from incident_commander.api.runbook import RunbookStatus
 from incident_commander.errors import Conflict, NotFound
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.kube import fields
 from incident_commander.planning._unusable import explain_unusable
-from incident_commander.ports import Clock, Cluster, Object, PatchType
+from incident_commander.ports import Clock, Cluster, Object
+from incident_commander.ports._status import write_status
 from incident_commander.rules.loader import InvalidRule, parse_resource
 from incident_commander.rules.validation import compile_rule
 
@@ -46,14 +46,8 @@ async def review_runbooks(cluster: Cluster, clock: Clock) -> None:
 async def _store_status(cluster: Cluster, kind: kinds.Kind, body: Object, status: Object) -> None:
     meta = body["metadata"]
     with suppress(NotFound, Conflict):
-        await cluster.patch(
-            kind,
-            meta.get("namespace"),
-            meta["name"],
-            {"metadata": {"resourceVersion": meta["resourceVersion"]}, "status": status},
-            patch_type=PatchType.MERGE,
-            subresource="status",
-            field_manager=FIELD_MANAGER_COORDINATOR,
+        await write_status(
+            cluster, kind, meta.get("namespace"), meta["name"], status, resourceVersion=meta["resourceVersion"]
         )
 
 

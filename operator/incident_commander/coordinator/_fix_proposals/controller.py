@@ -35,7 +35,8 @@ from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invali
 from incident_commander.evidence.kube import fields
 from incident_commander.guards._proposal_incident import choose_incident, require_available
 from incident_commander.planning._fix_proposals.withdrawal import is_applied_revert
-from incident_commander.ports import Clock, Cluster, PatchType
+from incident_commander.ports import Clock, Cluster
+from incident_commander.ports._status import write_status
 from incident_commander.ports.cluster import iter_pages
 
 _RETRY_SECONDS, _QUEUE_POLL_SECONDS, _DELETION_POLL_SECONDS = 0.5, 5.0, 30.0
@@ -181,15 +182,9 @@ class FixProposalController:
     async def _write_status(self, proposal: FixProposal, status: FixProposalStatus) -> FixProposal:
         if (patch := status_patch(proposal.status, status)) is None:
             return proposal
-        meta = proposal.metadata
-        stored = await self._cluster.patch(
-            FIX_PROPOSAL,
-            meta.namespace,
-            meta.name,
-            {"metadata": {"resourceVersion": meta.resource_version}, "status": {"phase": status.phase.value, **patch}},
-            patch_type=PatchType.MERGE,
-            subresource="status",
-            field_manager=FIELD_MANAGER_COORDINATOR,
+        meta, patch = proposal.metadata, {"phase": status.phase.value, **patch}
+        stored = await write_status(
+            self._cluster, FIX_PROPOSAL, meta.namespace, meta.name, patch, resourceVersion=meta.resource_version
         )
         return FixProposal.model_validate(stored)
 
