@@ -11,9 +11,7 @@ from incident_commander.evidence.scraping import describe_lost_source
 from incident_commander.ports import Metrics, Query
 
 
-def _build_pod_query(
-    name: str, template: str, target: TargetRef, container: str | None, unit: str, window_seconds: int | None = None
-) -> Query:
+def _build_pod_query(name: str, template: str, target: TargetRef, container: str | None, unit: str) -> Query:
     params = {"namespace": target.namespace or "", "kind": target.kind, "name": target.name}
     selectors = [equals("namespace", target.namespace or "")]
     if target.kind == "Pod":
@@ -25,8 +23,6 @@ def _build_pod_query(
     else:
         selectors.append(equals("container", container))
         params["container"] = container
-    if window_seconds is not None:
-        params["window"] = str(window_seconds)
     return Query(name, template.replace("%s", ",".join(selectors)), params, unit)
 
 

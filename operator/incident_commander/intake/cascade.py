@@ -82,7 +82,7 @@ def find_root_cause(member: Member, others: Iterable[Member], links: Sequence[Li
     needs = links if isinstance(links, Mapping) else needs_of(links)
     reached = _find_reachable(member, members, needs)
     candidates = [(members[target], chain) for target, chain in reached.items() if _may_cause(members[target], member)]
-    roots = [(root, chain) for root, chain in candidates if not _has_cause(root, member, members, needs)]
+    roots = [(root, chain) for root, chain in candidates if not _has_cause(root, members, needs)]
     if not roots:
         return None
     explained = _count_effects([root for root, _ in roots], members, needs)
@@ -154,7 +154,7 @@ def _count_effects(roots: Sequence[Member], members: Mapping[str, Member], needs
     return counts
 
 
-def _has_cause(candidate: Member, member: Member, members: Mapping[str, Member], needs: Needs) -> bool:
+def _has_cause(candidate: Member, members: Mapping[str, Member], needs: Needs) -> bool:
     """Return True if the candidate is itself an effect. In a dependency cycle, the earliest Incident is the root."""
     for target in _find_reachable(candidate, members, needs):
         other = members[target]

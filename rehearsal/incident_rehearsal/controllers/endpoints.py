@@ -20,8 +20,6 @@ from incident_rehearsal.objects import (
 )
 from incident_rehearsal.store import Key, WatchEvent
 
-_MANAGER = "endpointslice-controller.k8s.io"
-
 
 class EndpointSliceController:
     """Maintains one EndpointSlice for each Service that has a selector."""

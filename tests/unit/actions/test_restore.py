@@ -83,7 +83,6 @@ def lines(text):
 def test_only_the_changed_fields_are_restored(kind, before, after, live, expected):
     result = restore(kind, before, after, live)
     assert jsonpatch.apply_patch(result.live, result.patch) == result.result == build(kind, expected)
-    assert jsonpatch.apply_patch(result.result, result.undo_patch) == result.live
 
 
 def test_independent_edits_survive_a_restore():
@@ -101,7 +100,6 @@ def test_independent_edits_survive_a_restore():
         patched = jsonpatch.apply_patch(result.live, result.patch)
         env = patched["spec"]["template"]["spec"]["containers"][0]["env"]
         assert {entry["name"]: entry["value"] for entry in env} == expected, seed
-        assert jsonpatch.apply_patch(patched, result.undo_patch) == result.live, seed
 
 
 OWNED = {"metadata": {"ownerReferences": [{"apiVersion": "a.io/v1", "kind": "A", "name": "a", "controller": True}]}}

@@ -100,28 +100,20 @@ class Restore:
     @property
     def patch(self) -> JSONPatch:
         """The JSON Patch, which tests the UID and every value that it overwrites."""
-        return self._build_patch(self.live, self.result)
-
-    @property
-    def undo_patch(self) -> JSONPatch:
-        """The JSON Patch that undoes ``patch``."""
-        return self._build_patch(self.result, self.live)
+        tested = [path for path in ("/metadata/uid", *self.pins, *self.values) if read(self.live, path) is not ABSENT]
+        patch: JSONPatch = [{"op": "test", "path": path, "value": read(self.live, path)} for path in tested]
+        for path in self.values:
+            value = read(self.result, path)
+            patch.append(
+                {"op": "remove", "path": path} if value is ABSENT else {"op": "add", "path": path, "value": value}
+            )
+        return patch
 
     @property
     def undo_manifest(self) -> Object:
         """The manifest that undoes a deletion."""
         live = self.live or {}
         return _build_manifest(self.kind, fields.namespace(live), fields.name(live), get_content(self.kind, live))
-
-    def _build_patch(self, old: Object | None, new: Object | None) -> JSONPatch:
-        tested = [path for path in ("/metadata/uid", *self.pins, *self.values) if read(old, path) is not ABSENT]
-        patch: JSONPatch = [{"op": "test", "path": path, "value": read(old, path)} for path in tested]
-        for path in self.values:
-            value = read(new, path)
-            patch.append(
-                {"op": "remove", "path": path} if value is ABSENT else {"op": "add", "path": path, "value": value}
-            )
-        return patch
 
 
 def compute_restore(

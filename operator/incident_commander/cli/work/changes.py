@@ -53,7 +53,7 @@ async def print_changes(
     versions, notes, _ = await _read_timeline(ctx, namespace, start, operator_namespace, all_rbac=not is_overview)
     entries = check_commands(list_edits(versions, start))
     if object_filter is not None:
-        selected = set(map(get_key, _filter_versions(ctx, versions, object_filter)))
+        selected = set(map(get_key, _filter_versions(versions, object_filter)))
         entries = [entry for entry in entries if get_key(entry.version) in selected]
     if output is not Output.TABLE:
         print_data(ctx.out, {"changes": [edit.to_json() for edit in entries], "notes": list(notes)}, output)
@@ -130,7 +130,7 @@ def _describe_no_changes(ctx: CommandContext, target: str | None, since: str) ->
     return f"{subject} recorded in the last {since} {scope}."
 
 
-def _filter_versions(ctx: CommandContext, versions: Sequence[Version], target: str) -> list[Version]:
+def _filter_versions(versions: Sequence[Version], target: str) -> list[Version]:
     """Filter versions by KIND or KIND/NAME. An unknown kind is an error, so that a typo is not read as no changes."""
     kind_name, _, name = target.partition("/")
     known = {*WATCHED, *(version.kind for version in versions)}

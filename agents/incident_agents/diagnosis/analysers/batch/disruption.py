@@ -272,7 +272,7 @@ def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str,
         and workload is not None
         and (other := _find_other_owner(case, workload, no_request["pod"])) is not None
     ):
-        return _build_selector_overlap_finding(case, hpa, workload, other, no_request)
+        return _build_selector_overlap_finding(hpa, workload, other, no_request)
     annotation_key = (
         get_annotation(no_request["container"], f"requests.{no_request['resource']}") if no_request is not None else ""
     )
@@ -354,7 +354,7 @@ def _find_other_owner(case: Case, workload: Workload, pod: str | None) -> Worklo
 
 
 def _build_selector_overlap_finding(
-    case: Case, hpa: Object, workload: Workload, other: Workload, no_request: re.Match[str]
+    hpa: Object, workload: Workload, other: Workload, no_request: re.Match[str]
 ) -> Finding:
     """Build the finding for an HPA whose target's selector also matches another workload's pods.
 

@@ -61,7 +61,6 @@ class _Dependency:
     name: str
     service: Object | None
     errors: list[LoggedConnectionError] = field(default_factory=list)
-    configured: bool = False
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -142,7 +141,7 @@ def _collect_dependencies(case: Case, workload: Workload) -> dict[str, _Dependen
         for service in find_configured_services(case, workload).values():
             if not case.is_behind(workload, service):
                 name = fields.name(service)
-                dependencies.setdefault(name, _Dependency(name, service)).configured = True
+                dependencies.setdefault(name, _Dependency(name, service))
     return dependencies
 
 
