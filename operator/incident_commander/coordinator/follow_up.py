@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 
@@ -13,9 +13,10 @@ from incident_commander.api.feedback import FollowUp, FollowUpResult
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
 from incident_commander.errors import Forbidden, Refusal
+from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.mounts import iter_env_references, iter_volume_references
+from incident_commander.evidence.kube.mounts import read_by
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_outage_end
 from incident_commander.history.scorecard.follow_up import (
@@ -63,23 +64,17 @@ async def _read_aftermath(
     workload = await fetch_object(cluster, get_address(plan.object)) or {}
     autoscalers = await cluster.list(kinds.HORIZONTAL_POD_AUTOSCALER, namespace)
     scaled = (fields.mapping(autoscaler, "spec", "scaleTargetRef") for autoscaler in autoscalers)
+    sources = read_by(fields.mapping(workload, "spec", "template", "spec"))
     return Aftermath(
         edits,
         done_steps=done,
-        configuration=set(_iter_configuration(workload)),
+        configuration={f"{kind.kind}/{fields.namespace(workload)}/{name}" for kind, name in sources},
         autoscaled={f"{ref.get('kind')}/{namespace}/{ref.get('name')}" for ref in scaled},
         has_new_pods=await _has_new_pods(cluster, workload, plan.issued_at),
     )
 
 
-def _iter_configuration(workload: Object) -> Iterator[str]:
-    pod = fields.mapping(workload, "spec", "template", "spec")
-    containers = [*fields.items(pod, "initContainers"), *fields.items(pod, "containers")]
-    for uses in (*map(iter_env_references, containers), *map(iter_volume_references, fields.items(pod, "volumes"))):
-        yield from (f"{use.kind.kind}/{fields.namespace(workload)}/{use.name}" for use in uses)
-
-
 async def _has_new_pods(cluster: Cluster, workload: Object, since: datetime) -> bool:
-    selector = ",".join(map("=".join, fields.strings(workload, "spec", "selector", "matchLabels").items()))
+    selector = format_selector(workload)
     pods = await cluster.list(kinds.POD, fields.namespace(workload), labels=selector) if selector else []
     return any((fields.created(pod) or since) > since for pod in pods)

@@ -34,14 +34,14 @@ from incident_commander.evidence.rescalings import may_be_manually_scaled
 from incident_commander.ports import ChangeHistory, Cluster, Immediate, Object, Version
 from incident_commander.ports._revision_records import read_revision_records
 
-_HISTORY: dict[str, Kind] = {
+REVISION_KINDS: dict[str, Kind] = {
     "Deployment": kinds.REPLICA_SET,
     "Rollout": kinds.REPLICA_SET,
     "StatefulSet": kinds.CONTROLLER_REVISION,
     "DaemonSet": kinds.CONTROLLER_REVISION,
 }
 _RELATED_KINDS: dict[str, tuple[Kind, ...]] = {
-    **{kind: (history, kinds.SERVICE, kinds.NETWORK_POLICY) for kind, history in _HISTORY.items()},
+    **{kind: (history, kinds.SERVICE, kinds.NETWORK_POLICY) for kind, history in REVISION_KINDS.items()},
     **dict.fromkeys(("ConfigMap", "Ingress", "HTTPRoute"), (*WORKLOAD_KINDS, kinds.SERVICE)),
     **dict.fromkeys(("Service", "NetworkPolicy", "ResourceQuota", "LimitRange"), WORKLOAD_KINDS),
     "PersistentVolumeClaim": WORKLOAD_KINDS,
@@ -99,7 +99,7 @@ async def read_situation(
         return await _read_custom_resource(cluster, custom, target) if custom else _build_metadata_only(target, kind)
     obj, is_deleted = await _read_target(cluster, kind, target, changes if for_restore else None)
     namespace = target.namespace
-    history = _HISTORY.get(target.kind)
+    history = REVISION_KINDS.get(target.kind)
     selector = None if with_callers and history is not None else format_selector(obj)
     requests: dict[Kind, _ListRequest] = {
         related_kind: cluster.list(related_kind, namespace, labels=selector if related_kind == history else None)
@@ -367,7 +367,7 @@ def _request_namespaced_objects(
     if target.kind in _SCALABLE:
         requests[kinds.HORIZONTAL_POD_AUTOSCALER] = _read_autoscalers(cluster, target)
     requests[kinds.POD_DISRUPTION_BUDGET] = cluster.list(kinds.POD_DISRUPTION_BUDGET, target.namespace)
-    if with_job_templates and target.kind in (*_HISTORY, "Pod"):
+    if with_job_templates and target.kind in (*REVISION_KINDS, "Pod"):
         requests[kinds.CRON_JOB] = _read_job_templates(cluster, target.namespace)
     return requests
 

@@ -8,9 +8,9 @@ from incident_commander.llm.facts import (
     UNTRUSTED,
     ClaimFilter,
     Sentence,
+    build_evidence,
     cite_evidence,
     find_target,
-    format_evidence,
 )
 from incident_commander.llm.inquiry import (
     Inquiry,
@@ -52,11 +52,6 @@ def _is_applicable(incident: Incident, context: InquiryContext) -> bool:
     return is_diagnosed_and_open(incident) or cause_unknown(incident, context)
 
 
-def _build_evidence(incident: Incident, _: InquiryContext) -> str:
-    """Return the Incident's evidence as JSON for the prompt."""
-    return format_evidence(incident, cite_evidence(incident))
-
-
 def _validate_response(response: Sentences, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
     """Accept only the sentences of the model's explanation that pass the checks against their cited evidence."""
     sieve = ClaimFilter(cite_evidence(incident), MAX_CLAIMS, target=find_target(incident))
@@ -64,4 +59,4 @@ def _validate_response(response: Sentences, _: str, incident: Incident, __: Inqu
     return ValidatedResponse({"claims": claims, "dropped": len(sieve.dropped)}, len(claims), sieve.dropped)
 
 
-EXPLANATION = Inquiry(EXPLAIN, _is_applicable, _build_evidence, _validate_response)
+EXPLANATION = Inquiry(EXPLAIN, _is_applicable, build_evidence, _validate_response)

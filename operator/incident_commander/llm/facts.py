@@ -10,6 +10,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence import citing
 from incident_commander.llm import orders, wording
+from incident_commander.llm.inquiry import InquiryContext
 from incident_commander.llm.task import Shape
 
 MAX_CITED_FACTS = 4
@@ -69,6 +70,11 @@ def find_target(incident: Incident) -> str:
     seen = incident.status.assessment.target if incident.status.assessment is not None else None
     target = incident.spec.target_ref or seen
     return str(target) if target is not None else ""
+
+
+def build_evidence(incident: Incident, _: InquiryContext) -> str:
+    """Return the Incident's evidence as JSON for the prompt."""
+    return format_evidence(incident, cite_evidence(incident))
 
 
 def format_evidence(incident: Incident, facts: Sequence[Citation]) -> str:

@@ -16,9 +16,9 @@ from incident_commander.llm.facts import (
     UNTRUSTED,
     ClaimFilter,
     Sentence,
+    build_evidence,
     cite_evidence,
     find_target,
-    format_evidence,
     sanitise_text,
 )
 from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, cause_unknown
@@ -69,11 +69,6 @@ def get_suggestion_confidence(suggestion: Suggestion, rules: Sequence[Hypothesis
     )
 
 
-def _build_evidence(incident: Incident, _: InquiryContext) -> str:
-    """Return the Incident's evidence as JSON for the prompt."""
-    return format_evidence(incident, cite_evidence(incident))
-
-
 def _validate_response(response: Supposition, model: str, incident: Incident, _: InquiryContext) -> ValidatedResponse:
     """Accept the model's hypotheses that have an allowed cause and valid citations, one per cause."""
     sieve = ClaimFilter(cite_evidence(incident), MAX_SUGGESTIONS, target=find_target(incident))
@@ -105,4 +100,4 @@ def _build_suggestions(hypothesis: Supposed, claim_filter: ClaimFilter, model: s
         )
 
 
-HYPOTHESES = Inquiry(SUPPOSE, cause_unknown, _build_evidence, _validate_response)
+HYPOTHESES = Inquiry(SUPPOSE, cause_unknown, build_evidence, _validate_response)

@@ -7,7 +7,7 @@ from functools import partial
 from incident_commander.api.explanation import MAX_KNOWLEDGE_SENTENCES
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.llm import orders, wording
-from incident_commander.llm.facts import UNTRUSTED, cite_evidence, format_evidence, sanitise_text
+from incident_commander.llm.facts import UNTRUSTED, build_evidence, sanitise_text
 from incident_commander.llm.inquiry import (
     Inquiry,
     InquiryContext,
@@ -35,10 +35,6 @@ def _is_applicable(incident: Incident, context: InquiryContext) -> bool:
     return needs_user or is_diagnosed_and_open(incident)
 
 
-def _build_evidence(incident: Incident, _: InquiryContext) -> str:
-    return format_evidence(incident, cite_evidence(incident))
-
-
 def _validate_response(
     task: str, answer: KnowledgeResponse, _: str, __: Incident, context: InquiryContext
 ) -> ValidatedResponse:
@@ -62,7 +58,7 @@ def _validate_response(
 
 def _build_inquiry(name: str, knowledge: str, request: str) -> Inquiry[KnowledgeResponse]:
     task = Task(name, 1, request + _FORMAT, KnowledgeResponse, max_tokens=400, seconds=40, knowledge=knowledge)
-    return Inquiry(task, _is_applicable, _build_evidence, partial(_validate_response, name))
+    return Inquiry(task, _is_applicable, build_evidence, partial(_validate_response, name))
 
 
 GUIDANCE = _build_inquiry(

@@ -94,12 +94,10 @@ def describe_failing_successor(plan: Plan, members: Sequence[Object]) -> str:
     planned = {step.target.uid: step.target for step in plan.steps if step.replaces_stuck_pod}
     live = {build_target_ref(pod).uid: pod for pod in members if not pods.is_terminating(pod)}
     gone = [ref for uid, ref in planned.items() if uid not in live]
-    failing = [pod for uid, pod in live.items() if uid not in planned and is_failing(pod) and _is_crashing(pod)]
+    failing = [
+        pod for uid, pod in live.items() if uid not in planned and is_failing(pod) and pods.has_container_error(pod)
+    ]
     return f"{gone[0]} was deleted, and the new pod {fields.name(failing[0])} fails too" if gone and failing else ""
-
-
-def _is_crashing(pod: Object) -> bool:
-    return any(problem.restarts or problem.reason != "NotReady" for problem in pods.find_container_problems(pod))
 
 
 def is_failing(pod: Object) -> bool:
@@ -113,7 +111,7 @@ def _is_stuck(
     pod: Object, workload: TargetRef, plan: Plan, situations: Mapping[str, Situation], *, is_crashing: bool = False
 ) -> bool:
     """Return True if the plan changes what a failing pod runs with, and no controller would replace the pod."""
-    is_crashing |= _is_crashing(pod)
+    is_crashing |= pods.has_container_error(pod)
     rollout = _find_rollout(plan, workload)
     if rollout is not None and _is_outdated_by(rollout, pod, situations[str(workload)]):
         # A member that is only unready may be replaying its log, which a higher limit must not interrupt.

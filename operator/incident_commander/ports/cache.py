@@ -116,7 +116,7 @@ class LoadingCache(Generic[_K, _V]):
         if task is None:
             task = asyncio.ensure_future(self._load(key, ask))
             self._loading[key] = task
-            task.add_done_callback(_consume_exception)
+            task.add_done_callback(consume_exception)
         return await await_shared(asyncio.shield(task))
 
     def forget(self, key: _K) -> None:
@@ -138,7 +138,7 @@ class LoadingCache(Generic[_K, _V]):
         return value
 
 
-def _consume_exception(task: asyncio.Task[_V]) -> None:
+def consume_exception(task: asyncio.Future[_V]) -> None:
     """Retrieve the task's exception, so that asyncio does not warn if all waiters were cancelled."""
     if not task.cancelled():
         task.exception()

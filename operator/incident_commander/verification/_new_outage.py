@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.pod_history import may_have_served
 from incident_commander.ports import Object
@@ -22,10 +23,7 @@ def has_lasting_outage(alerts: Sequence[Alert], members: Sequence[Object], since
 
 def find_relapse(members: Sequence[Object], since: datetime, now: datetime) -> datetime | None:
     """Return when the first unready pod failed, if that was after the fix."""
-    onsets = (
-        fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime") or fields.created(pod) or now
-        for pod in _list_stuck_pods(members)
-    )
+    onsets = (readiness_changed_at(pod) or now for pod in _list_stuck_pods(members))
     return onset if (onset := min(onsets, default=since)) > since else None
 
 

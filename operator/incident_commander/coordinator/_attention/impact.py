@@ -18,10 +18,11 @@ from incident_commander.evidence._service.comparison import Trend, compare_servi
 from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence._symptoms.rules import find_alert_rules
 from incident_commander.evidence._symptoms.signals import derive_signal, is_about_application, iter_conditions
+from incident_commander.verification._service.harm import measure_latest
 
 LOOKBACK = timedelta(minutes=25)
 """Reaches back past an alert rule's range and ``for``, to a time without the failure."""
-_MINUTE, _BASELINE_WINDOW = timedelta(minutes=1), timedelta(minutes=5)
+_BASELINE_WINDOW = timedelta(minutes=5)
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +45,7 @@ def measure_impact(history: ServiceHistory | None, alerted_at: datetime, *, has_
     has_lost_pods = pods.serving < pods.desired and not has_capacity
     if has_lost_pods and (pods.failure or not pods.serving):
         return Impact(f"{pods.workload.short_ref} has {pods.serving} of {pods.desired} pods serving")
-    present = history.measure(history.now - _MINUTE, history.now)
+    present = measure_latest(history)
     earlier = iter_periods(history, alerted_at - LOOKBACK, alerted_at, _BASELINE_WINDOW)
     comparisons = [compare_service(before, present) for before in earlier]
     if worse := [comparison for comparison in comparisons if comparison.trend is Trend.WORSE]:

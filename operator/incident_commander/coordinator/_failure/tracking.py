@@ -25,6 +25,7 @@ from incident_commander.evidence._workloads.rollouts import desired_pods, ready_
 from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import Objects
+from incident_commander.evidence.situation import REVISION_KINDS
 from incident_commander.history.words.story import opened_at
 from incident_commander.intake.known import summarise_incident
 from incident_commander.intake.revision import revision_digest
@@ -32,12 +33,6 @@ from incident_commander.ports import Cluster, Metrics, Object
 
 _MIN_HARM_TIME, _MAX_HARM_AGE, _MAX_HARM_HISTORY = timedelta(minutes=2), timedelta(minutes=8), timedelta(hours=1)
 _SETTLE_TIME = timedelta(minutes=4)
-_REVISION_KINDS = {
-    "Deployment": kinds.REPLICA_SET,
-    "Rollout": kinds.REPLICA_SET,
-    "StatefulSet": kinds.CONTROLLER_REVISION,
-    "DaemonSet": kinds.CONTROLLER_REVISION,
-}
 
 
 async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = None) -> View:
@@ -101,7 +96,7 @@ async def _measure_alerts(
 
 async def read_related(cluster: Cluster, target: Object) -> Objects:
     """List a workload's revisions and pods. Any other target has neither."""
-    if (revisions := _REVISION_KINDS.get(fields.text(target, "kind"))) is None:
+    if (revisions := REVISION_KINDS.get(fields.text(target, "kind"))) is None:
         return {}
     namespace, selector = fields.namespace(target), format_selector(target)
     return {kind.resource: await cluster.list(kind, namespace, labels=selector) for kind in (revisions, kinds.POD)}

@@ -10,6 +10,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, Check, CheckResult, Incident
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.coordinator._fix_proposals.backends import observe_backends
+from incident_commander.coordinator._relations.intent import MAX_RELATED_GAP
 from incident_commander.coordinator._relations.roots import is_ongoing
 from incident_commander.coordinator._symptom_check import observe_symptoms
 from incident_commander.coordinator.alerts import check_alerts_resolved
@@ -20,7 +21,6 @@ from incident_commander.ports import Cluster, Metrics
 from incident_commander.verification._service.jobs import is_earlier_job_failure
 from incident_commander.verification._service.served import ServedReason
 
-_MAX_ONSET_GAP = timedelta(minutes=15)
 _UNEXPLAINED = (Cause.UNKNOWN, Cause.NETWORK_LATENCY)
 """NetworkLatency is also the guess for slow requests that nothing else explains."""
 
@@ -77,7 +77,7 @@ async def _find_unreported_failure(metrics: Metrics, incident: Incident, others:
         query = queries.expression("failing_signals", promql)
         try:
             current = await metrics.query(query, now)
-            chronic = await metrics.query(query, _get_onset(incident, now) - _MAX_ONSET_GAP) if current else []
+            chronic = await metrics.query(query, _get_onset(incident, now) - MAX_RELATED_GAP) if current else []
         except MetricsUnavailable as error:
             return f"the namespace's other alerts and probes could not be read: {error}"
         for series in current:
@@ -104,7 +104,7 @@ def _may_share_outage(incident: Incident, other: Incident, onset_gap: timedelta)
     if is_elsewhere and failure is not None and failure.identity.mode is not OutageMode.ALERT_ONLY:
         return False  # Its alerts are about its own failing pods, so they do not measure this workload.
     suspects = {str(incident.spec.target_ref), *(str(h.object) for h in incident.status.hypotheses)}
-    return onset_gap <= _MAX_ONSET_GAP and not any(
+    return onset_gap <= MAX_RELATED_GAP and not any(
         h.cause not in _UNEXPLAINED and h.confidence >= MIN_CONFIDENCE and str(h.object) not in suspects
         for h in other.status.hypotheses[:1]
     )

@@ -13,6 +13,7 @@ from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, AlertState, Assessment, Hypothesis
+from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._relations.failure import get_planning_reason
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -120,9 +121,7 @@ def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Tran
     if end is None or previous is None:
         return None
     same_cause = (previous.cause, str(previous.object)) == (best.cause, str(best.object)) or blames_own_undo(view, best)
-    still_fires = view.incident.spec.is_forecast_only or any(
-        alert.status is AlertStatus.FIRING for alert in view.incident.spec.alerts
-    )
+    still_fires = view.incident.spec.is_forecast_only or bool(list_firing(view.incident))
     policy = view.policy.metadata.name if view.policy else ""
     has_new_policy = _is_severity_raised(view.incident) and (policy, view.mode) != (status.policy, status.mode)
     if still_fires and (not same_cause or has_new_policy or _may_have_new_fix(view)):

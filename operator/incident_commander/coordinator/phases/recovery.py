@@ -8,6 +8,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import AlertState, Assessment, Diagnosis
 from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.view import View
+from incident_commander.history.reports.verdicts import is_manual
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
 
 
@@ -28,8 +29,7 @@ def may_heal(incident: Incident) -> bool:
 
 def is_manual_incident(incident: Incident) -> bool:
     """Return True if a user created the Incident to diagnose a target, without an alert."""
-    spec = incident.spec
-    return not spec.alerts and not spec.omitted_alerts and not spec.predicted and spec.target_ref is not None
+    return is_manual(incident) and incident.spec.target_ref is not None
 
 
 def has_symptom_cleared(view: View) -> bool:

@@ -154,7 +154,9 @@ class RevisionHistory:
         ready = [pod for pod in members if pods.is_ready(pod) and not has_crashed_recently(pod, now)]
         if any(now - (readiness_changed_at(pod) or now) >= MIN_HEALTHY_RUN for pod in ready):
             return False
-        return Observed.FAILED in self._get_record(template) or (not ready and any(map(_has_error, members)))
+        return Observed.FAILED in self._get_record(template) or (
+            not ready and any(map(pods.has_container_error, members))
+        )
 
     def has_migrated(self, template: Object) -> bool:
         """Return True if the template was recorded to have migrated data."""
@@ -221,8 +223,3 @@ class RevisionHistory:
 def date_last_update(known: Sequence[Revision]) -> datetime | None:
     """Return when the newest of these revisions or releases replaced another; None for a first installation."""
     return known[0].since if len(known) > 1 else None
-
-
-def _has_error(pod: Object) -> bool:
-    """Return True if a container crashes or cannot start. A pod that is merely unready may still be starting."""
-    return any(problem.restarts or problem.reason != "NotReady" for problem in pods.find_container_problems(pod))

@@ -203,6 +203,11 @@ def is_overprovisioning_placeholder(pod: Object) -> bool:
     return phase(pod) == "Pending" and (fields.integer(pod, "spec", "priority") or 0) < 0
 
 
+def has_container_error(pod: Object) -> bool:
+    """Return True if a container crashes or cannot start. A pod that is merely unready may still be starting."""
+    return any(problem.restarts or problem.reason != "NotReady" for problem in find_container_problems(pod))
+
+
 def was_oom_killed(pod: Object) -> bool:
     """Return True if a container's current or last state is OOMKilled."""
     return any(

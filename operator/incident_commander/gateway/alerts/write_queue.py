@@ -16,6 +16,7 @@ from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.intake.correlate import Arrival
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.ports import Clock
+from incident_commander.ports.cache import consume_exception
 
 _log = structlog.get_logger("incident_commander.gateway.lanes")
 
@@ -62,7 +63,7 @@ class Lanes:
         Cancelling the future does not stop the write.
         """
         stored: asyncio.Future[list[AlertOutcome]] = asyncio.get_running_loop().create_future()
-        stored.add_done_callback(_consume_exception)
+        stored.add_done_callback(consume_exception)
         submission = _Submission(arrivals, truncated, stored)
         key = (lane.namespace, lane.hash)
         if key in self._waiting:
@@ -168,8 +169,3 @@ def _fail_pending(submissions: Sequence[_Submission]) -> None:
     for submission in submissions:
         if not submission.stored.done():
             submission.stored.set_exception(Unavailable("the alert writer stopped before the alerts were stored"))
-
-
-def _consume_exception(stored: asyncio.Future[list[AlertOutcome]]) -> None:
-    if not stored.cancelled():
-        stored.exception()

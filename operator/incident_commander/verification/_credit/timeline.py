@@ -12,6 +12,7 @@ from incident_commander.evidence._attribution.timing import compare_with_step
 from incident_commander.evidence._service.comparison import Trend
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence._workloads.writes import find_scaling
+from incident_commander.evidence.reachability import find_reachable
 from incident_commander.verification._credit.steps import ServiceStep
 from incident_commander.verification._outage.facts import Attribution
 from incident_commander.verification.observation import Owner, Owners
@@ -94,9 +95,7 @@ class Timeline:
         return ChangeFacts(timing, self._find_link(change, step.workload), content=_get_content(change), revert=revert)
 
     def _find_link(self, change: Change, workload: str) -> Link:
-        path = [workload]
-        for ref in path:
-            path += sorted(self._list_callees([ref]).difference(path))
+        path = {workload} | find_reachable(workload, lambda ref: self.callees.get(ref, ()))
         if not (change.workloads | change.callers).isdisjoint(path):
             return Link.PATH
         return Link.NONE if self._list_callees(change.workloads).isdisjoint(path) else Link.NEIGHBOUR
