@@ -1,16 +1,12 @@
 """The hold table: one case that needs each row, and properties over all of its inputs."""
 
-import itertools
-from functools import cache
-from typing import get_type_hints
-
 import pytest
 
 from incident_commander.api._decision_table import find_row
 from incident_commander.coordinator._relations.facts import Breadth, Fix, Kind, Peer, RelationState, Scope, Stage, Step
 from incident_commander.coordinator._relations.hold import Link, decide_hold
 from incident_commander.coordinator._relations.table import HOLD_TABLE, Decision, Rule
-from tests.unit.verification.test_tables import vary
+from tests.unit.decision_tables import find_decisions, vary
 
 COINCIDENCE = RelationState(Kind.TIMING, Scope.CLUSTER, Peer.NEITHER, Step.WRITE, Fix.REVERT, Stage.NEW, Breadth.PAIR)
 SAME_WRITE = (Kind.SAME_WRITE, Scope.NAMESPACE)
@@ -42,15 +38,8 @@ def test_each_row_decides_a_case_that_no_other_row_would(row):
         assert find_row([other for other in HOLD_TABLE if other is not row], state).decision is not decision
 
 
-@cache
-def decide_all():
-    inputs = itertools.product(*get_type_hints(RelationState).values())
-    return [(facts, find_row(HOLD_TABLE, RelationState(*facts)).decision) for facts in inputs]
-
-
 def list_decisions(*conditions):
-    positions = [(list(get_type_hints(RelationState).values()).index(type(c)), {*c}) for c in conditions]
-    return {decision for facts, decision in decide_all() if all(facts[i] in allowed for i, allowed in positions)}
+    return find_decisions(RelationState, HOLD_TABLE, *conditions)
 
 
 def test_timing_never_removes_the_offer_of_a_revert():

@@ -1,10 +1,5 @@
 """The page table: one case that needs each row, and properties over all of its inputs."""
 
-import itertools
-from dataclasses import fields, replace
-from functools import cache
-from typing import get_type_hints
-
 import pytest
 
 from incident_commander.api._attention import AttentionReason as Reason
@@ -21,6 +16,7 @@ from incident_commander.coordinator._attention.facts import (
     Request,
 )
 from incident_commander.coordinator._attention.table import PAGE_TABLE
+from tests.unit.decision_tables import find_decisions, vary
 
 OVERDUE = PageFacts(
     Request.NONE, Problem.ONGOING, Claim.NONE, Fix.PENDING, Deadline.PASSED, Outage.MEASURED, Cover.NONE
@@ -58,8 +54,7 @@ def decide(table, facts):
 @pytest.mark.parametrize(("row", "case"), list(zip(PAGE_TABLE, CASES, strict=True)), ids=[case[1] for case in CASES])
 def test_each_row_decides_a_case_that_no_other_row_would(row, case):
     state, reason, *values = case
-    names = {type(getattr(OVERDUE, field.name)): field.name for field in fields(OVERDUE)}
-    facts = replace(OVERDUE, **{names[type(value)]: value for value in values})
+    facts = vary(OVERDUE, values)
     assert find_row(PAGE_TABLE, facts) is row
     assert decide(PAGE_TABLE, facts) == (state, reason)
     if row is not PAGE_TABLE[-1]:
@@ -70,16 +65,8 @@ def test_every_reason_has_a_row():
     assert {row.rule.reason for row in PAGE_TABLE} == {*Reason}
 
 
-@cache
-def list_decisions():
-    products = itertools.product(*get_type_hints(PageFacts).values())
-    return [(values, decide(PAGE_TABLE, PageFacts(*values))[0]) for values in products]
-
-
 def find_states(*conditions):
-    types = list(get_type_hints(PageFacts).values())
-    allowed = [(types.index(type(condition)), {*condition}) for condition in conditions]
-    return {state for values, state in list_decisions() if all(values[index] in ok for index, ok in allowed)}
+    return find_decisions(PageFacts, PAGE_TABLE, *conditions)
 
 
 @pytest.mark.parametrize(

@@ -2,8 +2,6 @@
 
 import itertools
 from dataclasses import replace
-from functools import cache
-from typing import get_type_hints
 
 import pytest
 
@@ -19,6 +17,7 @@ from incident_commander.evidence._attribution.facts import (
     Timing,
 )
 from incident_commander.evidence._attribution.table import ATTRIBUTION_TABLE, Decision, Rule, rank_change
+from tests.unit.decision_tables import find_decisions
 
 BAD_RELEASE = ChangeFacts(Timing.AT_ONSET, Link.PATH)
 CASES = {
@@ -63,23 +62,6 @@ def test_each_row_decides_a_case_that_no_other_row_would(row):
         assert find_row(others, vary(*facts)).decision is not decision
 
 
-@cache
-def list_possible_values(decision):
-    """Return the values that occur together in some input with this decision, as sets of facts."""
-    allowed = [(row, {type(condition): condition for condition in row.conditions}) for row in ATTRIBUTION_TABLE]
-    remaining, selected = [{fact: ~fact(0) for fact in get_type_hints(ChangeFacts).values()}], []
-    for row, conditions in allowed:
-        unmatched = []
-        for inputs in remaining:
-            matched = dict(inputs)
-            for fact, condition in conditions.items():
-                unmatched.append(matched | {fact: matched[fact] & ~condition})
-                matched[fact] &= condition
-            selected += [matched] if row.decision is decision and all(matched.values()) else []
-        remaining = [inputs for inputs in unmatched if all(inputs.values())]
-    return selected
-
-
 @pytest.mark.parametrize(
     "never",
     [
@@ -100,9 +82,8 @@ def list_possible_values(decision):
 )
 def test_no_input_gives(never):
     decision, *conditions = never
-    products = list_possible_values(decision)
-    assert products
-    assert not any(all(inputs[type(allowed)] & allowed for allowed in conditions) for inputs in products)
+    assert decision in find_decisions(ChangeFacts, ATTRIBUTION_TABLE)
+    assert decision not in find_decisions(ChangeFacts, ATTRIBUTION_TABLE, *conditions)
 
 
 def test_changes_rank_by_how_well_they_fit():

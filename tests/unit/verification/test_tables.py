@@ -1,8 +1,6 @@
 """The verdict and undo tables: one case that needs each row, and properties over all of their inputs."""
 
 import itertools
-from dataclasses import fields, replace
-from functools import cache
 from typing import get_type_hints
 
 import pytest
@@ -27,6 +25,7 @@ from incident_commander.verification._outage.facts import (
 )
 from incident_commander.verification._outage.undo import UNDO_TABLE, UndoDecision, UndoRule
 from incident_commander.verification._outage.verdict import VERDICT_TABLE, Decision, Rule
+from tests.unit.decision_tables import find_decisions, vary
 
 RECOVERED = OutageState(
     Window.OVER,
@@ -87,11 +86,6 @@ UNDOS = {
 }
 
 
-def vary(state, facts):
-    names = {type(getattr(state, field.name)): field.name for field in fields(state)}
-    return replace(state, **{names[type(fact)]: fact for fact in facts})
-
-
 @pytest.mark.parametrize(
     ("table", "state", "row", "case"),
     [pytest.param(VERDICT_TABLE, RECOVERED, row, VERDICTS[row.rule], id=row.rule.name) for row in VERDICT_TABLE]
@@ -105,28 +99,10 @@ def test_each_row_decides_a_case_that_no_other_row_would(table, state, row, case
         assert find_row([other for other in table if other is not row], state).decision is not decision
 
 
-@cache
-def list_inputs(state_type, table, decision):
-    """Return the inputs with this decision as products of fact values, by subtracting each row from the rest."""
-    remaining, selected = [{fact: ~fact(0) for fact in get_type_hints(state_type).values()}], []
-    for row in table:
-        unmatched = []
-        for inputs in remaining:
-            matched = dict(inputs)
-            for allowed in row.conditions:
-                fact = type(allowed)
-                unmatched.append(matched | {fact: matched[fact] & ~allowed})
-                matched[fact] &= allowed
-            selected += [matched] if row.decision is decision and all(matched.values()) else []
-        remaining = [inputs for inputs in unmatched if all(inputs.values())]
-    assert not remaining, "the last row must match everything"
-    return selected
-
-
 def can_decide(decision, *conditions):
     is_verdict = isinstance(decision, Decision)
-    products = list_inputs(*((OutageState, VERDICT_TABLE) if is_verdict else (UndoState, UNDO_TABLE)), decision)
-    return any(all(inputs[type(allowed)] & allowed for allowed in conditions) for inputs in products)
+    state_type, table = (OutageState, VERDICT_TABLE) if is_verdict else (UndoState, UNDO_TABLE)
+    return decision in find_decisions(state_type, table, *conditions)
 
 
 def test_the_enumeration_agrees_with_the_lookup():
