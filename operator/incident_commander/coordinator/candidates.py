@@ -5,8 +5,7 @@ from __future__ import annotations
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.pattern import Pattern
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.collect.scope import build_polling_scope
+from incident_commander.evidence.collect.gatherer import poll_target
 from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
 from incident_commander.evidence.kube import fields
 from incident_commander.history.imported import Imported
@@ -47,12 +46,5 @@ async def list_comparable_patterns(cluster: Cluster, incident: Incident, operato
 
 async def read_health(cluster: Cluster, clock: Clock, target: TargetRef) -> WorkloadHealth:
     """Read the target and evaluate its current health."""
-    evidence = await gather(
-        target,
-        cluster=cluster,
-        metrics=None,
-        clock=clock,
-        namespace=target.namespace or "",
-        scope=build_polling_scope(target),
-    )
+    evidence = await poll_target(cluster, clock, target, target.namespace or "")
     return assess_workload_health(target, evidence.objects)

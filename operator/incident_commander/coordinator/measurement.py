@@ -27,8 +27,7 @@ from incident_commander.evidence._service.gather import read_state
 from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._symptoms.recovery import Course, is_improving
 from incident_commander.evidence._symptoms.symptom import Symptom
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.collect.scope import build_polling_scope
+from incident_commander.evidence.collect.gatherer import poll_target
 from incident_commander.evidence.config_state import has_started_since
 from incident_commander.evidence.dependants import WORKLOAD_KINDS
 from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
@@ -94,14 +93,7 @@ async def observe(
     window = timedelta(seconds=plan.window_seconds)
     if plan.workload_healthy and target is not None:
         namespace = incident.metadata.namespace or ""
-        evidence = await gather(
-            target,
-            cluster=cluster,
-            metrics=None,
-            clock=clock,
-            namespace=target.namespace or namespace,
-            scope=build_polling_scope(target),
-        )
+        evidence = await poll_target(cluster, clock, target, target.namespace or namespace)
         observation = _add_health_check(observation, target, evidence.objects, since, window, clock.now())
         is_stalled = observation.progress in (RolloutProgress.FAILING, RolloutProgress.WAITING)
         if attempt is not None and is_stalled and is_fix_untested(attempt, plan, target, evidence.objects):

@@ -33,8 +33,7 @@ from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.errors import Conflict, NotFound, Unavailable
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.collect.scope import build_polling_scope
+from incident_commander.evidence.collect.gatherer import poll_target
 from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.kube.owners import find
 from incident_commander.evidence.runway import read_runway
@@ -176,14 +175,7 @@ class ProblemMonitor:
         """
         target = TargetRef.model_validate({key: value for key, value in target.to_json().items() if key != "uid"})
         namespace = target.namespace or incident.metadata.namespace or ""
-        evidence = await gather(
-            target,
-            cluster=self._cluster,
-            metrics=None,
-            clock=self._clock,
-            namespace=namespace,
-            scope=build_polling_scope(target),
-        )
+        evidence = await poll_target(self._cluster, self._clock, target, namespace)
         if target.kind == kinds.CRON_JOB.kind:
             # Jobs rarely finish between two polls, so any Job scheduled since the Incident began is evidence.
             since = incident.status.started_at

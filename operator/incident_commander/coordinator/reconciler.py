@@ -33,7 +33,7 @@ from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.coordinator.transition import Announcement, Transition
 from incident_commander.coordinator.transition_metrics import count
 from incident_commander.coordinator.view import CoordinatorSettings, View
-from incident_commander.errors import AlreadyExists, ClusterError, Conflict, Forbidden, NotFound
+from incident_commander.errors import ClusterError, Conflict, Forbidden, NotFound
 from incident_commander.history import feed
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.events import build_event
@@ -304,8 +304,6 @@ class Coordinator:
             await self._context.cluster.create(
                 kinds.EVENT, incident.metadata.namespace, body, field_manager=FIELD_MANAGER_COORDINATOR
             )
-        except AlreadyExists:
-            return
         except ClusterError:
             # Events are best-effort: status.timeline already has the same information.
             return

@@ -13,8 +13,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.collect.scope import build_polling_scope
+from incident_commander.evidence.collect.gatherer import poll_target
 from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import get_sources
@@ -59,8 +58,7 @@ async def read_runway(
     names: list[str] = []
     members: list[Object] = []
     if target is not None:
-        scope = build_polling_scope(target)
-        evidence = await gather(target, cluster=cluster, metrics=None, clock=clock, namespace=namespace, scope=scope)
+        evidence = await poll_target(cluster, clock, target, namespace)
         names, capacity = _inspect_target(incident, resource, evidence.objects)
         healthy = assess_workload_health(target, evidence.objects).healthy
         runway = replace(runway, healthy=healthy, measures_target=bool(names), claim_bytes=capacity)

@@ -21,7 +21,14 @@ from incident_commander.evidence.collect.gaps import JOURNAL, Gaps
 from incident_commander.evidence.collect.log_reader import live_logs, read_log_baselines, recorded_logs
 from incident_commander.evidence.collect.log_selection import find_called_pods, select_logs
 from incident_commander.evidence.collect.request_budget import RequestBudget
-from incident_commander.evidence.collect.scope import BASELINE_LEAD, DEFAULT_LIMITS, FULL, Limits, Scope
+from incident_commander.evidence.collect.scope import (
+    BASELINE_LEAD,
+    DEFAULT_LIMITS,
+    FULL,
+    Limits,
+    Scope,
+    build_polling_scope,
+)
 from incident_commander.evidence.collect.stored_logs import read_stored_logs
 from incident_commander.evidence.collect.trace_reader import read_traces
 from incident_commander.evidence.dependants import WORKLOAD_KINDS
@@ -103,6 +110,12 @@ async def gather(
     starts = (alert.starts_at for alert in alerts if alert.labels.get("namespace") == namespace)
     onset = alerted_at or min(starts, default=evidence.captured_at)
     return await _add_baselines(evidence, onset, cluster, traces, log_store, clock, limits)
+
+
+async def poll_target(cluster: Cluster, clock: Clock, target: TargetRef, namespace: str) -> Evidence:
+    """Read only the objects that show the target's health."""
+    scope = build_polling_scope(target)
+    return await gather(target, cluster=cluster, metrics=None, clock=clock, namespace=namespace, scope=scope)
 
 
 async def _add_baselines(
