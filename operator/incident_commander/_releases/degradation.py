@@ -174,7 +174,7 @@ def _find_outage(comparison: Comparison, norm: Norm, end: int) -> int | None:
 
 
 def _has_outlasted_start(comparison: Comparison, start: int, end: int) -> bool:
-    """Return True if the last scrape is too late to show a cold start, or the downtime of the rollout itcomparison."""
+    """Return True if the last scrape is too late to show a cold start, or the downtime of the rollout itself."""
     traffic, warm_up = comparison.traffic, comparison.release.warm_up.total_seconds()
     grace = _PROBE_OUTAGE_SECONDS if traffic.is_probe else _OUTAGE_GRACE_SECONDS
     if (end - start - 1) * traffic.step < grace + (warm_up if comparison.has_new_pods else 0):
