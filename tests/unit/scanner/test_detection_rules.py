@@ -188,8 +188,9 @@ ERRORS = [
 STARTING = [wait_in("ContainerCreating"), {"containerStatuses": [RESTARTED | {"restartCount": 1}]}, UNSCHEDULABLE]
 
 
-def find_loss(statuses, revision="1"):
+def find_loss(statuses, revision="1", conditions=()):
     store, labels = release(revision=revision), {"app": "web"}
+    put(store, kinds.DEPLOYMENT, "web", spec={"replicas": 1}, status={"conditions": list(conditions)})
     for number, status in enumerate(statuses):
         never_ready = {"conditions": [{"type": "Ready", "status": "False", "lastTransitionTime": AT}]}
         owner = (kinds.REPLICA_SET, "web-2")
@@ -207,3 +208,9 @@ def test_lost_endpoints_are_reported_within_a_minute_exactly_if_all_replacements
 def test_a_release_loses_endpoints_only_if_no_other_alert_reports_it():
     assert find_loss([UNSCHEDULABLE], revision="2")
     assert not find_loss([wait_in("ImagePullBackOff")], revision="2")
+
+
+def test_a_pod_that_is_evicted_just_after_a_completed_rollout_may_wait_for_a_node():
+    completed_at = (START - timedelta(seconds=1)).isoformat()
+    completed = {"type": "Progressing", "reason": "NewReplicaSetAvailable", "lastUpdateTime": completed_at}
+    assert not find_loss([UNSCHEDULABLE], revision="2", conditions=[completed])

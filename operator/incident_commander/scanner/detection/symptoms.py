@@ -149,7 +149,7 @@ def _find_release_failures(
         yield DetectedFailure.POD_CREATION, "the pods of the new revision cannot be created", hold
     # If old pods fail too, the release is not the only suspect.
     are_old_pods_serving = len(workload.serving) + len(workload.new_pods) == len(workload.pods)
-    for pod in filter(lambda pod: _is_part_of_rollout(pod, workload), workload.new_pods):
+    for pod in filter(workload.is_part_of_rollout, workload.new_pods):
         for container in pods.containers(pod):
             subject = f"container {container.name} of the new revision"
             if container.waiting in _PULL_ERRORS:
@@ -159,17 +159,6 @@ def _find_release_failures(
                 yield DetectedFailure.POD_CREATION, f"{subject} cannot be created", TRANSIENT_HOLD
             elif are_old_pods_serving and _crashes_at_startup(container, pod, workload, workloads):
                 yield DetectedFailure.CRASH_LOOP, f"{subject} keeps crashing", timedelta()
-
-
-def _is_part_of_rollout(pod: Object, workload: Workload) -> bool:
-    """Return False for a pod that replaced another one after the rollout had completed, as in a node drain."""
-    obj, created = workload.object, fields.created(pod) or workload.now
-    progress = fields.condition(obj, "Progressing")
-    if progress.get("reason") == "NewReplicaSetAvailable":
-        return created <= (fields.moment(progress, "lastUpdateTime") or created)
-    if obj["kind"] == "DaemonSet" or fields.text(obj, "status", "currentRevision") == workload.revisions[0].name:
-        return created - (workload.released_at or created) <= MIN_HEALTHY_RUN
-    return True
 
 
 def _get_refusal_hold(workload: Workload) -> timedelta | None:
