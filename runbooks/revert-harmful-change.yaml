@@ -4,8 +4,9 @@ metadata:
   name: revert-harmful-change
 spec:
   description: >-
-    Takes back the change after which an alert's series got worse, with every object that was applied together. Needs
-    approval unless the harm was measured and the change is a new image, or the policy sets revertHarmfulEdits.
+    Reverts the change after which an alert's series got worse, with every object that was applied together. Needs
+    approval unless the harm was measured and the change is a new image or an invalid edit, or the policy sets
+    revertHarmfulEdits.
   match:
     causes: [HarmfulChange]
     minConfidence: 50

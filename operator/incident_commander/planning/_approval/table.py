@@ -71,8 +71,8 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     WriteRule(
         "ApproverPermissions",
         "The step reverts a creation or a deletion, or a change to a NetworkPolicy, ResourceQuota or LimitRange, "
-        "or it scales a workload from or to zero, or it comes from a FixProposal or a standing Runbook and is "
-        "not low-risk.",
+        "or it scales a workload from or to zero (except to revert the last scaling, if no other rule applies), "
+        "or it comes from a FixProposal or a standing Runbook and is not low-risk.",
         lambda w: permissions.explain_required_approver(w.step, w.plan),
     ),
     WriteRule(
