@@ -81,6 +81,6 @@ def _describe_symptom(case: Case, outage: Outage) -> str:
     workload, symptom = outage.workload, outage.symptom
     failure = _FAILURES.get(symptom.quantity, "at {},").format(workload.ref)
     refs = list_dependants(case, frozenset({workload.ref})) - {workload.ref}
-    callers = sorted(w.short_ref for w in case.workloads if w.ref in refs and w.namespace == workload.namespace)
+    callers = sorted(w.ref for w in case.workloads if w.ref in refs and w.namespace == workload.namespace)
     dependants = f"it serves {format_names(callers, _MAX_CALLERS)}" if callers else ""
     return "; ".join(filter(None, (f"{failure} {symptom.describe()}", *list_extent(outage), dependants)))

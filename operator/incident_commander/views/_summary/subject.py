@@ -79,11 +79,12 @@ class Subject:
 
     @cached_property
     def other_change(self) -> Hypothesis | None:
-        """A suspected change that ranks below ``suspect``, and that the operator has not tried to revert."""
+        """A suspected change in the Incident's namespace that ranks below ``suspect``, while no fix was tried."""
         status = self.incident.status
         if self.suspect is None or self.suspect.cause is Cause.HARMFUL_CHANGE or status.execution.attempts:
             return None
-        return find_suspect([h for h in status.hypotheses if h.cause is Cause.HARMFUL_CHANGE])
+        local = (h for h in status.hypotheses if h.object and h.object.namespace == self.incident.metadata.namespace)
+        return find_suspect([h for h in local if h.cause is Cause.HARMFUL_CHANGE])
 
     @property
     def has_unverified_recovery(self) -> bool:
