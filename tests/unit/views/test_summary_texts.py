@@ -256,3 +256,18 @@ def test_in_slack_only_the_advised_commands_are_code() -> None:
     escalated = vary(summary="it logs `kubectl delete ns shop`", facts={"remedy": "Tell `@here`: kubectl get x/_y"})
     text = build_body(build_notice(escalated, 1, "Escalated", NOW))["text"].partition("```")[0]
     assert (text.split("`")[1::2], "@here" in text) == (["kubectl get x/_y"], False)
+
+
+@pytest.mark.parametrize(
+    ("summary", "is_added"),
+    [
+        ("container search does not answer", True),
+        ("the research index is missing", True),
+        ("search has no connections left", False),
+        ("Deployment/search is scaled to zero", False),
+    ],
+)
+def test_a_cause_in_another_workload_names_that_workload(summary: str, is_added: bool) -> None:
+    search = WEB.model_copy(update={"name": "search"})
+    top = Hypothesis(cause=Cause.APP_NOT_ANSWERING, object=search, confidence=77, summary=summary)
+    assert ("The fault is in Deployment/search" in summarise(escalate(top)).cause) is is_added

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.evaluation import is_measured
@@ -76,7 +78,12 @@ def _explain(incident: Incident, hypothesis: Hypothesis, label: str) -> list[str
     if error := find_error(hypothesis, " ".join([first, *rest])):
         rest.append(f"{'the log shows' if error.kind is CitationKind.LOG else 'an Event reports'} {quote_error(error)}")
     ref = hypothesis.object
-    if ref is None or ref.short_ref == incident.status.target or ref.name in first:
+    if ref is None or ref.short_ref == incident.status.target or _names_object(first, ref.name):
         return [f"{label}: {first}", *rest]
     is_named = any(clause.startswith((f"{ref} ", f"{ref.short_ref} ")) for clause in rest)
     return [f"{label}: {first}", "" if is_named else f"the fault is in {ref}", *rest]
+
+
+def _names_object(text: str, name: str) -> bool:
+    """Return True if the text has the whole name. A container often shares it, but does not identify its workload."""
+    return re.search(rf"(?<![\w.-])(?<!container ){re.escape(name)}(?![\w-])", text) is not None
