@@ -11,6 +11,7 @@ import jsonpointer
 
 from incident_commander.actions.fields import decode
 from incident_commander.api.plan import Op, Step
+from incident_commander.evidence._workloads.resources import compute_request
 from incident_commander.evidence.kube import fields, placement, pods
 from incident_commander.ports import Object
 
@@ -48,23 +49,8 @@ def get_demand(step: Step, target: Object, related_pods: Sequence[Object] = ()) 
 
 
 def get_requests(template: Object) -> Amounts:
-    """Return a pod's effective requests: the greater of container sum and largest init container, plus overhead."""
-    return {name: _compute_request(template, name) for name in _RESOURCE_NAMES}
-
-
-def _compute_request(template: Object, name: str) -> Decimal:
-    """Return a pod's effective request for one resource. Native sidecars are summed with the regular containers."""
-    total = largest_init = Decimal(0)
-    for container in pods.containers(template):
-        request = fields.quantity(container.spec, "resources", "requests", name)
-        if request is None:
-            # The API server defaults a missing request to the limit.
-            request = fields.quantity(container.spec, "resources", "limits", name) or Decimal(0)
-        if container.init and fields.text(container.spec, "restartPolicy") != "Always":
-            largest_init = max(largest_init, request)
-        else:
-            total += request
-    return max(total, largest_init) + (fields.quantity(template, "spec", "overhead", name) or Decimal(0))
+    """Return a pod's effective CPU and memory requests."""
+    return {name: compute_request(template, name) for name in _RESOURCE_NAMES}
 
 
 def get_template(target: Object) -> Object:

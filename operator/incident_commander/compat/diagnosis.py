@@ -15,11 +15,11 @@ from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.probe_details import FailingProbe, listening_ports
-from incident_agents.diagnosis.topology.nodes import compute_request
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import Kind
+from incident_commander.evidence._workloads.resources import compute_request
 from incident_commander.evidence.evidence import Evidence, Log
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.ports import Object

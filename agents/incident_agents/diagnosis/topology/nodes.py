@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from datetime import datetime
-from decimal import Decimal
 
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_commander.api import kinds
@@ -117,23 +116,3 @@ def was_killed_by_node_oom(case: Case, pod: Object, container: str) -> bool:
     events = find_system_oom_events(case, fields.text(pod, "spec", "nodeName"))
     victims = {match["name"] for e in events if (match := _VICTIM.search(fields.text(e, "message"))) is not None}
     return container in victims
-
-
-def compute_request(pod: Object, resource: str) -> Decimal:
-    """Return the pod's effective request: the container sum or the largest init container, plus overhead."""
-    pod_level = fields.quantity(pod, "spec", "resources", "requests", resource)
-    total = max_init = Decimal(0)
-    for container in pods.containers(pod):
-        resources = fields.mapping(container.spec, "resources")
-        # The API server defaults a missing request to the limit.
-        amount = (
-            fields.quantity(resources, "requests", resource)
-            or fields.quantity(resources, "limits", resource)
-            or Decimal(0)
-        )
-        if container.init and fields.text(container.spec, "restartPolicy") != "Always":
-            max_init = max(max_init, amount)
-        else:
-            total += amount
-    overhead = fields.quantity(pod, "spec", "overhead", resource) or Decimal(0)
-    return (pod_level if pod_level is not None else max(total, max_init)) + overhead

@@ -15,7 +15,6 @@ from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.pod_refusals import has_uncreated_pods, iter_refusals
 from incident_agents.diagnosis.topology.configuration import settings_by_host
 from incident_agents.diagnosis.topology.names import has_gateway_name, is_cluster_host
-from incident_agents.diagnosis.topology.nodes import compute_request
 from incident_agents.diagnosis.topology.routes import list_routes
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -24,6 +23,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.quantity import format_cpu, format_memory
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.resources import compute_request
 from incident_commander.evidence.addresses import is_ip, parse_config_addresses
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods

@@ -16,8 +16,8 @@ from typing import Any
 from incident_agents.diagnosis.absence import is_known_absent
 from incident_agents.diagnosis.analysers.scheduling.messages import CORDONED, Reason, parse_reason
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
-from incident_agents.diagnosis.topology.nodes import compute_request
 from incident_commander.api import kinds
+from incident_commander.evidence._workloads.resources import compute_request
 from incident_commander.evidence.kube import fields, placement, pods
 from incident_commander.evidence.kube.owners import list_claims
 from incident_commander.evidence.kube.selectors import matches_selector

@@ -30,13 +30,13 @@ from incident_agents.diagnosis.topology.controllers import (
     find_taint_removers,
     is_startup_taint,
 )
-from incident_agents.diagnosis.topology.nodes import compute_request
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.quantity import humanize_bytes
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.resources import compute_request
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields, placement, pods
 from incident_commander.evidence.kube.owners import find_controller, list_claims
