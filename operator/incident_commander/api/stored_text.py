@@ -22,6 +22,10 @@ NO_PROMETHEUS = "no Prometheus is configured"
 COMMAND_SEPARATOR = ": kubectl "
 """Separates advice from its command in signed facts, which hold only text."""
 
+CONFIRMATION_SEPARATOR = "; to tell them apart: "
+"""Separates a signed summary from the command that tells the variants of its cause apart."""
+
+_PROGRAM = re.compile(r"(?:^|(?<=: )|(?<=run ))(?:kubectl|helm)(?= )")
 _LOGS_UNREAD = "the workload's logs could not be read after the fix; check the kubelet and the pods/log permission"
 _CAUSE_CODE = re.compile(r"((?<=no sign of )[A-Z]\w+|[A-Z]\w+(?= is still present: ))|[A-Z]\w+(?= may affect new pods)")
 _VERDICT = re.compile(
@@ -112,7 +116,7 @@ def parse_conclusion(message: str, failed_checks: Iterable[str], undo_command: s
 
 def split_confirming_command(summary: str) -> tuple[str, str]:
     """Split a signed summary into the cause and the command that tells its variants apart, which may be empty."""
-    cause, _, command = summary.partition("; to tell them apart: ")
+    cause, _, command = summary.partition(CONFIRMATION_SEPARATOR)
     return cause, command
 
 
@@ -126,6 +130,11 @@ def parse_series_ref(ref: str) -> tuple[str, dict[str, str]]:
     """Return the name and labels that ``format_series_ref`` wrote."""
     name, _, pairs = ref.partition("{")
     return name, dict(re.findall(r'(\w+)="([^"]*)"', pairs))
+
+
+def defuse_commands(text: str) -> str:
+    """Prepare a log line for quotation in advice, so that no output presents a part of it as a command."""
+    return _PROGRAM.sub(r"'\g<0>'", text.replace("`", "'"))
 
 
 def has_appended_command(advice: str) -> bool:

@@ -12,7 +12,7 @@ from incident_commander.api.incident import Check, CheckResult, Verification
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Diagnosis, Hypothesis
-from incident_commander.api.stored_text import has_unread_logs_gap
+from incident_commander.api.stored_text import defuse_commands, has_unread_logs_gap
 
 CAUSE_GONE = "CauseGone"
 SERVICE_RESTORED = "ServiceRestored"
@@ -57,7 +57,7 @@ def cause_check(plan: Plan, seen: Diagnosis | None, min_confidence: int) -> Chec
         message = f"{state}: {hypothesis.summary}"
         if hypothesis.cause is Cause.UNKNOWN and (brief := hypothesis.brief):
             message = f"a failure is still measured: {brief.symptom or brief.cause or hypothesis.summary}"
-        return Check(name=CAUSE_GONE, result=CheckResult.FAIL, message=message[:1024])
+        return Check(name=CAUSE_GONE, result=CheckResult.FAIL, message=defuse_commands(message)[:1024])
     problem = "a configuration error" if plan.is_symptom_only or plan.is_proposed_fix else "the diagnosed cause"
     return Check(name=CAUSE_GONE, result=CheckResult.PASS, message=f"no sign of {problem} since the change")
 
@@ -82,7 +82,7 @@ def check_service_restored(before: Sequence[Hypothesis], after: Diagnosis) -> Ch
         is_observed = bool(sources) and CitationKind.LOG not in sources and hypothesis.confidence >= MIN_CONFIDENCE
         reason = ERRORS_LOGGED if hypothesis.analyser == ONGOING_ERRORS else None
         if reason or (is_observed and (hypothesis.cause, str(hypothesis.object)) in likely):
-            message = ". ".join(filter(None, (hypothesis.summary, hypothesis.facts.get("remedy"))))
+            message = ". ".join(filter(None, (defuse_commands(hypothesis.summary), hypothesis.facts.get("remedy"))))
             return Check(name=SERVICE_RESTORED, result=CheckResult.FAIL, reason=reason, message=message[:1024])
     if after.logs_unread or has_unread_logs_gap(after):
         return Check(name=SERVICE_RESTORED, result=CheckResult.INCONCLUSIVE, message=LOGS_UNREAD)

@@ -17,6 +17,7 @@ from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
 from incident_agents.diagnosis.symptoms.log_errors import assess_lines, is_cleared
+from incident_commander.api.stored_text import defuse_commands
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs._course import Course
@@ -186,4 +187,4 @@ def quote_message(message: str) -> str:
     cells = _COLUMN_GAP.split(message)
     if len(message) > _MAX_QUOTE_LENGTH and len(cells) > _MAX_CELLS:  # a table or progress meter precedes the error
         message = f"{cells[0]} … {' '.join(cells[-2:])}"
-    return f'Investigate this message: "{extract_message(message, _MAX_QUOTE_LENGTH)}".'
+    return defuse_commands(f'Investigate this message: "{extract_message(message, _MAX_QUOTE_LENGTH)}".')

@@ -14,6 +14,7 @@ from incident_agents.diagnosis.symptoms.known_errors import ROUTINE_ERRORS, matc
 from incident_commander.api import kinds
 from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.api.stored_text import CONFIRMATION_SEPARATOR
 from incident_commander.evidence.kube import pods
 from incident_commander.evidence.logs.system_errors import parse_system_error
 from incident_commander.ports.recording import UNNAMED
@@ -24,6 +25,9 @@ _MAX_SUMMARY_LENGTH = 1000
 
 def add_possible_causes(case: Case, finding: Finding) -> Finding:
     """Extend an unconfirmed finding that rests on an ambiguous error. A finding with a suspect has its cause."""
+    finding = replace(
+        finding, summary=_hide_separator(finding.summary), explanation=_hide_separator(finding.explanation)
+    )
     if (
         finding.confidence > MAX_UNCONFIRMED_CONFIDENCE
         or finding.depends_on
@@ -45,8 +49,13 @@ def add_possible_causes(case: Case, finding: Finding) -> Finding:
         return finding
     runner = _build_exec_command(case, quote, finding.facts.get("container", ""))
     check = entry["check"].format(exec=runner, object=shlex.quote(error.object if error and error.object else "PATH"))
-    summary = f"{finding.summary}; possible causes: {', or '.join(entry['causes'])}; to tell them apart: {check}"
+    summary = f"{finding.summary}; possible causes: {', or '.join(entry['causes'])}{CONFIRMATION_SEPARATOR}{check}"
     return replace(finding, summary=summary) if len(summary) <= _MAX_SUMMARY_LENGTH else finding
+
+
+def _hide_separator(text: str) -> str:
+    """Keep a quoted log line from imitating the separator, after which readers expect a command."""
+    return text.replace(CONFIRMATION_SEPARATOR, CONFIRMATION_SEPARATOR.replace(";", ","))
 
 
 def _build_exec_command(case: Case, quote: Citation, default_container: str) -> str:

@@ -228,7 +228,8 @@ def escape_around_commands(advice: str, escape: Callable[[str], str]) -> str:
 
 def _escape_command(command: str) -> str:
     command = re.sub(r"(?<!\w)@(?=\w)", "\N{FULLWIDTH COMMERCIAL AT}", command)
-    return html.escape(command, quote=False).replace("](", "] (")
+    # Mattermost decodes no entities in code, and Slack displays an ampersand that starts none.
+    return html.escape(command, quote=False).replace(" &amp;&amp; ", " && ").replace("](", "] (")
 
 
 def sanitise_line(text: str, max_length: int = MAX_LINE_LENGTH) -> str:

@@ -26,6 +26,7 @@ from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
+from incident_commander.api.stored_text import defuse_commands
 from incident_commander.evidence import citing
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
@@ -87,7 +88,7 @@ def _check_load_balancer(case: Case, service: Object) -> Finding | None:
     name = fields.name(service)
     if error is not None:
         advice = tools.build_advice_facts("LoadBalancer", service, error[0]) or {
-            "remedy": f"Fix the error that the controller reports: {error[0]}"
+            "remedy": f"Fix the error that the controller reports: {defuse_commands(error[0])}"
         }
         return _build_finding(
             case,
@@ -284,7 +285,7 @@ def _check_ingress(case: Case, ingress: Object) -> Finding | None:
         return _report_rejected_solver(case, ingress, *error)
     if error is not None:
         advice = tools.build_advice_facts("Ingress", ingress, error[0]) or {
-            "remedy": f"Fix the error that the controller reports: {error[0]}"
+            "remedy": f"Fix the error that the controller reports: {defuse_commands(error[0])}"
         }
         return _build_finding(
             case,
@@ -338,7 +339,7 @@ def _check_ingress(case: Case, ingress: Object) -> Finding | None:
         problem = "it specifies no ingress class that its controller serves"
         remedy = Remedy(
             f"Set spec.ingressClassName of Ingress {fields.name(ingress)} to the class of that "
-            "controller: kubectl get ingressclass shows its name.",
+            "controller. List the classes: kubectl get ingressclass",
             target=f"Ingress/{fields.name(ingress)}",
         )
     elif not classes:

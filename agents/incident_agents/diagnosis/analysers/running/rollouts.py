@@ -22,6 +22,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
+from incident_commander.api.stored_text import defuse_commands
 from incident_commander.evidence import citing
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import find_controller
@@ -184,7 +185,7 @@ def _check_readiness_gates(case: Case, workload: Workload) -> list[Finding]:
         if warning is not None:
             message = clean_line(fields.text(warning, "message"))
             reason, evidence = f"{reason}; its controller reports: {message}", [citing.cite_event(warning), *evidence]
-            remedy = f"Fix the error reported by the gate's controller: {message}"[:256]
+            remedy = f"Fix the error reported by the gate's controller: {defuse_commands(message)}"[:256]
         else:
             remedy = advice.get("remedy", _DEFAULT_GATE_ADVICE)
         finding = build_workload_finding(

@@ -10,6 +10,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.platform_failures import Failure, load_failures, match_failure_mode
 from incident_commander.api.statement import Citation
+from incident_commander.api.stored_text import defuse_commands
 from incident_commander.evidence import citing
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.trim import event_time
@@ -88,7 +89,8 @@ def _check_provision_timeout(case: Case, event: Object) -> ScaleUp | None:
     for note in case.evidence.notes:
         for line in note.lines:
             if (match := _LAUNCH_ERROR.search(line)) is not None:
-                remedy = f"Fix the node group's launch error, for example in its launch template: {match['why']}"
+                error = defuse_commands(match["why"])
+                remedy = f"Fix the node group's launch error, for example in its launch template: {error}"
                 return ScaleUp("MachineRefused", f"{detail}: {match['why']}", remedy, citing.cite_note(note, line))
     remedy = "Check the node group's activity history at the cloud provider to see why no instance was launched."
     return ScaleUp("MachineRefused", detail, remedy, citing.cite_event(event))

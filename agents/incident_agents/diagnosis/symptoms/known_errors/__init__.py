@@ -44,6 +44,7 @@ from typing import Any
 
 from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
+from incident_commander.api.stored_text import defuse_commands
 from incident_commander.evidence.logs import lexicon
 from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.logs.sieve import Sieve
@@ -119,7 +120,7 @@ class KnownErrorMatch:
         if groups.get("data"):
             return f"version {groups['data']}"
         name = groups.get("it") or groups.get("name") or ""
-        return _FULL_STOP.sub("", name)
+        return defuse_commands(_FULL_STOP.sub("", name))
 
     @property
     def meaning(self) -> str:
