@@ -133,7 +133,7 @@ def parse_series_ref(ref: str) -> tuple[str, dict[str, str]]:
 
 
 def defuse_commands(text: str) -> str:
-    """Prepare a log line for quotation in advice, so that no output presents a part of it as a command."""
+    """Prepare users' text for quotation in advice, so that no output presents a part of it as a command."""
     return _PROGRAM.sub(r"'\g<0>'", text.replace("`", "'"))
 
 

@@ -11,6 +11,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import MatchedSymptom
 from incident_commander.api.statement import Hypothesis
+from incident_commander.api.stored_text import defuse_commands
 from incident_commander.errors import Refusal
 
 _REFERENCE = re.compile(r"\$\{([^}]*)\}")
@@ -107,6 +108,7 @@ def expand_for_display(text: str, values: Mapping[str, str]) -> str:
 
     Long text is truncated at a sentence boundary where possible, because a partial command is dangerous.
     """
+    values = {name: defuse_commands(text) if name.startswith(ALERT_LABELS) else text for name, text in values.items()}
     complete = [sentence for sentence in re.split(r"(?<=\.) ", text) if values.keys() >= set(list_references(sentence))]
     expanded = _REFERENCE.sub(lambda match: values.get(match[1], NOT_KNOWN), " ".join(complete) or text)
     printable = "".join(c if c.isprintable() else " " for c in expanded)

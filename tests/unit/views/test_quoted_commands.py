@@ -14,6 +14,7 @@ from incident_commander.api.incident import CheckResult, Incident, Verification
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Diagnosis, Hypothesis
 from incident_commander.notifier.messages import build_notice
+from incident_commander.planning.template import expand_for_display
 from incident_commander.verification.cause import ONGOING_ERRORS, check_service_restored
 from incident_commander.views._summary import summarise
 from incident_commander.views._summary.clauses import mark_commands
@@ -47,6 +48,12 @@ def test_a_message_to_investigate(text: str) -> None:
 def test_a_name_that_a_known_error_captures(text: str) -> None:
     match = match_known_error(ALL, f"Invalid HTTP_HOST header: '{text}'. You may need to add it to ALLOWED_HOSTS.")
     assert_is_only_quoted(vary(facts=match.advice))
+
+
+@TEXTS
+def test_an_alert_label_in_the_message_of_a_runbook(text: str) -> None:
+    message = expand_for_display("Check the route ${alert.labels.path}.", {"alert.labels.path": text})
+    assert_is_only_quoted(escalate(message=message))
 
 
 @TEXTS
