@@ -98,7 +98,12 @@ def predict_undo(
 ) -> StateChange:
     """Predict what undoing the plan's steps does to the serving pods of the workload in ``situation``."""
     steps = _invert_steps(plan)
-    if (removed := _count_removed_replicas(steps, state)) > 0:
+    limit = _find_replica_limit(steps, state)
+    # During a rollout, a Deployment shrinks its ReplicaSets in proportion to their sizes, whichever pods are ready.
+    is_rollout_stuck = state.workload.kind == "Deployment" and state.failure and state.updated_serving < state.serving
+    if is_rollout_stuck and limit < state.desired:
+        return StateChange(disruption="during a failing rollout, it may remove serving pods", risks_outage=True)
+    if (removed := state.serving - limit) > 0:
         return StateChange(disruption=f"it would remove {removed} of {state.serving} serving pods")
     rollout = next((s for s in steps if s.changes_pod_template and str(s.target) == str(state.workload)), None)
     if rollout is None:
@@ -143,7 +148,8 @@ def _changes_revision(plan: Plan) -> bool:
     return any(step.changes_pod_template or step.target.kind == "ConfigMap" or step.subresource for step in steps)
 
 
-def _count_removed_replicas(steps: Sequence[Step], state: WorkloadState) -> int:
-    """Count the serving pods above a restored replica count or autoscaler maximum."""
+def _find_replica_limit(steps: Sequence[Step], state: WorkloadState) -> int:
+    """Return the lowest restored replica count or autoscaler maximum. Without one, no present pod exceeds it."""
     limits = (op.value for s in steps for op in s.operations if op.path in ("/spec/replicas", "/spec/maxReplicas"))
-    return max((state.serving - int(limit) for limit in limits if limit and limit.isdecimal()), default=0)
+    counts = (int(limit) for limit in limits if limit and limit.isdecimal())
+    return min(counts, default=max(state.serving, state.desired))
