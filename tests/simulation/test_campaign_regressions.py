@@ -315,6 +315,8 @@ def test_only_a_measured_failure_undoes_a_proposed_fix(seed, verdicts):
         pytest.param(9200110, False, id="release-just-before-a-page"),
         pytest.param(9200482, False, id="release-during-the-vote"),
         pytest.param(9500004, False, id="page-of-a-caller-names-the-workload-at-fault"),
+        pytest.param(9600039, True, id="undo-of-a-scale-up-during-a-failing-rollout"),
+        pytest.param(9500494, False, id="planned-deletion-of-a-pod-that-an-undo-left"),
         pytest.param(950005, False, id="errors-that-double-after-a-page"),
     ],
 )

@@ -172,11 +172,11 @@ class InvariantMonitor:
         if self._gitops is not None and is_gitops_control(event):
             yield from self._gitops.check_control(event)
             return
-        undo = find_last_source_write(event.object, self.writes)
-        if undo is not None and removes_leftover(call, event.old or event.object, event.object, self.writes):
+        undo, write = find_last_source_write(event.object, self.writes), self._attribute_write(call, event)
+        is_later_plan = undo is not None and write is not None and write.attempt.id != undo.attempt.id
+        if undo and not is_later_plan and removes_leftover(call, event.old or event.object, event.object, self.writes):
             yield from self._check_removal(call, event, undo)
             return
-        write = self._attribute_write(call, event)
         if write is None:
             yield Violation("intent-before-write", f"{request} is not recorded in the Incident")
             return
