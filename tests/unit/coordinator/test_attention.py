@@ -168,6 +168,12 @@ def test_a_release_that_gets_no_traffic_explains_no_alert_about_requests(updated
     assert assess_outage(board.incident, measure_impact(measure_pods(3, updated_serving), NOW)) is outage
 
 
+def test_a_release_that_gets_no_traffic_explains_no_earlier_alert():
+    history = measure_pods(3, 0)
+    history = replace(history, target=replace(history.target, released_at=later(60)))
+    assert assess_outage(Board().incident, measure_impact(history, NOW)) is Outage.ALERTED
+
+
 @pytest.mark.parametrize(("serving", "pages"), [([3, 0, 0] * 3, 1), ([3, 0, 0] + [3] * 6, 0)])
 async def test_an_intermittent_outage_adds_up_to_a_page(monkeypatch, serving, pages):
     board, now, counts = Board(), NOW, iter(serving)

@@ -33,8 +33,8 @@ class Impact:
     """How users are affected. Empty if they are not seen to be."""
     is_measured: bool = False
     """True if the pods and requests can show that they are not."""
-    is_contained: bool = False
-    """True if new pods fail while the old ones provide all capacity."""
+    contained_since: datetime | None = None
+    """The time of a release whose pods fail while the old ones provide all capacity."""
 
 
 def measure_impact(history: ServiceHistory | None, alerted_at: datetime, *, has_capacity: bool = False) -> Impact:
@@ -53,7 +53,8 @@ def measure_impact(history: ServiceHistory | None, alerted_at: datetime, *, has_
     if has_lost_pods:
         return Impact()
     is_measured = any(comparison.trend is not Trend.UNKNOWN for comparison in comparisons)
-    return Impact("", is_measured, has_capacity or (bool(pods.failure) and not pods.updated_serving))
+    is_contained = has_capacity or (bool(pods.failure) and not pods.updated_serving)
+    return Impact("", is_measured, (history.target.released_at or alerted_at) if is_contained else None)
 
 
 def assess_outage(incident: Incident, impact: Impact) -> Outage:
@@ -63,7 +64,8 @@ def assess_outage(incident: Incident, impact: Impact) -> Outage:
     """
     if impact.harm:
         return Outage.MEASURED
-    alerts = [alert for alert in list_firing(incident) if not impact.is_contained or _is_about_requests(alert)]
+    since = impact.contained_since  # Such a release explains neither an earlier alert nor one about requests.
+    alerts = [a for a in list_firing(incident) if since is None or a.starts_at < since or _is_about_requests(a)]
     job, severity = find_running_job(incident), incident.spec.severity
     is_unexplained = not impact.is_measured and (job is None or any(a.starts_at > job.started_at for a in alerts))
     qualifies = severity is Severity.CRITICAL or (severity is Severity.WARNING and is_unexplained)
