@@ -211,6 +211,5 @@ def test_a_release_loses_endpoints_only_if_no_other_alert_reports_it():
 
 
 def test_a_pod_that_is_evicted_just_after_a_completed_rollout_may_wait_for_a_node():
-    completed_at = (START - timedelta(seconds=1)).isoformat()
-    completed = {"type": "Progressing", "reason": "NewReplicaSetAvailable", "lastUpdateTime": completed_at}
+    completed = {"type": "Progressing", "reason": "NewReplicaSetAvailable", "lastUpdateTime": AT}
     assert not find_loss([UNSCHEDULABLE], revision="2", conditions=[completed])

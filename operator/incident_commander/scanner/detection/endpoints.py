@@ -92,12 +92,12 @@ def find_endpoint_loss(
 def _reports_error(pod: Object, backend: Workload) -> bool:
     """Return True if a pod that never served keeps exiting or cannot be started.
 
-    An unschedulable pod qualifies only if a release created it, because a drain may be waiting for a new node.
+    An unschedulable pod qualifies only during a rollout, because a drain may be waiting for a new node.
     """
     if fields.condition(pod, "PodScheduled").get("reason") == "Unschedulable":
         created, released_at = fields.created(pod), backend.released_at
         is_recent = created is not None and released_at is not None and abs(created - released_at) <= TRANSIENT_HOLD
-        return is_recent and backend.is_part_of_rollout(pod)
+        return is_recent and fields.condition(backend.object, "Progressing").get("reason") != "NewReplicaSetAvailable"
     problems = pods.find_container_problems(pod)
     return any(
         (p.restarts >= _MIN_RESTARTS and not may_have_served(pod)) or (p.reason != "NotReady" and p.exit_code is None)

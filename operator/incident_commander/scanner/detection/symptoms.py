@@ -100,7 +100,7 @@ def may_await_dependency(
             return is_new
         if pods.is_finished(pod) or pods.is_ready(pod):
             return is_down or (is_new and changed > tried_at)
-        is_starting = not (may_have_served(pod) or pods.has_container_error(pod))
+        is_starting = not (may_have_served(pod) or _has_container_error(pod))
         return now - changed < _MAX_DEPENDENCY_WAIT and (is_starting or (is_down and changed < failing_since))
 
     return any(is_awaited(pod) for pod in workload.namespace_pods if fields.name(pod) not in own)
@@ -130,6 +130,10 @@ def _keeps_running_out_of_memory(container: pods.Container, now: datetime) -> bo
     return last.get("reason") == previous.get("reason") == "OOMKilled" and run < _MAX_EXIT_AGE
 
 
+def _has_container_error(pod: Object) -> bool:
+    return any(problem.restarts or problem.reason != "NotReady" for problem in pods.find_container_problems(pod))
+
+
 def _has_unproven_release(workload: Workload) -> bool:
     """Return True if a recent revision is being rolled out and none of its pods serves."""
     obj, released_at = workload.object, workload.released_at
@@ -149,7 +153,7 @@ def _find_release_failures(
         yield DetectedFailure.POD_CREATION, "the pods of the new revision cannot be created", hold
     # If old pods fail too, the release is not the only suspect.
     are_old_pods_serving = len(workload.serving) + len(workload.new_pods) == len(workload.pods)
-    for pod in filter(workload.is_part_of_rollout, workload.new_pods):
+    for pod in filter(lambda pod: _is_part_of_rollout(pod, workload), workload.new_pods):
         for container in pods.containers(pod):
             subject = f"container {container.name} of the new revision"
             if container.waiting in _PULL_ERRORS:
@@ -159,6 +163,17 @@ def _find_release_failures(
                 yield DetectedFailure.POD_CREATION, f"{subject} cannot be created", TRANSIENT_HOLD
             elif are_old_pods_serving and _crashes_at_startup(container, pod, workload, workloads):
                 yield DetectedFailure.CRASH_LOOP, f"{subject} keeps crashing", timedelta()
+
+
+def _is_part_of_rollout(pod: Object, workload: Workload) -> bool:
+    """Return False for a pod that replaced another one after the rollout had completed, as in a node drain."""
+    obj, created = workload.object, fields.created(pod) or workload.now
+    progress = fields.condition(obj, "Progressing")
+    if progress.get("reason") == "NewReplicaSetAvailable":
+        return created <= (fields.moment(progress, "lastUpdateTime") or created)
+    if obj["kind"] == "DaemonSet" or fields.text(obj, "status", "currentRevision") == workload.revisions[0].name:
+        return created - (workload.released_at or created) <= MIN_HEALTHY_RUN
+    return True
 
 
 def _get_refusal_hold(workload: Workload) -> timedelta | None:

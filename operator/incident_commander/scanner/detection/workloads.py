@@ -8,7 +8,6 @@ from datetime import datetime
 from functools import cached_property
 
 from incident_commander.api import kinds
-from incident_commander.api.onset import MIN_HEALTHY_RUN
 from incident_commander.evidence._workloads.ownership import Ownership, selects_template
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.kube import fields, pods
@@ -82,16 +81,6 @@ class Workload:
     def is_behind(self, service: Object) -> bool:
         """Return True if the Service selects the pod template."""
         return selects_template(service, self.object)
-
-    def is_part_of_rollout(self, pod: Object) -> bool:
-        """Return False for a pod that replaced another one after the rollout had completed, as in a node drain."""
-        obj, created = self.object, fields.created(pod) or self.now
-        progress = fields.condition(obj, "Progressing")
-        if progress.get("reason") == "NewReplicaSetAvailable":
-            return created <= (fields.moment(progress, "lastUpdateTime") or created)
-        if obj["kind"] == "DaemonSet" or fields.text(obj, "status", "currentRevision") == self.revisions[0].name:
-            return created - (self.released_at or created) <= MIN_HEALTHY_RUN
-        return True
 
     def find_revision(self, members: Sequence[Object]) -> str:
         """Return the name of the newest revision that one of the pods belongs to, or the empty string."""
