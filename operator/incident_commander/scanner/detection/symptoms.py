@@ -100,7 +100,7 @@ def may_await_dependency(
             return is_new
         if pods.is_finished(pod) or pods.is_ready(pod):
             return is_down or (is_new and changed > tried_at)
-        is_starting = not (may_have_served(pod) or _has_container_error(pod))
+        is_starting = not (may_have_served(pod) or pods.has_container_error(pod))
         return now - changed < _MAX_DEPENDENCY_WAIT and (is_starting or (is_down and changed < failing_since))
 
     return any(is_awaited(pod) for pod in workload.namespace_pods if fields.name(pod) not in own)
@@ -128,10 +128,6 @@ def _keeps_running_out_of_memory(container: pods.Container, now: datetime) -> bo
     last, previous = _get_repeated_exit(container, now), fields.mapping(container.status, "lastState", "terminated")
     run = (fields.moment(last, "finishedAt") or now) - (fields.moment(last, "startedAt") or now)
     return last.get("reason") == previous.get("reason") == "OOMKilled" and run < _MAX_EXIT_AGE
-
-
-def _has_container_error(pod: Object) -> bool:
-    return any(problem.restarts or problem.reason != "NotReady" for problem in pods.find_container_problems(pod))
 
 
 def _has_unproven_release(workload: Workload) -> bool:
