@@ -222,7 +222,7 @@ async def test_a_restart_that_activates_a_staged_edit_needs_approval():
     assert (status.phase, status.plan.blast_radius.pending_config) == (Phase.AWAITING_APPROVAL, ["ConfigMap/settings"])
 
 
-async def test_a_rollback_is_not_remediated_while_new_pods_cannot_start():
+async def release_with_a_bad_setting():
     shop = Shop()
     web = shop.deploy("web", lambda c: HEALTHY if c.files.get("TIMEOUT", "5") == "5" else CRASHING)
     web.roll_out(**MOUNT)
@@ -230,7 +230,24 @@ async def test_a_rollback_is_not_remediated_while_new_pods_cannot_start():
     await shop.wait()
     shop.set_timeout("0")
     web.roll_out(tag="2", **MOUNT)
-    status = await shop.result()
+    return await shop.result()
+
+
+async def test_a_setting_that_a_release_loads_first_is_reverted_with_it():
+    status = await release_with_a_bad_setting()
+    assert [step.target.short_ref for step in status.plan.steps] == ["ConfigMap/settings", "Deployment/web"]
+    assert "either ConfigMap/settings or Deployment/web may be at fault" in status.plan.approval_reason
+
+
+@pytest.fixture
+def no_suspects(monkeypatch):
+    """Make the diagnosis miss every change, so that only verification can notice the edit."""
+    monkeypatch.setattr("incident_agents.diagnosis._attribution.stage.list_suspects", lambda *_: [])
+
+
+@pytest.mark.usefixtures("no_suspects")
+async def test_a_rollback_is_not_remediated_while_new_pods_cannot_start():
+    status = await release_with_a_bad_setting()
     assert (status.outcome, status.verification.checks[-1].name) == (Outcome.ESCALATED, "NewPodsStart")
 
 
@@ -260,6 +277,7 @@ async def test_a_restart_that_activates_the_removal_of_a_key_needs_approval():
     assert (status.phase, status.plan.blast_radius.pending_config) == (Phase.AWAITING_APPROVAL, ["ConfigMap/settings"])
 
 
+@pytest.mark.usefixtures("no_suspects")
 async def test_a_rollback_is_not_remediated_while_a_required_file_is_missing():
     shop = Shop()
     shop.world.set_config("shop", "settings", {"TIMEOUT": "5", "regions": "eu"})

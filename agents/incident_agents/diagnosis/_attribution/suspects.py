@@ -139,9 +139,16 @@ def _iter_rivals(suspect: Suspect, fitting: Sequence[Suspect]) -> Iterator[Obser
         is_reload = other.change.kind is ChangeKind.RESTART and other.change.workloads <= suspect.change.workloads
         is_serious = suspect.facts.timing is Timing.AT_ONSET or other.decision.is_suspected
         if other is not suspect and is_serious and not is_reload:
-            edit = other.change.main_edit
-            yield Alternative.POSSIBLE, f"{edit.object.short_ref} was {edit.verb} at about the same time"
+            yield Alternative.POSSIBLE, _describe_rival(suspect.change, other.change)
             return
+
+
+def _describe_rival(change: Change, rival: Change) -> str:
+    """State the doubt. Changes that were loaded together are reported together, so neither is new to the reader."""
+    if _is_loaded_together(change, rival):
+        first, second = sorted(each.main_edit.object.short_ref for each in (change, rival))
+        return f"either {first} or {second} may be at fault"
+    return f"{rival.main_edit.object.short_ref} was {rival.main_edit.verb} at about the same time"
 
 
 def _fits(suspect: Suspect) -> bool:
