@@ -11,7 +11,12 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Severity
 from incident_commander.coordinator._relations.facts import Fix, Kind, Stage, Step
-from incident_commander.coordinator._relations.failure import Failure, notifies_for, summarise_failure
+from incident_commander.coordinator._relations.failure import (
+    Failure,
+    notifies_for,
+    summarise_failure,
+    summarise_shareable_failure,
+)
 from incident_commander.coordinator._relations.hold import decide_hold
 from incident_commander.coordinator._relations.index import PeerIndex
 from incident_commander.coordinator._relations.intent import Intent
@@ -147,3 +152,19 @@ async def test_an_undiagnosed_incident_in_the_same_namespace_is_awaited(follows_
     index = PeerIndex(world.cluster(), None, world.clock, lambda _: frozenset())
     peers = await index.read_undiagnosed(replace(OWN, follows_change=follows_change), is_grouped=False)
     assert peers.awaits_diagnosis is not follows_change
+
+
+@pytest.mark.parametrize(
+    ("line", "is_error"),
+    [
+        ('10.0.0.5 - - "GET /api HTTP/1.1" 503 612', False),
+        ("ERROR GET /submit 500: write /var/log/audit.jsonl: no space left on device", True),
+        ("ERROR POST /orders 502: https://pay.example/v2 responded 429 Too Many Requests", True),
+    ],
+)
+def test_a_request_line_sets_a_failure_apart_only_if_it_says_why_the_request_failed(line, is_error):
+    evidence = [{"kind": "Log", "ref": "Pod/b/api/app", "path": "line 1", "value": line}]
+    top = {"cause": "Unknown", "confidence": 77, "summary": "errors", "facts": {"failingSince": ONSET.isoformat()}}
+    status = STATUS | {"hypotheses": [top | {"evidence": evidence}]}
+    incident = Incident.model_validate({"metadata": {"name": "c"}, "spec": {}, "status": status})
+    assert bool(summarise_shareable_failure(incident, lambda _: frozenset()).errors) is is_error

@@ -38,8 +38,8 @@ _DISTINCT_ERRORS = frozenset(
 )
 _SEVERITIES = (Severity.INFO, Severity.WARNING, Severity.CRITICAL)
 _DIGIT = re.compile(r"\d")
-_REQUEST_LINE = re.compile(r"\b(?:GET|POST|PUT|PATCH|DELETE) /")
-"""An access log shows that a request failed, and not why."""
+_ACCESS_LOG = re.compile(r"\b(?:GET|POST|PUT|PATCH|DELETE) /(?!.*: \S)")
+"""A request line that no explanation follows shows that the request failed, and not why."""
 
 Audience = Callable[[Incident], frozenset[str]]
 """Returns the names of the NotificationPolicies that route an Incident."""
@@ -195,7 +195,7 @@ def summarise_shareable_failure(incident: Incident, audience: Audience) -> Failu
         return None
     planned = find_condition(incident.status.conditions, ConditionType.PLANNED)
     lines = [cited.value for cited in top.evidence if cited.kind is CitationKind.LOG]
-    errors = [line for line in lines if not _REQUEST_LINE.search(line)]
+    errors = [line for line in lines if not _ACCESS_LOG.search(line)]
     follows_change = top.cause is Cause.HARMFUL_CHANGE
     is_setting = follows_change and top.object is not None and top.object.kind not in MEASURED_KINDS
     return replace(
