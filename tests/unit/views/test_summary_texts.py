@@ -271,3 +271,16 @@ def test_a_cause_in_another_workload_names_that_workload(summary: str, is_added:
     search = WEB.model_copy(update={"name": "search"})
     top = Hypothesis(cause=Cause.APP_NOT_ANSWERING, object=search, confidence=77, summary=summary)
     assert ("The fault is in Deployment/search" in summarise(escalate(top)).cause) is is_added
+
+
+@pytest.mark.parametrize(
+    ("command", "note"),
+    [
+        ("kubectl get secret NAME -o jsonpath={.data.KEY}", "Fill in NAME and KEY first."),
+        ("kubectl set env deployment/web DB_NAME=shop PORT=80", ""),
+    ],
+)
+def test_a_next_step_says_which_parts_of_its_command_are_placeholders(command: str, note: str) -> None:
+    top = Hypothesis(cause=Cause.APPLICATION_ERROR, object=WEB, confidence=70, summary="x")
+    step = summarise(escalate(top.model_copy(update={"facts": {"remedy": f"Check it: {command}"}}))).next
+    assert step.endswith(f"`{command}`. {note}".strip())

@@ -15,6 +15,7 @@ from incident_commander.history.words.text import join_sentences, shorten_clause
 from incident_commander.ports.destination import Summary
 from incident_commander.views._summary.advice import list_open_reverts
 from incident_commander.views._summary.cause import describe_cause, select_subject
+from incident_commander.views._summary.clauses import describe_placeholders
 from incident_commander.views._summary.facts import read_facts
 from incident_commander.views._summary.options import iter_options
 from incident_commander.views._summary.problem import describe_problem
@@ -36,7 +37,7 @@ def summarise(incident: Incident, program: str = "kubectl incident", obstacle: s
     step = find_row(NEXT_STEP_TABLE, facts).rule
     cause = _render(incident, describe_cause(subject))
     advice, *details = filter(None, describe_step(step, subject))
-    next_step = _render(incident, [_strip_repeated_cause(advice, cause), *details])
+    next_step = _render(incident, [_strip_repeated_cause(advice, cause), describe_placeholders(advice), *details])
     options = (_render(incident, [option]) for option in iter_options(step, facts, subject) if option)
     return Summary(
         problem=_render(incident, describe_problem(subject), _MAX_PROBLEM_LENGTH),

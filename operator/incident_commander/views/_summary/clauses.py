@@ -25,6 +25,7 @@ _COMMAND = re.compile(
     r"""(?:(?<=: )|(?<= run ))(?:kubectl|helm) (?:'[^']*'|"[^"]*"|\([^()]*\)|[^`'"()])+?"""
     r"""(?=[.;,] |\.?$| \(|\)| (?:and|or|then) )"""
 )
+_PLACEHOLDER = re.compile(r"\b(?:NAME|NAMESPACE|POD|NODE|CONTAINER|KEY|FILE|PORT|CLUSTER|INSTANCE|NUMBER)\b(?![=-])")
 _CONTEXT_LENGTH, _MIN_PRODUCT_PREFIX = 8, 6
 _DETAIL_LENGTHS = (700, 500)
 """The lengths at which the coordinator truncates failed checks in a status message."""
@@ -66,6 +67,12 @@ def read_status(subject: Subject) -> list[str]:
 def mark_commands(advice: str) -> str:
     """Format the commands in signed advice as code, so that no output wraps them."""
     return _COMMAND.sub(r"`\g<0>`", advice)
+
+
+def describe_placeholders(advice: str) -> str:
+    """Name the parts of the formatted commands that the diagnosis could not fill in, or return an empty string."""
+    *first, last = dict.fromkeys(_PLACEHOLDER.findall(" ".join(advice.split("`")[1::2]))) or [""]
+    return last and f"fill in {' and '.join(filter(None, (', '.join(first), last)))} first"
 
 
 def select_product(advice: str, hypothesis: Hypothesis) -> str:
