@@ -84,19 +84,19 @@ class Tenants:
 
 
 @pytest.mark.parametrize(
-    ("errors", "healthy_seconds"),
+    ("errors", "healthy_seconds", "note"),
     [
-        ([TIMEOUT] * 3, 900),
-        (["FATAL: dial tcp: lookup api.vendor.example: no such host"] * 3, 400),
+        ([TIMEOUT] * 3, 900, "2 other workloads also began failing"),
+        (["FATAL: dial tcp: lookup api.vendor.example: no such host"] * 3, 400, "Suspected shared cause"),
     ],
     ids=["same error", "recognised external host"],
 )
-async def test_an_external_outage_changes_nothing_and_notifies_once(errors: list[str], healthy_seconds: int) -> None:
+async def test_an_external_outage_changes_nothing_and_notifies_once(errors, healthy_seconds, note) -> None:
     tenants = Tenants(errors)
     await tenants.release("2", healthy_seconds)
     await tenants.run_outage(TEAMS, 600)
     (notice,) = tenants.inboxes["chat"].notices
-    assert "Suspected shared cause" in str(notice)
+    assert note in str(notice)
     await tenants.run_outage([], 1300)
     assert tenants.count_escalations() == 1
     assert [one.status.outcome for one in tenants.system.incidents()] == [Outcome.SELF_HEALED] * 3
