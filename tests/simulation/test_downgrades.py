@@ -86,7 +86,7 @@ async def test_a_later_edit_does_not_lift_the_rejection_of_a_rollback():
     app = App(lambda c: crash() if "new" in c.env["MQ_HOST"] else Behaviour(), env={"MQ_HOST": "mq.example.com"})
     await app.wait()
     app.edit(env=[{"name": "MQ_HOST", "value": "new.example.com"}])
-    await app.expect_request("RollbackRollout", "new endpoint")
+    await app.expect_request(action, reason)
     app.decide("Reject")
     await app.wait(60)
     app.release("2x")
@@ -121,9 +121,13 @@ async def test_a_second_edit_does_not_hide_that_pods_served_with_a_security_cont
 
 
 @pytest.mark.parametrize(
-    "edit", [{"resources": {"limits": {"memory": "300Mi"}}}, {"image": "registry.example/shop/app:2x"}]
+    ("edit", "action", "reason"),
+    [
+        ({"resources": {"limits": {"memory": "300Mi"}}}, "RevertChange", "an external address"),
+        ({"image": "registry.example/shop/app:2x"}, "RollbackRollout", "new endpoint"),
+    ],
 )
-async def test_a_second_edit_does_not_hide_a_new_endpoint(edit):
+async def test_a_second_edit_does_not_hide_a_new_endpoint(edit, action, reason):
     refused = crash("FATAL: dial tcp new.example.com:5672: connect: connection refused")
     app = App(lambda c: refused if "new" in c.env["MQ_HOST"] else Behaviour(), env={"MQ_HOST": "mq.example.com"})
     await app.wait()
