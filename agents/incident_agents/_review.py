@@ -238,8 +238,8 @@ def compare_with_candidates(
         if declined is not None:
             message = f"Runbook {plan.runbook} yields no plan now: {declined.message}"
             return Ballot(Decision.REJECT, declined.reason, message)
-        instead = f"Runbook {expected.runbook} comes first" if expected is not None else "no Runbook fits"
-        return Ballot(Decision.REJECT, VoteReason.OTHER_PLAN, f"{instead}, not {plan.runbook}")
+        instead = f"Runbook {expected.runbook}" if expected is not None else "no fix"
+        return Ballot(Decision.REJECT, VoteReason.OTHER_PLAN, f"the evidence supports {instead}, not {plan.runbook}")
     try:
         require_provenance(case.incident, plan, next((r for r in runbooks if r.metadata.name == plan.runbook), None))
     except Refusal as refusal:
