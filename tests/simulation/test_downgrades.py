@@ -86,7 +86,7 @@ async def test_a_later_edit_does_not_lift_the_rejection_of_a_rollback():
     app = App(lambda c: crash() if "new" in c.env["MQ_HOST"] else Behaviour(), env={"MQ_HOST": "mq.example.com"})
     await app.wait()
     app.edit(env=[{"name": "MQ_HOST", "value": "new.example.com"}])
-    await app.expect_request(action, reason)
+    await app.expect_request("RollbackRollout", "new endpoint")
     app.decide("Reject")
     await app.wait(60)
     app.release("2x")
@@ -134,7 +134,7 @@ async def test_a_second_edit_does_not_hide_a_new_endpoint(edit, action, reason):
     app.edit(env=[{"name": "MQ_HOST", "value": "new.example.com"}])
     await app.wait(15)
     app.edit(**edit)
-    await app.expect_request("RollbackRollout", "new endpoint")
+    await app.expect_request(action, reason)
 
 
 @pytest.mark.parametrize("edit", [{"env": [{"name": "SCHEMA", "value": "v2"}]}, {"args": ["--schema=v2"]}])
