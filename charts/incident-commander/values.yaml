@@ -223,7 +223,7 @@ coordinator:
   replicas: 1
   # -- Resource requests and limits.
   resources:
-    requests: {cpu: 50m, memory: 128Mi}
+    requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 384Mi}
   # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
@@ -283,7 +283,7 @@ detector:
   ignoreSilences: false
   # -- Resource requests and limits.
   resources:
-    requests: {cpu: 50m, memory: 192Mi}
+    requests: {cpu: 100m, memory: 192Mi}
     limits: {memory: 384Mi}
   # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
@@ -295,7 +295,7 @@ agents:
   crossCheckLogs: true
   # -- Resource requests and limits per agent.
   resources:
-    requests: {cpu: 25m, memory: 128Mi}
+    requests: {cpu: 40m, memory: 128Mi}
     limits: {memory: 384Mi}
   # -- Annotations for every agent's ServiceAccount.
   serviceAccountAnnotations: {}
