@@ -64,8 +64,8 @@ def assess_outage(incident: Incident, impact: Impact) -> Outage:
     """
     if impact.harm:
         return Outage.MEASURED
-    since = impact.contained_since  # Such a release explains neither an earlier alert nor one about requests.
-    alerts = [a for a in list_firing(incident) if since is None or a.starts_at < since or _is_about_requests(a)]
+    since = impact.contained_since
+    alerts = [a for a in list_firing(incident) if since is None or _is_unexplained(a, incident, since)]
     job, severity = find_running_job(incident), incident.spec.severity
     is_unexplained = not impact.is_measured and (job is None or any(a.starts_at > job.started_at for a in alerts))
     qualifies = severity is Severity.CRITICAL or (severity is Severity.WARNING and is_unexplained)
@@ -81,6 +81,12 @@ def iter_periods(
         if any(counts.requests for workload in measure.workloads for counts in workload.requests):
             yield measure
         end -= length
+
+
+def _is_unexplained(alert: Alert, incident: Incident, released_at: datetime) -> bool:
+    """Return True if the alert neither comes from a release without traffic nor lingers after a fix."""
+    is_fixed = any(alert.starts_at < attempt.started_at for attempt in incident.status.execution.attempts)
+    return (alert.starts_at < released_at and not is_fixed) or _is_about_requests(alert)
 
 
 def _is_about_requests(alert: Alert) -> bool:
