@@ -65,7 +65,7 @@ def assess_outage(incident: Incident, impact: Impact) -> Outage:
     if impact.harm:
         return Outage.MEASURED
     since = impact.contained_since
-    alerts = [a for a in list_firing(incident) if since is None or _is_unexplained(a, incident, since)]
+    alerts = [a for a in list_firing(incident) if since is None or _shows_other_failure(a, incident, since)]
     job, severity = find_running_job(incident), incident.spec.severity
     is_unexplained = not impact.is_measured and (job is None or any(a.starts_at > job.started_at for a in alerts))
     qualifies = severity is Severity.CRITICAL or (severity is Severity.WARNING and is_unexplained)
@@ -83,7 +83,7 @@ def iter_periods(
         end -= length
 
 
-def _is_unexplained(alert: Alert, incident: Incident, released_at: datetime) -> bool:
+def _shows_other_failure(alert: Alert, incident: Incident, released_at: datetime) -> bool:
     """Return True if the alert neither comes from a release without traffic nor lingers after a fix."""
     is_fixed = any(alert.starts_at < attempt.started_at for attempt in incident.status.execution.attempts)
     return (alert.starts_at < released_at and not is_fixed) or _is_about_requests(alert)
