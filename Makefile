@@ -128,10 +128,11 @@ lint-workflows: $(STAMP) ## run actionlint and ShellCheck on the workflows and C
 format: $(STAMP) ## run ruff --fix and ruff format
 	@$(BIN)/ruff check --fix . && $(BIN)/ruff format .
 
-generate: $(STAMP) dashboards ## regenerate CRDs, reference docs, dashboards, escalation Runbooks and diagnosis tables
+generate: $(STAMP) dashboards ## regenerate CRDs, escalation Runbooks, the chart's copies of both, reference docs, dashboards and diagnosis tables
 	@$(BIN)/python -m generators.crds
 	@$(BIN)/python -m incident_agents.diagnosis.contents
 	@$(BIN)/python -m generators.runbooks
+	@$(BIN)/python -m generators.chart_files
 	@$(BIN)/python -m generators.patch_policy
 	@$(BIN)/python -m generators.openapi
 	@$(BIN)/python -m generators.recordings
@@ -139,7 +140,8 @@ generate: $(STAMP) dashboards ## regenerate CRDs, reference docs, dashboards, es
 	@$(BIN)/python -m tests.unit.diagnosis.captured_cases
 	@$(BIN)/python -m generators.picture
 
-manifests: $(STAMP) ## regenerate deploy/ and the chart's values table and schema (needs Helm)
+manifests: $(STAMP) ## regenerate deploy/ and the chart's values table, schema, CRDs and Runbooks (needs Helm)
+	@$(BIN)/python -m generators.chart_files
 	@$(BIN)/python -m generators.chart_schema && $(BIN)/python -m generators.manifests && $(BIN)/python -m generators.chart_values
 
 docs: $(STAMP) ## build the manual in out/site; broken links are errors

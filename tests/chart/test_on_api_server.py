@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 import yaml
 
-from charts.helm import CHART, template
+from charts.helm import template
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api.incident import ApprovalState
@@ -439,7 +439,3 @@ class TestDecidingInAChat:
     @pytest.mark.parametrize("user", ["carol@example.com", f"system:serviceaccount:{OPERATOR_NAMESPACE}:executor"])
     def test_a_forged_table_gives_no_other_name(self, cluster: Installed, user: str) -> None:
         assert f"permission to impersonate {user}" in press(cluster, {("slack", "T1/U0"): user}, "Snooze")
-
-
-def test_the_chart_finds_its_crds_beside_it() -> None:
-    assert (CHART / "crds").resolve() == CHART.parents[1] / "crds"

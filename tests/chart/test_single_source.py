@@ -86,7 +86,7 @@ def test_a_package_carries_the_projects_own_crds_and_runbooks(tmp_path: Path) ->
     for folder, inside in (("crds", "crds"), ("runbooks", "files/runbooks")):
         ours = {file.name: file.read_bytes() for file in (ROOT / folder).glob("*.yaml")}
         packed = {f.name: f.read_bytes() for f in (tmp_path / "incident-commander" / inside).glob("*.yaml")}
-        assert packed == ours
+        assert packed == ours, "run `make generate`"
 
 
 def test_every_built_in_runbook_is_a_resource(rendered: list[Manifest]) -> None:

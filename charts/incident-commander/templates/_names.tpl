@@ -2,9 +2,14 @@
 app.kubernetes.io/part-of: incident-commander
 app.kubernetes.io/name: incident-commander
 app.kubernetes.io/instance: {{ .Release.Name }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/version: {{ include "incident-commander.labelValue" .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+helm.sh/chart: {{ include "incident-commander.labelValue" (printf "%s-%s" .Chart.Name .Chart.Version) }}
+{{- end }}
+
+{{/* Converts text to a valid label value. Versions can be long, and Flux appends "+REVISION" to the chart's. */}}
+{{- define "incident-commander.labelValue" -}}
+{{ regexReplaceAll "[^-A-Za-z0-9_.]" . "_" | trunc 63 | trimAll "-_." }}
 {{- end }}
 
 {{/* Labels for all pods of the release or, given a component, for that component's pods. */}}

@@ -30,8 +30,7 @@ class Release:
     def __init__(self, plane, repository):
         self.plane, self.repository, self.job = plane, repository, SetupJob(plane)
         self.seen_pods = set()
-        for folder in ("charts", "crds", "runbooks"):
-            shutil.copytree(ROOT / folder, repository / folder, symlinks=True)
+        shutil.copytree(ROOT / "charts", repository / "charts", symlinks=True)
         self.git("init", "--initial-branch=main")
 
     def git(self, *arguments):

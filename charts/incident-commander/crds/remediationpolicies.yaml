@@ -1,0 +1,499 @@
+# Made by `make generate` from incident_commander.api.policy and generators/crds; change those.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: remediationpolicies.incidentcommander.io
+  labels:
+    app.kubernetes.io/part-of: incident-commander
+spec:
+  group: incidentcommander.io
+  scope: Cluster
+  names:
+    kind: RemediationPolicy
+    listKind: RemediationPolicyList
+    plural: remediationpolicies
+    singular: remediationpolicy
+    shortNames: [rpol]
+    categories: [incident-commander]
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Mode
+          type: string
+          jsonPath: .spec.mode
+          description: Observe, Approve or Auto.
+        - name: Accepted
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Accepted")].status
+          description: Whether the policy is valid.
+        - name: Effective
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Effective")].reason
+          description: Whether the policy can allow any action and, if not, why.
+        - name: Namespaces
+          type: string
+          jsonPath: .spec.match.namespaces
+          description: Matched namespaces; empty matches all.
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: Actions
+          type: string
+          jsonPath: .spec.actions
+          priority: 1
+          description: Allowed actions.
+        - name: Roles
+          type: string
+          jsonPath: .spec.consensus.requiredRoles
+          priority: 1
+          description: Agent roles that must approve.
+        - name: Attempts
+          type: integer
+          jsonPath: .spec.limits.maxAttempts
+          priority: 1
+          description: Attempts per Incident.
+        - name: GitOps
+          type: string
+          jsonPath: .spec.gitOps
+          priority: 1
+          description: Handling of GitOps-managed targets.
+      schema:
+        openAPIV3Schema:
+          description: Controls which remediation actions are allowed, where, how often and with whose approval.
+          type: object
+          properties:
+            apiVersion:
+              description: Always incidentcommander.io/v1alpha1.
+              type: string
+            kind:
+              description: Always RemediationPolicy.
+              type: string
+            metadata: {type: object}
+            spec:
+              description: Allowed actions, scope, limits and approval requirements.
+              type: object
+              default: {}
+              x-kubernetes-validations:
+                - rule: '!has(self.mode) || self.mode == ''Observe'' || (has(self.actions) && size(self.actions) > 0)'
+                  message: >-
+                    mode Approve or Auto needs spec.actions: list the actions that this policy allows, for example [RestartRollout];
+                    or use mode Observe
+              properties:
+                mode:
+                  description: >-
+                    Observe only recommends plans; Approve requires a user's approval for each plan; Auto executes them.
+                  type: string
+                  enum: [Observe, Approve, Auto]
+                  default: Observe
+                match:
+                  description: Selects the Incidents that the policy applies to. Empty matches all.
+                  type: object
+                  default: {}
+                  properties:
+                    namespaces:
+                      description: >-
+                        Shell globs for the target's namespace. The empty string matches cluster-scoped objects.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: set
+                      items: {type: string, maxLength: 256}
+                    selector:
+                      description: Labels of the target.
+                      type: object
+                      default: {}
+                      properties:
+                        matchLabels:
+                          description: Every pair must be present.
+                          type: object
+                          maxProperties: 16
+                          additionalProperties: {type: string, maxLength: 256}
+                    severities:
+                      description: Severities of the Incident.
+                      type: array
+                      maxItems: 3
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        enum: [Critical, Warning, Info]
+                    kinds:
+                      description: Kinds of the target.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: set
+                      items: {type: string, maxLength: 256}
+                actions:
+                  description: Allowed actions. If empty, only Escalate is allowed.
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: set
+                  items:
+                    type: string
+                    enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
+                      UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume, DeleteJob,
+                      RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject, GitOpsProposal, Escalate]
+                autoProposers:
+                  description: >-
+                    Users whose low-risk FixProposals mode Auto runs without approval, such as system:serviceaccount:shop:ci.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: set
+                  items: {type: string, maxLength: 256}
+                autoRunbooks:
+                  description: >-
+                    Runbooks whose custom fixes mode Auto runs without approval, each as NAME@DIGEST from its approval request.
+                    Editing the Runbook changes the digest.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: set
+                  items:
+                    type: string
+                    maxLength: 286
+                    pattern: ^[a-z0-9.-]+@[0-9a-f]{32}$
+                prevention:
+                  description: >-
+                    Mode for plans that act on a forecast, before anything has failed. The stricter of this and mode applies.
+                  type: string
+                  enum: [Observe, Approve, Auto]
+                  default: Observe
+                minConfidence:
+                  description: >-
+                    Minimum diagnosis confidence for any action, in percent. The built-in thresholds always apply as well.
+                  type: integer
+                  minimum: 0
+                  maximum: 100
+                limits:
+                  description: Limits on remediation.
+                  type: object
+                  default: {}
+                  x-kubernetes-validations:
+                    - rule: >-
+                        !has(self.maxMemory) || (isQuantity(self.maxMemory) && quantity(self.maxMemory).isGreaterThan(quantity('0')))
+                      message: maxMemory must be a positive Kubernetes quantity, for example 4Gi
+                    - rule: >-
+                        !has(self.maxCPU) || (isQuantity(self.maxCPU) && quantity(self.maxCPU).isGreaterThan(quantity('0')))
+                      message: maxCPU must be a positive Kubernetes quantity, for example 4 or 500m
+                    - rule: >-
+                        !has(self.maxVolume) || (isQuantity(self.maxVolume) && quantity(self.maxVolume).isGreaterThan(quantity('0')))
+                      message: maxVolume must be a positive Kubernetes quantity, for example 100Gi
+                  properties:
+                    maxAttempts:
+                      description: >-
+                        Maximum attempts per Incident, with any outcome, plus the last day's failed ones on the same revision.
+                      type: integer
+                      minimum: 1
+                      maximum: 5
+                      default: 2
+                    cooldownSeconds:
+                      description: Minimum time between actions on the same target, in seconds.
+                      type: integer
+                      minimum: 0
+                      maximum: 86400
+                      default: 300
+                    maxConcurrent:
+                      description: Maximum concurrent actions in the cluster, excluding those under verification.
+                      type: integer
+                      minimum: 1
+                      maximum: 100
+                      default: 3
+                    maxPerHour:
+                      description: Maximum actions per hour in the cluster.
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
+                      default: 20
+                    maxPerNamespacePerHour:
+                      description: Maximum actions per hour in one namespace. Defaults to half of maxPerHour, rounded up.
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
+                    minHealthyPercent:
+                      description: >-
+                        Minimum percentage of the target's pods that must stay ready during a restart or deletion.
+                      type: integer
+                      minimum: 0
+                      maximum: 100
+                      default: 51
+                    maxReplicas:
+                      description: Maximum replica count that a workload may be scaled to.
+                      type: integer
+                      minimum: 1
+                      maximum: 10000
+                      default: 20
+                    maxMemory:
+                      description: No container's memory limit is raised beyond this quantity.
+                      type: string
+                      maxLength: 256
+                      default: 4Gi
+                    maxCPU:
+                      description: No container's CPU limit is raised beyond this quantity.
+                      type: string
+                      maxLength: 256
+                      default: '4'
+                    maxVolume:
+                      description: >-
+                        Maximum size that a volume may be expanded to. If unset, expansion is disabled, because it cannot
+                        be undone.
+                      type: string
+                      maxLength: 256
+                    deleteEmptyDirData:
+                      description: >-
+                        Allow evicting pods with emptyDir volumes and losing that data, like kubectl drain --delete-emptydir-data.
+                      type: boolean
+                freezeWindows:
+                  description: Periods during which no plans are executed.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    x-kubernetes-validations:
+                      - rule: (has(self.schedule) || has(self.durationMinutes)) != (has(self.from) || has(self.until))
+                        message: >-
+                          a freeze window has either schedule and durationMinutes (recurring), or from and until (once): write
+                          one of the two forms
+                      - rule: has(self.schedule) == has(self.durationMinutes)
+                        message: a recurring freeze window needs both schedule and durationMinutes
+                      - rule: has(self.from) == has(self.until)
+                        message: a freeze window of one time span needs both from and until
+                      - rule: '!has(self.from) || !has(self.until) || self.from < self.until'
+                        message: until must be later than from
+                      - rule: >-
+                          !has(self.schedule) || self.schedule.matches('^[0-9A-Za-z*?,/#-]+( +[0-9A-Za-z*?,/#-]+){4}$')
+                        message: >-
+                          schedule must be five-field cron (minute hour day-of-month month day-of-week), for example 0 22
+                          * * 5
+                    required: [name]
+                    properties:
+                      name:
+                        description: Name of the window, unique in its list.
+                        type: string
+                        maxLength: 256
+                      schedule:
+                        description: Start of a recurring window, as a five-field cron expression.
+                        type: string
+                        maxLength: 256
+                      durationMinutes:
+                        description: Duration of a recurring window in minutes.
+                        type: integer
+                        minimum: 1
+                        maximum: 10080
+                      timezone:
+                        description: IANA name of the time zone of schedule.
+                        type: string
+                        maxLength: 256
+                        default: UTC
+                      from:
+                        description: Start of a one-off window (RFC 3339).
+                        type: string
+                        format: date-time
+                        maxLength: 256
+                      until:
+                        description: End of a one-off window (RFC 3339).
+                        type: string
+                        format: date-time
+                        maxLength: 256
+                verification:
+                  description: >-
+                    Overrides for the Runbook's verification settings. Omitted fields keep the Runbook's values.
+                  type: object
+                  default: {}
+                  x-kubernetes-validations:
+                    - rule: >-
+                        !has(self.windowSeconds) || !has(self.settleSeconds) || self.settleSeconds < self.windowSeconds
+                      message: settleSeconds must be smaller than windowSeconds, or nothing would be measured
+                  properties:
+                    windowSeconds:
+                      description: Length of the verification window in seconds.
+                      type: integer
+                      minimum: 5
+                      maximum: 7200
+                    settleSeconds:
+                      description: Grace period after the write, in seconds.
+                      type: integer
+                      minimum: 0
+                      maximum: 3600
+                    pollSeconds:
+                      description: Interval between checks in seconds.
+                      type: integer
+                      minimum: 1
+                      maximum: 600
+                    promql:
+                      description: PromQL checks that must pass in addition to the Runbook's.
+                      type: array
+                      maxItems: 8
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [name]
+                      items:
+                        type: object
+                        required: [name, operator, query, threshold]
+                        properties:
+                          name:
+                            description: Name of the check, unique in its list.
+                            type: string
+                            maxLength: 256
+                          query:
+                            description: PromQL expression, evaluated as an instant query.
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
+                          operator:
+                            description: 'Every sample must satisfy: value OPERATOR threshold.'
+                            type: string
+                            pattern: ^(<|<=|>|>=|==|!=)$
+                          threshold:
+                            description: Decimal number as text (no floats are stored).
+                            type: string
+                            pattern: ^-?[0-9]+(\.[0-9]+)?$
+                approval:
+                  description: Settings for approval requests.
+                  type: object
+                  default: {}
+                  properties:
+                    expiresAfterSeconds:
+                      description: Seconds until an approval request expires. An expired plan is not executed.
+                      type: integer
+                      minimum: 30
+                      maximum: 86400
+                      default: 900
+                    forMeasuredHarm:
+                      description: >-
+                        Requires approval in mode Auto for a rollback or revert that rests on measured errors or latency.
+                        Rollbacks of failing pods stay automatic.
+                      type: boolean
+                consensus:
+                  description: Voting requirements, which may only be stricter than the defaults.
+                  type: object
+                  default: {}
+                  x-kubernetes-validations:
+                    - rule: '!has(self.minQuorum) || self.minQuorum >= 3'
+                      message: >-
+                        spec.consensus may only be stricter than the default: minQuorum is at least 3, the smallest legal
+                        quorum (of 4 agents), and at most 64; leave it out for the default. The executor takes the higher
+                        of minQuorum and the default for the number of agents
+                  properties:
+                    minQuorum:
+                      description: The quorum is the higher of this value and the default, (n+f+1)/2 rounded up.
+                      type: integer
+                      minimum: 1
+                      maximum: 64
+                    requiredRoles:
+                      description: Roles that must be among the approvers.
+                      type: array
+                      maxItems: 6
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        enum: [detection, diagnosis, prediction, resolution, communication, verification]
+                    roundSeconds:
+                      description: How long a round is open, in seconds.
+                      type: integer
+                      minimum: 5
+                      maximum: 600
+                      default: 60
+                    maxRounds:
+                      description: Number of rounds without a quorum after which the Incident is escalated.
+                      type: integer
+                      minimum: 1
+                      maximum: 5
+                      default: 3
+                gitOps:
+                  description: >-
+                    How to treat a target that a GitOps controller would revert. Propose only recommends the plan. PullRequest
+                    opens a pull request. Mitigate first pauses reconciliation and patches the cluster. Patch applies the
+                    plan anyway. Replacing pods and aborting a Rollout cause no drift, so they run directly with every value.
+                  type: string
+                  enum: [Propose, PullRequest, Mitigate, Patch]
+                  default: Propose
+                userEdits:
+                  description: >-
+                    How mode Auto treats a plan that reverts or counteracts a user's valid edit, such as a scale-down or a
+                    lowered limit. RequireApproval waits for approval; Override executes the plan automatically.
+                  type: string
+                  enum: [RequireApproval, Override]
+                  default: RequireApproval
+                revertHarmfulEdits:
+                  description: >-
+                    Lets mode Auto revert a valid edit whose harm the agents measured. Edits of credentials, database or external
+                    addresses, access control and maintenance switches, and scaling to zero, still need approval.
+                  type: boolean
+                restoreLastWorkingState:
+                  description: >-
+                    Lets mode Auto restore a recorded version of an object, for example across several changes or after the
+                    object was re-created. The harm must be measured, and all other approval rules still apply.
+                  type: boolean
+                networkPolicies:
+                  description: >-
+                    Whether the network plugin enforces NetworkPolicies, which cannot be detected through the API.
+                  type: string
+                  enum: [Unknown, Enforced]
+                  default: Unknown
+                detection:
+                  description: >-
+                    The source of Incidents. Alerts waits for an alert rule. Watch also lets the detector report an unambiguous
+                    failure from the cluster's state, which requires the chart value detector.enabled.
+                  type: string
+                  enum: [Alerts, Watch]
+                  default: Alerts
+                releaseAnalysis:
+                  description: >-
+                    Whether to judge each rollout and ConfigMap edit from request metrics. Report records the verdict as an
+                    Event. Enabled also opens an Incident for a regression. Both require the chart value detector.releaseAnalysis.
+                    With detector.changeAnalysis, this applies to every recorded change.
+                  type: string
+                  enum: [Disabled, Report, Enabled]
+                  default: Disabled
+                releaseGraceSeconds:
+                  description: >-
+                    Seconds after a release during which mode Auto does not roll it back, as long as all old pods still serve.
+                  type: integer
+                  minimum: 0
+                  maximum: 900
+                  default: 180
+            status:
+              description: Whether the policy is valid and effective.
+              type: object
+              properties:
+                observedGeneration:
+                  description: The metadata.generation that this status reflects.
+                  type: integer
+                  format: int64
+                conditions:
+                  description: Accepted and Effective.
+                  type: array
+                  maxItems: 8
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    required: [lastTransitionTime, reason, status, type]
+                    properties:
+                      type:
+                        description: Condition type, for example Resolved.
+                        type: string
+                        maxLength: 256
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                        pattern: ^(True|False|Unknown)$
+                      reason:
+                        description: CamelCase reason, also used in the transition's Event.
+                        type: string
+                        maxLength: 256
+                      message:
+                        description: Human-readable details.
+                        type: string
+                        maxLength: 1024
+                      observedGeneration:
+                        description: The metadata.generation that this condition reflects.
+                        type: integer
+                        format: int64
+                      lastTransitionTime:
+                        description: When status last changed.
+                        type: string
+                        format: date-time
