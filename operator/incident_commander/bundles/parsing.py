@@ -7,11 +7,10 @@ import json
 import re
 from typing import Any
 
-import yaml
-
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind
 from incident_commander.bundles.folder import BundleFileError
+from incident_commander.evidence._manifests.syntax import explain_yaml_error as explain_yaml_error
 from incident_commander.evidence._query_results import parse_result
 from incident_commander.intake._alert_list import read_alerts
 from incident_commander.ports import Object, Series
@@ -51,20 +50,6 @@ def detect_encoding(start: bytes) -> str:
     """Detect a file's encoding from its first bytes."""
     marked = next((name for mark, name in _BYTE_ORDER_MARKS if start.startswith(mark)), None)
     return marked or next((name for pattern, name in _UNMARKED if pattern.match(start)), "utf-8")
-
-
-def explain_yaml_error(error: yaml.MarkedYAMLError, text: str) -> str:
-    """Return the problem without its position. libyaml does not name an offending character."""
-    mark = error.problem_mark
-    rest = "".join(text.splitlines()[mark.line : mark.line + 1])[mark.column :] if mark else ""
-    if rest.startswith("\t"):
-        return "a tab is not allowed here; indent with spaces"
-    if "cannot start any token" in str(error.problem):
-        return f"a value that starts with {rest[:1]!r} needs quotes"
-    if "unhashable key" in str(error.problem) and rest.startswith("{"):
-        return "'{{' starts a mapping; quote the value, or render the template first"
-    start = error.context_mark
-    return f"{error.problem} {error.context} from line {start.line + 1}" if start else str(error.problem)
 
 
 def parse_json(path: str, content: bytes) -> Any:

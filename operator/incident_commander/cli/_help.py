@@ -6,6 +6,8 @@ from typing import Any
 
 from typer.core import TyperGroup
 
+from incident_commander.cli._flags import normalize_arguments
+
 SECTIONS = {
     "Emergency stop": ("stop", "resume", "breaker"),
     "Respond to an Incident": (
@@ -37,6 +39,10 @@ class TaskGroup(TyperGroup):
     """A command group whose help lists the commands under ``SECTIONS``."""
 
     # Click's types are not named, because newer versions of Typer vendor Click.
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
+        """Accept kubectl's spellings of options in every command."""
+        return super().parse_args(ctx, normalize_arguments(self, args))
+
     def format_commands(self, ctx: Any, formatter: Any) -> None:
         """Write each section that has commands, with the summaries aligned across sections."""
         width = max(map(len, self.commands), default=0)

@@ -168,6 +168,15 @@ class Paged(Protocol):
 
 
 @runtime_checkable
+class Discovery(Protocol):
+    """A ``Cluster`` that can find the resource for any manifest."""
+
+    async def discover_kind(self, api_version: str, kind: str) -> Kind | None:
+        """Return the served kind with this API version and name, or None. May raise ClusterError."""
+        ...
+
+
+@runtime_checkable
 class Extended(Protocol):
     """A ``Cluster`` that can discover custom resources."""
 

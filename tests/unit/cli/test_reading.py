@@ -84,7 +84,7 @@ def test_what_is_nested_too_deep_is_refused(tmp_path: Path, text: str) -> None:
     [
         ('{"x": ' + "[" * 200_000, "nested more than"),
         ('{"x": ' + "9" * 10_000 + "}", "invalid YAML"),
-        ("x: &a [1]\ny: *a\n", "aliases are not supported"),
+        ("x: &a [*a]\n", "has no anchor"),
         ("x: " + "&a " * 1000, "invalid YAML"),
         ("? " * 5000, "deep"),
         ("x: \x00", "invalid YAML"),

@@ -343,7 +343,7 @@ class TestBadFiles:
         [
             ("}{", "invalid YAML"),
             ("[" * 1200, "cannot read"),
-            ("a: &x [1]\nb: *x\n", "aliases are not supported"),
+            ("a: &x [*x]\n", "has no anchor"),
             ("kind: Incident\nstatus: 5\n", "status"),
             ("", "0 Incidents"),
             ("- 1\n", "0 Incidents"),

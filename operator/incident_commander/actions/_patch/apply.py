@@ -13,6 +13,7 @@ import jsonpointer
 from incident_commander.actions._patch.defaults import apply_defaults
 from incident_commander.actions._patch.document import refuse_credential
 from incident_commander.actions._patch.merge import iter_leaves, merge, merge_strategically, prune, refuse_patch
+from incident_commander.actions._patch.rendered import adopt_adjusted_resources, omit_placeholders
 from incident_commander.actions._patch.table import PATCHABLE_KINDS
 from incident_commander.actions._patch.text import apply_edit
 from incident_commander.actions._restore.diff import is_within
@@ -140,6 +141,7 @@ def _refuse_stale(live: Object) -> Refusal:
 
 def _apply_manifest(live: Object, manifest: Object) -> Object:
     """Treat an exported manifest like ``kubectl replace``, and any other like ``kubectl apply``."""
+    manifest = omit_placeholders(manifest)
     meta, root = fields.mapping(manifest, "metadata"), f"/{live['kind']}"
     if unknown := sorted(set(meta) - {*live["metadata"], "labels", "annotations", "creationTimestamp"}):
         raise Refusal("FieldNotAllowed", f"a patch may not change {unknown[0]} of {reference(live)}")
@@ -152,8 +154,10 @@ def _apply_manifest(live: Object, manifest: Object) -> Object:
         return manifest
     try:
         applied = get_content(PATCHABLE_KINDS[live["kind"]], json.loads(_get_annotations(live)[LAST_APPLIED]))
+        applied = adopt_adjusted_resources(omit_placeholders(applied), live)
     except (KeyError, ValueError, AttributeError):
         applied = {}
+    manifest = adopt_adjusted_resources(manifest, live)
     # Deployment tools add their own labels and annotations, which a manifest in a repository lacks.
     pruned = prune(live, {**applied, "metadata": {}}, manifest, root)
     result: Object = merge_strategically(pruned, manifest, root)

@@ -26,6 +26,8 @@ _DEFAULTS: dict[str, Object] = {
     "template/spec": {"dnsPolicy": "ClusterFirst", "terminationGracePeriodSeconds": 30},
     "Deployment/spec": {"replicas": 1, "progressDeadlineSeconds": 600, "strategy": {}},
     "strategy/rollingUpdate": {"maxSurge": "25%", "maxUnavailable": "25%"},
+    "volumeClaimTemplates": {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "status": {"phase": "Pending"}},
+    "volumeClaimTemplates/spec": {"volumeMode": "Filesystem"},
     "StatefulSet/spec": {"replicas": 1},
     "StatefulSet/spec/updateStrategy/rollingUpdate": {"partition": 0},
     "DaemonSet/spec/updateStrategy/rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1},
@@ -50,13 +52,26 @@ _DEFAULTS: dict[str, Object] = {
     "parentRefs": {"group": "gateway.networking.k8s.io", "kind": "Gateway"},
 }
 """Default members by the end of an object's path, which starts with the kind and has no list indexes."""
-_STRING_MAPS = ("/annotations", "/data", "/labels", "/matchLabels", "/nodeSelector", "/selector")
+STRING_MAPS = ("/annotations", "/data", "/labels", "/matchLabels", "/nodeSelector", "/selector")
 _OMITTED_IF_EMPTY = (
-    *_STRING_MAPS,
+    *STRING_MAPS,
     *("/env/value", "/tolerations/value", "/initialDelaySeconds", "/minReadySeconds", "/volumeMounts/readOnly"),
     *("/limits", "/requests", "/subPath", "/medium", "/workingDir", "/publishNotReadyAddresses"),
+    *("/hostNetwork", "/hostPID", "/hostIPC", "/hostPort", "/stdin", "/stdinOnce", "/tty", "/spec/paused"),
+    *("/persistentVolumeClaim/readOnly", "/hostAliases", "/priorityClassName", "/serviceAccountName", "/nodeName"),
+    *("/loadBalancerIP", "/tolerations/key", "/tolerations/effect", "/rules/host", "/binaryData", "/nodePort"),
+    *("/globalDefault", "/preserveUnknownFields", "/deprecated", "/additionalPrinterColumns/priority"),
 )
-_QUANTITIES = ("/cpu", "/memory", "/ephemeral-storage", "/sizeLimit", "/divisor", "/averageValue", "/target/value")
+_QUANTITIES = (
+    "/cpu",
+    "/memory",
+    "/requests/storage",
+    "/ephemeral-storage",
+    "/sizeLimit",
+    "/divisor",
+    "/averageValue",
+    "/target/value",
+)
 
 
 def apply_defaults(value: Any, path: str) -> Any:
@@ -66,7 +81,7 @@ def apply_defaults(value: Any, path: str) -> Any:
     if not isinstance(value, dict):
         return str(value) if type(value) in (int, float) and path.endswith(_QUANTITIES) else value
     result = {key: child for key, child in value.items() if child not in (None, [])}
-    if path.endswith(_STRING_MAPS):
+    if path.endswith(STRING_MAPS):
         return result
     for suffix, defaults in _DEFAULTS.items():
         if path.endswith(f"/{suffix}"):
@@ -76,6 +91,13 @@ def apply_defaults(value: Any, path: str) -> Any:
         result.pop("sessionAffinityConfig", None)
     result = {key: apply_defaults(child, f"{path}/{key}") for key, child in result.items()}
     return {key: child for key, child in result.items() if child or not f"{path}/{key}".endswith(_OMITTED_IF_EMPTY)}
+
+
+def is_omitted(path: str, value: Any) -> bool:
+    """Return True if the API server stores nothing for this value. Unlike an empty string, false is often stored."""
+    if path.rpartition("/")[0].endswith(STRING_MAPS) or "/data/" in path or "/labels/" in path:
+        return False
+    return not value and (path.endswith(_OMITTED_IF_EMPTY) or isinstance(value, str | list))
 
 
 def _derive_defaults(value: Object, path: str) -> Object:

@@ -2,49 +2,33 @@
 
 from __future__ import annotations
 
-import json
-import math
+import re
 from typing import Any
-
-import yaml
 
 from incident_commander.actions import withheld
 from incident_commander.actions._patch.merge import refuse_patch
 from incident_commander.api._fix_proposal import MAX_PATCH_LENGTH
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.errors import Refusal
+from incident_commander.evidence._manifests.loader import Dialect, DocumentError, LimitError, load_documents
+from incident_commander.evidence._manifests.scalars import resolve_stored_scalar
+from incident_commander.evidence._manifests.syntax import CONFUSABLE, describe_character_at
 from incident_commander.evidence.redaction.markers import list_redacted_fields
 from incident_commander.evidence.redaction.objects import redact_object, redact_value
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.redaction.settings import has_secret_setting
 
 MAX_DEPTH = 32
-_TOO_DEEP = f"it is nested more than {MAX_DEPTH} levels deep"
-
-
-class _Loader(yaml.SafeLoader):
-    """Keeps timestamps as text, as kubectl does, and refuses duplicate keys."""
-
-
-def _build_object(pairs: list[tuple[Any, Any]]) -> dict[str, Any]:
-    if not all(isinstance(key, str) for key, _ in pairs) or len(dict(pairs)) < len(pairs):
-        raise refuse_patch("a key is repeated or is not a string; remove or quote it")
-    return dict(pairs)
-
-
-_Loader.add_constructor("tag:yaml.org,2002:timestamp", lambda _, node: node.value)
-_Loader.add_constructor("tag:yaml.org,2002:map", lambda loader, node: _build_object(loader.construct_pairs(node, True)))
+KUBECTL_PATCH = Dialect(MAX_PATCH_LENGTH, MAX_DEPTH + 1)
+STORED_PATCH = Dialect(MAX_PATCH_LENGTH, MAX_DEPTH + 1, resolve_stored_scalar, is_strict=True)
+_STRIPPED_JSON = re.compile(r"""\s*[{\[]+(?:\s*\\".*|[\w$]+:(?:[^":]|:(?!\s))*)""", re.DOTALL)
+"""JSON without its double quotes, or with the backslashes that were meant for another shell."""
 
 
 def parse_patch(text: str) -> Any:
     """Parse a patch or manifest. Raises ``Refusal`` (``InvalidPatch``, ``LooksLikeSecret``)."""
-    if len(text) > MAX_PATCH_LENGTH:
-        raise refuse_patch(f"it has {len(text)} characters, and the limit is {MAX_PATCH_LENGTH}")
-    try:
-        document = json.loads(text, object_pairs_hook=_build_object)
-    except (ValueError, RecursionError):
-        document = _parse_yaml(text)
-    _require_plain(document, 0)
+    document = load_patch(text, STORED_PATCH)
+    _require_plain(document)
     # As a ConfigMap, the document also has its data checked by key name.
     redacted = redact_object(CONFIG_MAP, document, Redactor()) if isinstance(document, dict) else document
     if secrets := list_redacted_fields(redacted) or list_redacted_fields(redact_value(document, Redactor())):
@@ -64,28 +48,35 @@ def refuse_credential(path: str) -> Refusal:
     )
 
 
-def _parse_yaml(text: str) -> Any:
+def load_patch(text: str, dialect: Dialect) -> Any:
+    """Return the patch's one document, without checking its content. Raises ``Refusal`` (``InvalidPatch``)."""
+    if len(text) > MAX_PATCH_LENGTH:
+        raise refuse_patch(f"it has {len(text)} characters, and the limit is {MAX_PATCH_LENGTH}")
+    if _STRIPPED_JSON.fullmatch(text.strip()):
+        raise refuse_patch(
+            "its double quotes are missing or escaped, probably because of the shell's quoting; put the JSON in single"
+            " quotes, or use --patch-file"
+        )
     try:
-        depth = 0
-        for event in yaml.parse(text, _Loader):
-            depth += isinstance(event, yaml.CollectionStartEvent) - isinstance(event, yaml.CollectionEndEvent)
-            if depth > MAX_DEPTH:
-                raise refuse_patch(_TOO_DEEP)
-            if isinstance(event, yaml.AliasEvent) or getattr(event, "tag", None):
-                raise refuse_patch("it uses a YAML alias or tag; write the value out")
-        return yaml.load(text, _Loader)  # noqa: S506
-    except (yaml.YAMLError, ValueError) as error:
-        mark = getattr(error, "problem_mark", None)
-        where = f" (line {mark.line + 1}, column {mark.column + 1})" if mark else ""
-        raise refuse_patch(f"it is not a single YAML or JSON document{where}") from None
+        documents = [document for document in load_documents(text, dialect) if document is not None]
+    except LimitError:
+        raise refuse_patch(f"it is nested more than {MAX_DEPTH} levels deep, or its aliases are too large") from None
+    except DocumentError as error:
+        raise refuse_patch(f"it is not valid YAML or JSON: {error}") from None
+    if len(documents) > 1:
+        raise refuse_patch("it is not a single YAML or JSON document")
+    document = next(iter(documents), None)
+    if isinstance(document, str) and (match := CONFUSABLE.search(text)):
+        raise refuse_patch(describe_character_at(text, match.start()))
+    return document
 
 
-def _require_plain(value: Any, depth: int) -> None:
-    if depth > MAX_DEPTH:
-        raise refuse_patch(_TOO_DEEP)
+def _require_plain(value: Any) -> None:
+    if isinstance(value, dict) and any(":" in key and child is None for key, child in value.items()):
+        raise refuse_patch("a key contains a colon; put a space after it, or check that the shell kept the quotes")
     if isinstance(value, dict | list):
         for child in (*value, *value.values()) if isinstance(value, dict) else value:
-            _require_plain(child, depth + 1)
+            _require_plain(child)
     elif isinstance(value, str):
         if "[REDACTED" in value or withheld.KEY in value:
             raise refuse_patch(
@@ -94,5 +85,5 @@ def _require_plain(value: Any, depth: int) -> None:
             )
         if any("\ud800" <= character <= "\udfff" for character in value):
             raise refuse_patch("it contains an unpaired Unicode surrogate")
-    elif value is not None and (abs(value) >= 2**53 or math.isnan(value)):
+    elif value is not None and abs(value) >= 2**53:
         raise refuse_patch("a number is out of range")

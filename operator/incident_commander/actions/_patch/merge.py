@@ -104,6 +104,8 @@ def _merge_items(live: list[Any], patch: list[Any], path: str, key: str) -> list
         return edits
     deleted, order = _list_ids(directives, path, key), _list_ids(edits, path, key)
     if len(set(order)) < len(order):
+        if not deleted and order == _list_ids(live, path, key):  # A manifest may repeat a variable, or a port for UDP.
+            return [merge_strategically(item, edit, path) for item, edit in zip(live, edits, strict=True)]
         raise refuse_patch(f"two items of {path} have the same {key}; use a JSON patch")
     items = [item for item, name in zip(live, _list_ids(live, path, key), strict=True) if name not in deleted]
     existing = [item[key] for item in items]

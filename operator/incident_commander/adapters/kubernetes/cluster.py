@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 import itertools
 from collections.abc import AsyncIterator, Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
 from functools import partial
 from typing import Any
+from urllib.parse import quote
 
 from incident_commander import errors
 from incident_commander.adapters.kubernetes._list_decoder import ListDecoder
@@ -348,6 +350,17 @@ class KubernetesCluster:
             names,
         )
         return names
+
+    async def discover_kind(self, api_version: str, kind: str) -> Kind | None:
+        """See ``Discovery``."""
+        group, _, version = (quote(part, safe="") for part in api_version.rpartition("/"))
+        path = f"/apis/{group}/{version}" if group else f"/api/{version}"
+        with suppress(errors.NotFound):
+            response = decode(f"GET {path}", await self._transport.read(self._identity, path))
+            for entry in read.items(response, "resources"):
+                if entry.get("kind") == kind and "/" not in entry["name"]:
+                    return Kind(group, version, entry["name"], kind, bool(entry.get("namespaced")))
+        return None
 
     async def custom_kinds(self) -> Sequence[Kind]:
         """Return the custom resource kinds from aggregated discovery, cached for ten minutes."""

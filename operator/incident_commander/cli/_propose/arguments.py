@@ -10,16 +10,19 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, PatchType
+from incident_commander.actions._patch.compare import is_patchable
+from incident_commander.actions._patch.document import KUBECTL_PATCH, load_patch
+from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api.plan import ActionName
+from incident_commander.cli._propose.inputs import read_input, read_manifests
 from incident_commander.cli.options import Output
 from incident_commander.cli.work.changes import read_confirmed_change
 from incident_commander.cli.work.failure import CommandError, ExitCode
-from incident_commander.cli.work.files import read_documents
 from incident_commander.cli.work.session import CommandContext
+from incident_commander.decisions._fix_proposals.manifests import Selection, select_steps
 from incident_commander.decisions._fix_proposals.request import FixRequest
+from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.trim import LAST_APPLIED
 from incident_commander.ports import Object
 
 _CHECK = re.compile(r"(?P<query>.*\S)\s*(?P<operator>[<>=!]=|[<>])\s*(?P<threshold>-?[0-9.]+)", re.DOTALL)
@@ -34,6 +37,8 @@ class FixArguments:
     patch_file: Path | None = None
     patch_type: str | None = None
     files: Sequence[Path] = ()
+    kustomization: Path | None = None
+    recursive: bool = False
     reverts: Sequence[str] = ()
     action: str | None = None
     parameters: Sequence[str] = ()
@@ -64,30 +69,36 @@ def build_usage_error(problem: str, advice: str = "see `kubectl incident propose
     return CommandError("propose the fix", problem, advice, ExitCode.USAGE)
 
 
-async def build_request(ctx: CommandContext, fix: FixArguments, options: Options) -> FixRequest:
-    """Combine the arguments into one request. As with kubectl, a namespace in the files becomes the command's."""
-    objects = [item for path in fix.files for doc in _read(path) for item in fields.items(doc, "items") or [doc]]
-    namespaces = {
-        name for name in (options.namespace, *(fields.text(o, "metadata", "namespace") for o in objects)) if name
-    }
-    if len(namespaces) > 1:
-        raise build_usage_error(f"a fix has one namespace, but -n and -f name {' and '.join(sorted(namespaces))}")
-    ctx.namespace = next(iter(namespaces), ctx.namespace)
-    request = _convert_objects(objects)
-    steps = request["steps"]
+async def build_request(
+    ctx: CommandContext, fix: FixArguments, options: Options
+) -> tuple[FixRequest | None, Selection]:
+    """Combine the arguments into one request for the changed objects. It is None if the selection has a refusal."""
+    objects = read_manifests(fix.files, fix.kustomization, recursive=fix.recursive)
+    ctx.namespace = _choose_namespace(objects, options.namespace) or ctx.namespace
+    request = _convert_proposal(objects)
+    manifests = [] if request else objects
+    steps = request.pop("steps", [])
     for change_id in fix.reverts:
         version = (await read_confirmed_change(ctx, change_id, options.operator_namespace))[0].version
         steps.append({"target": f"{version.kind.kind}/{version.name}", "revert": change_id})
     if fix.target or fix.patch or fix.patch_file or fix.patch_type or fix.action or fix.parameters:
         steps.append(_build_target_step(fix))
     steps += [{"target": target, "action": ActionName.RESTART_ROLLOUT} for target in fix.restarts]
-    if not steps:
+    if not steps and not manifests:
         raise build_usage_error("there is no change: pass KIND/NAME with -p or --action, or -f, --revert or --restart")
     request["reason"] = fix.reason.strip() or request.get("reason") or ("Preview" if options.dry_run else "")
     if not request["reason"]:
         raise build_usage_error("the fix has no reason", "explain it to the approver with --reason")
     request["incident"] = fix.incident or request.get("incident")
-    request["checks"] = [*request["checks"], *(_parse_check(n, text) for n, text in enumerate(fix.checks, 1))]
+    request["checks"] = [*request.get("checks", ()), *(_parse_check(n, text) for n, text in enumerate(fix.checks, 1))]
+    entries = [*manifests, *(_validate(request | {"steps": steps}).steps if steps else ())]
+    author = await ctx.username()
+    ctx.set_operation("propose the fix", ctx.namespace)
+    selection = await select_steps(ctx.cluster, ctx.namespace, entries, author=author, now=ctx.now())
+    return None if selection.refusals else _validate(request | {"steps": selection.steps}), selection
+
+
+def _validate(request: Object) -> FixRequest:
     try:
         return FixRequest.model_validate(request)
     except ValidationError as error:
@@ -96,20 +107,18 @@ async def build_request(ctx: CommandContext, fix: FixArguments, options: Options
         raise build_usage_error(f"{path[1:]}: {first['msg'].removeprefix('Value error, ')}") from None
 
 
-def _read(path: Path) -> list[Any]:
-    try:
-        documents = [document for document in read_documents(path) if document is not None]
-    except CommandError as error:
-        raise CommandError(error.operation, error.problem, "pass a valid YAML or JSON file", ExitCode.USAGE) from None
-    if not documents:
-        raise build_usage_error(f"{path} is empty")
-    return documents
+def _choose_namespace(objects: Sequence[Object], option: str | None) -> str | None:
+    """Return the value of -n, or else the only namespace of the objects that a fix could change."""
+    named = {fields.namespace(obj) for obj in objects if is_patchable(obj) or obj["kind"] == FIX_PROPOSAL.kind} - {""}
+    if option and named - {option} and objects[0]["kind"] == FIX_PROPOSAL.kind:
+        raise build_usage_error(f"a fix has one namespace, but -n and -f name {option} and {min(named - {option})}")
+    return option or (named.pop() if len(named) == 1 else None)
 
 
-def _convert_objects(objects: Sequence[Object]) -> Object:
-    """Return the request for manifests, or for a FixProposal. The client sets the name and the author."""
-    if not any(fields.text(obj, "kind") == FIX_PROPOSAL.kind for obj in objects):
-        return {"steps": [_build_manifest_step(obj) for obj in objects], "checks": []}
+def _convert_proposal(objects: Sequence[Object]) -> Object:
+    """Return the request for a FixProposal, or an empty one for manifests. The client sets the name and the author."""
+    if not any(obj["kind"] == FIX_PROPOSAL.kind for obj in objects):
+        return {}
     spec = {"steps": [], "checks": [], **fields.mapping(objects[0], "spec")}
     if len(objects) > 1 or not isinstance(spec["steps"], list) or not isinstance(spec["checks"], list):
         raise build_usage_error("a FixProposal must be the only object in -f, and its steps and checks must be lists")
@@ -120,20 +129,17 @@ def _convert_objects(objects: Sequence[Object]) -> Object:
     return {key: value for key, value in spec.items() if key not in ("author", "withdrawn")}
 
 
-def _build_manifest_step(obj: Object) -> Object:
-    """Return the step for a manifest, without the bookkeeping that ``kubectl get`` includes."""
-    kind, name = fields.text(obj, "kind"), fields.text(obj, "metadata", "name")
-    if not kind or not name:
-        raise build_usage_error("an object in -f has no kind or metadata.name", "pass a patch with --patch-file")
-    meta = {key: value for key, value in obj["metadata"].items() if key != "managedFields"}
-    if annotations := fields.mapping(meta, "annotations"):
-        meta["annotations"] = {key: value for key, value in annotations.items() if key != LAST_APPLIED}
-    manifest = {key: value for key, value in obj.items() if key != "status"} | {"metadata": meta}
-    return {"target": f"{kind}/{name}", "patch": manifest, "patchType": PatchType.MANIFEST}
+def _load_patch(text: str) -> Any:
+    try:
+        return load_patch(text, KUBECTL_PATCH)
+    except Refusal as refusal:
+        raise build_usage_error(str(refusal)) from None
 
 
 def _build_target_step(fix: FixArguments) -> Object:
-    patches = [*filter(None, [fix.patch]), *(_read(fix.patch_file) if fix.patch_file else [])]
+    if fix.patch:  # A shell that removes quotes may also split the patch, so report this before the target.
+        _load_patch(fix.patch)
+    patches = [*filter(None, [fix.patch]), *([_load_patch(read_input(fix.patch_file))] if fix.patch_file else [])]
     if len(patches) + bool(fix.action) != 1:
         raise build_usage_error("KIND/NAME takes exactly one patch (-p or --patch-file) or one --action")
     if not all("=" in parameter for parameter in fix.parameters):

@@ -41,7 +41,13 @@ def propose(
     ] = None,
     files: Annotated[
         list[Path] | None,
-        typer.Option("--filename", "-f", metavar="FILE", help="Changed manifests, or a FixProposal; - reads stdin."),
+        typer.Option(
+            "--filename", "-f", metavar="FILE", help="Manifests, a directory of them, or a FixProposal; - reads stdin."
+        ),
+    ] = None,
+    recursive: Annotated[bool, typer.Option("--recursive", "-R", help="Also read the subdirectories of -f.")] = False,
+    kustomize: Annotated[
+        Path | None, typer.Option("--kustomize", "-k", metavar="DIR", help="A kustomization, which kubectl builds.")
     ] = None,
     revert: Annotated[list[str] | None, typer.Option(metavar="ID", help="Revert a change from `changes`.")] = None,
     action: Annotated[str | None, typer.Option(help="An action from the catalogue, such as RollbackRollout.")] = None,
@@ -84,6 +90,8 @@ def propose(
         patch_file=patch_file,
         patch_type=patch_type,
         files=files or (),
+        kustomization=kustomize,
+        recursive=recursive,
         reverts=revert or (),
         action=action,
         parameters=param or (),

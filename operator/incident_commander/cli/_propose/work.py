@@ -62,7 +62,12 @@ async def propose(ctx: CommandContext, fix: FixArguments, options: Options) -> E
 
 async def _submit(ctx: CommandContext, fix: FixArguments, options: Options) -> tuple[FixPreview | None, str | None]:
     """Return the preview, unless this is a retry, and the FixProposal's name if there is one."""
-    spec = (await build_request(ctx, fix, options)).to_spec(await ctx.username())
+    request, selection = await build_request(ctx, fix, options)
+    if request is None:
+        print_preview(ctx.out, refused := selection.add_findings(FixPreview()), ctx.namespace)
+        ctx.out.print("Nothing was submitted.")
+        return refused, None
+    spec = request.to_spec(await ctx.username())
     clock = client.RealTimeClock(ctx.now)
     ctx.set_operation("propose the fix", ctx.namespace)
     # A retry skips the preview, which would find nothing left to change.
@@ -71,7 +76,7 @@ async def _submit(ctx: CommandContext, fix: FixArguments, options: Options) -> t
     if earlier and not (options.again and client.is_settled(earlier)):
         ctx.out.print(styled(f"You already submitted this fix as {after}. After its verdict, --again repeats it."))
         return None, after
-    preview = await client.preview_fix(ctx.cluster, ctx.namespace, spec, clock=clock)
+    preview = selection.add_findings(await client.preview_fix(ctx.cluster, ctx.namespace, spec, clock=clock))
     print_preview(ctx.out, preview, ctx.namespace)
     if preview.refusals or options.dry_run:
         ctx.out.print("Nothing was submitted.")

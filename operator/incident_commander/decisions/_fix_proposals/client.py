@@ -144,6 +144,14 @@ async def find_submitted_fix(
     return latest if latest and await _is_retry(cluster, latest, now, None) else None
 
 
+async def list_recent_fixes(cluster: Cluster, namespace: str, author: str, now: datetime) -> list[FixProposal]:
+    """Return the author's fixes that a repeated submission would follow."""
+    with _explain_errors(namespace):
+        labelled = await cluster.list(FIX_PROPOSAL, namespace, labels=_CONTENT_LABEL)
+    own = [FixProposal.model_validate(fix) for fix in labelled if fields.text(fix, "spec", "author") == author]
+    return [fix for fix in own if await _is_retry(cluster, fix, now, None)]
+
+
 async def read_fix(cluster: Cluster, namespace: str, name: str) -> FixProposal:
     """Read a FixProposal."""
     with _explain_errors(namespace):

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import json
+from contextlib import suppress
 from typing import Annotated, Any, Self
 
 from pydantic import ConfigDict, Field, WithJsonSchema, model_validator
 
-from incident_commander.actions._patch.document import parse_patch
+from incident_commander.actions._patch.document import KUBECTL_PATCH, STORED_PATCH, load_patch, parse_patch
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import (
     MAX_PATCH_LENGTH,
@@ -76,7 +77,7 @@ class FixStep(_Input):
     def to_step(self) -> ProposedStep:
         """Return the stored form."""
         patch = self.patch or ""
-        text = patch if isinstance(patch, str) else json.dumps(patch, sort_keys=True, ensure_ascii=False)
+        text = _disambiguate(patch) if isinstance(patch, str) else _to_json(patch)
         if len(text) > MAX_PATCH_LENGTH:
             raise ValueError(f"the patch exceeds {MAX_PATCH_LENGTH} characters; send only the fields that change")
         is_list = text.lstrip().startswith(("[", "- "))
@@ -121,6 +122,22 @@ class FixRequest(_Input):
         return FixProposalSpec(
             author=author, reason=self.reason, incident=self.incident or None, steps=steps, checks=list(self.checks)
         )
+
+
+def _to_json(patch: Any) -> str:
+    return json.dumps(patch, sort_keys=True, ensure_ascii=False)
+
+
+def _disambiguate(text: str) -> str:
+    """Return the text, or kubectl's reading of it as JSON if the operator would refuse it or read it differently."""
+    try:
+        meaning = _to_json(load_patch(text, KUBECTL_PATCH))
+    except Refusal:
+        return text  # Screening reports the error.
+    with suppress(Refusal):
+        if _to_json(load_patch(text, STORED_PATCH)) == meaning:
+            return text
+    return meaning
 
 
 def _is_text_patch(text: str) -> bool:

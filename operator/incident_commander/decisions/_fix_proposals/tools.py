@@ -14,6 +14,7 @@ from incident_commander.api._fix_proposal.preview import PREVIEW_UNAVAILABLE, Fi
 from incident_commander.api.incident import CheckResult, Incident
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.decisions._fix_proposals import client
+from incident_commander.decisions._fix_proposals.manifests import select_steps
 from incident_commander.decisions._fix_proposals.request import After, Checks, FixRequest, IncidentName, Reason, Steps
 from incident_commander.decisions._fix_proposals.result import build_result, describe_wait
 from incident_commander.errors import ClusterError
@@ -69,8 +70,12 @@ class FixTools:
         unredacted lines that occur once.
         Never send a credential or a REDACTED marker. Weakening a probe is not a fix. Scale only a canary to zero.
         """
-        spec = FixRequest(steps=steps, reason="Preview", incident=incident, checks=checks).to_spec(self.author)
-        preview = await client.preview_fix(self.cluster, namespace, spec, clock=self.clock)
+        selection = await select_steps(self.cluster, namespace, steps, author=self.author, now=self.clock.now())
+        preview = FixPreview()
+        if not selection.refusals:
+            request = FixRequest(steps=selection.steps, reason="Preview", incident=incident, checks=checks)
+            preview = await client.preview_fix(self.cluster, namespace, request.to_spec(self.author), clock=self.clock)
+        preview = selection.add_findings(preview)
         radius = preview.blast_radius
         summary = {
             "passedGuards": len(preview.passed_guards),
@@ -94,14 +99,17 @@ class FixTools:
         The operator applies them after a user's approval, measures the service, and undoes a fix that fails.
         Put all changes that the recovery needs into one fix. Repeating the call returns the same fix.
         """
-        spec = FixRequest(steps=steps, reason=reason, incident=incident, checks=checks).to_spec(self.author)
         started = self.clock.now()
+        selection = await select_steps(self.cluster, namespace, steps, author=self.author, now=started)
+        if selection.refusals:
+            return _present_refusals(selection.add_findings(FixPreview()))
+        spec = FixRequest(steps=selection.steps, reason=reason, incident=incident, checks=checks).to_spec(self.author)
         # A retry skips the preview, which would find nothing left to change.
         earlier = await client.find_submitted_fix(self.cluster, namespace, spec, started)
         if earlier is None or (earlier.metadata.name == after and client.is_settled(earlier)):
             preview = await client.preview_fix(self.cluster, namespace, spec, clock=self.clock)
-            if advice := advise_on_refusal(preview):
-                return redact({"refusals": preview.to_json()["refusals"], "next": f"Not submitted. {advice}"})
+            if preview.refusals:
+                return _present_refusals(preview)
         proposal, is_new = await client.submit_fix(self.cluster, namespace, spec, clock=self.clock, after=after)
         name = proposal.metadata.name
         proposal = await client.wait_for_fix(
@@ -195,6 +203,10 @@ class FixTools:
             remarks["url"] = f"{self.console_url.rstrip('/')}/incidents/{namespace}/{result.incident}"
         content = result.to_json() | remarks | {"next": next_step}
         return {key: value for key, value in content.items() if value not in ("", [])}
+
+
+def _present_refusals(preview: FixPreview) -> Json:
+    return redact({"refusals": preview.to_json()["refusals"], "next": f"Not submitted. {advise_on_refusal(preview)}"})
 
 
 def advise_on_refusal(preview: FixPreview, correction: str = _NEXT_STEPS[FixVerdict.REFUSED]) -> str:

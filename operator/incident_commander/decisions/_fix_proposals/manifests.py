@@ -1,0 +1,188 @@
+"""Reduce a set of manifests, such as a rendered chart, to the steps for the objects that would change."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from pydantic import ValidationError
+
+from incident_commander.actions._patch.compare import find_kind, is_patchable, list_differences, list_omissions
+from incident_commander.actions._patch.document import parse_patch
+from incident_commander.api import kinds
+from incident_commander.api._fix_proposal import MAX_PROPOSED_STEPS, PatchType, ProposedStep
+from incident_commander.api._fix_proposal.preview import FixPreview, PreviewRefusal
+from incident_commander.api.reasons import Reason
+from incident_commander.decisions._fix_proposals import client
+from incident_commander.decisions._fix_proposals.request import FixStep
+from incident_commander.decisions.errors import InvalidRequest
+from incident_commander.errors import Forbidden, NotFound, Refusal
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.trim import LAST_APPLIED
+from incident_commander.ports import Cluster, Object
+from incident_commander.ports.cluster import Discovery
+
+_MAX_NAMED = 12
+_OWN_TOOLS = "apply it with your own tools, or leave it out of the input"
+
+
+@dataclass(slots=True)
+class Selection:
+    """The steps to propose, and the findings about the other manifests. With a refusal, nothing is proposed."""
+
+    steps: list[FixStep] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+    refusals: list[PreviewRefusal] = field(default_factory=list)
+
+    def add_findings(self, preview: FixPreview) -> FixPreview:
+        """Return the preview with this selection's notes and refusals."""
+        update = {"notes": [*self.notes, *preview.notes], "refusals": [*self.refusals, *preview.refusals]}
+        return preview.model_copy(update=update)
+
+
+async def select_steps(
+    cluster: Cluster, namespace: str, entries: Sequence[Object | FixStep], *, author: str, now: datetime
+) -> Selection:
+    """Compare the manifests among the entries with the cluster. Keep the changed ones and all other steps.
+
+    The comparison uses the author's permissions and sends no manifest. Raises ``DecisionRefused`` or ``ClusterError``.
+    """
+    comparison = _Comparison(cluster, namespace)
+    steps: list[tuple[FixStep, bool]] = []
+    for entry in entries:
+        manifest = _parse_manifest(entry) if isinstance(entry, FixStep) else entry
+        is_needed = manifest is None or await comparison.is_step_needed(manifest)
+        if isinstance(entry, FixStep):
+            steps.append((entry, is_needed))
+        elif step := _build_step(entry, is_needed=is_needed):
+            steps.append((step, is_needed))
+    if any(step.patch_type is PatchType.MANIFEST for step, _ in steps):  # Pods must start with the new data.
+        steps.sort(key=lambda pair: pair[0].to_step().target.kind != kinds.CONFIG_MAP.kind)
+    selection = Selection(
+        [step for step, is_needed in steps if is_needed], comparison.list_notes(), comparison.refusals
+    )
+    if len(selection.steps) > MAX_PROPOSED_STEPS:
+        changed = _join([step.target for step in selection.steps])
+        message = f"{len(selection.steps)} objects would change, and a fix has at most {MAX_PROPOSED_STEPS} steps"
+        raise InvalidRequest(f"{message}: {changed}", "check the namespace, or split the fix", "")
+    if len(selection.steps) < len(steps):
+        recent = await client.list_recent_fixes(cluster, namespace, author, now)
+        selection.steps = _find_repeated_steps(steps, [fix.spec.steps for fix in recent]) or selection.steps
+    if not selection.steps and not selection.refusals:
+        message = f"no manifest would change an object in namespace {namespace}"
+        selection.refusals.append(PreviewRefusal(reason=Reason.NO_OP, message=message))
+    return selection
+
+
+def _find_repeated_steps(steps: list[tuple[FixStep, bool]], submitted: list[list[ProposedStep]]) -> list[FixStep]:
+    """Return the steps of an earlier submission of this input, whose objects match because it has been applied."""
+    for earlier in submitted:
+        kept = [step for step, is_needed in steps if is_needed or step.to_step() in earlier]
+        if [step.to_step() for step in kept] == earlier:
+            return kept
+    return []
+
+
+def _parse_manifest(step: FixStep) -> Object | None:
+    """Return a step's manifest, unless screening or the preview would refuse it."""
+    if step.patch_type is PatchType.MANIFEST:
+        with suppress(Refusal):
+            stored = step.to_step()
+            manifest = fields.mapping(parse_patch(stored.patch or ""))
+            if is_patchable(manifest) and _format_name(manifest) == f"{stored.target.kind}/{stored.target.name}":
+                return manifest
+    return None
+
+
+def _build_step(obj: Object, *, is_needed: bool) -> FixStep | None:
+    """Return the step for a manifest, without the bookkeeping that ``kubectl get`` includes."""
+    if not is_patchable(obj):
+        return None
+    meta = {key: value for key, value in obj["metadata"].items() if key != "managedFields"}
+    if annotations := fields.mapping(meta, "annotations"):
+        meta["annotations"] = {key: value for key, value in annotations.items() if key != LAST_APPLIED}
+    manifest = {key: value for key, value in obj.items() if key != "status"} | {"metadata": meta}
+    try:
+        return FixStep(target=_format_name(obj), patch=manifest, patch_type=PatchType.MANIFEST)
+    except ValidationError as error:
+        if not is_needed:
+            return None
+        problem = error.errors()[0]["msg"].removeprefix("Value error, ")
+        raise InvalidRequest(f"{_format_name(obj)}: {problem}", "propose it as a patch", "") from None
+
+
+class _Comparison:
+    """Compares manifests one at a time, and records each one that needs no step."""
+
+    def __init__(self, cluster: Cluster, namespace: str) -> None:
+        self._cluster, self._namespace = cluster, namespace
+        self._unchanged = 0
+        self._hooks: list[str] = []
+        self._unreadable: list[str] = []
+        self._omissions: list[str] = []
+        self.refusals: list[PreviewRefusal] = []
+
+    def list_notes(self) -> list[str]:
+        """Describe everything in the manifests that the fix does not apply."""
+        lists = {
+            "not compared and not applied, because you have no permission to get them": self._unreadable,
+            "Helm hooks and tests are not run or applied": self._hooks,
+            "missing from the manifests, but not removed; propose a patch to remove them": self._omissions,
+        }
+        count = [f"unchanged objects skipped: {self._unchanged}"] if self._unchanged else []
+        return [*count, *(f"{title}: {_join(names)}" for title, names in lists.items() if names)]
+
+    async def is_step_needed(self, manifest: Object) -> bool:
+        """Return True if the manifest changes an object that a fix can patch."""
+        name, namespace = _format_name(manifest), fields.namespace(manifest) or self._namespace
+        is_hook = "helm.sh/hook" in fields.mapping(manifest, "metadata", "annotations")
+        try:
+            live = await self._fetch(manifest, namespace) if is_patchable(manifest) or not is_hook else None
+        except Forbidden:
+            if is_patchable(manifest) and namespace == self._namespace:
+                raise
+            self._unreadable.append(name)
+            return False
+        if live is None and is_hook:
+            self._hooks.append(name)
+            return False
+        differences = list_differences(manifest, live) if live else []
+        self._omissions += [f"{name} {path}" for path in (list_omissions(manifest, live) if live else ())]
+        if live and not differences:
+            self._unchanged += 1
+            return False
+        if find_kind(manifest) == kinds.SECRET:
+            problem = "differs from the live Secret" if live else f"does not exist in namespace {namespace}"
+            raise InvalidRequest(f"{name} {problem}, and a fix never changes a Secret", _OWN_TOOLS, "")
+        if not is_patchable(manifest):
+            problem = f"differs in {_join(differences)}" if live else "does not exist"
+            message = f"{name} {problem}, and a fix cannot {'patch this kind' if live else 'create it'}; {_OWN_TOOLS}"
+            self.refusals.append(PreviewRefusal(reason="KindNotSupported", message=message))
+            return False
+        if namespace != self._namespace:
+            message = f"a fix has one namespace, here {self._namespace}, but it would change {name} in {namespace}"
+            raise InvalidRequest(message, "propose a separate fix in each namespace, and name it with -n", "")
+        return True
+
+    async def _fetch(self, manifest: Object, namespace: str) -> Object | None:
+        """Get the live object in the manifest's API version, or None if it or its kind does not exist."""
+        kind, api_version = find_kind(manifest), fields.text(manifest, "apiVersion")
+        if isinstance(self._cluster, Discovery) and api_version and (kind is None or kind.api_version != api_version):
+            kind = await self._cluster.discover_kind(api_version, manifest["kind"])
+        with suppress(NotFound):
+            if kind is not None and fields.name(manifest):
+                live = await self._cluster.get(kind, namespace if kind.namespaced else None, fields.name(manifest))
+                return kind.body(**live)
+        return None
+
+
+def _format_name(manifest: Object) -> str:
+    return f"{manifest.get('kind')}/{fields.name(manifest) or fields.text(manifest, 'metadata', 'generateName')}"
+
+
+def _join(names: Sequence[str]) -> str:
+    unique = list(dict.fromkeys(names))
+    more = f" and {len(unique) - _MAX_NAMED} more" if unique[_MAX_NAMED:] else ""
+    return ", ".join(unique[:_MAX_NAMED]) + more

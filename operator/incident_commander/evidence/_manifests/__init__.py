@@ -1,0 +1,1 @@
+"""YAML and JSON that users write, read as kubectl reads them."""
