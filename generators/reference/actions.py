@@ -89,7 +89,10 @@ def _format_kinds(action: Action) -> str:
 
 def _format_parameters(action: Action) -> str:
     takes = action.takes
-    required = [*(f"**`{name}`**" for name in takes.needed), *(f"*`{name}`*" for name in takes.at_least_one)]
+    names = {
+        name: " or ".join(f"`{each}`" for each in (name, takes.relative.get(name)) if each) for name in takes.known
+    }
+    required = [*(f"**{names[name]}**" for name in takes.needed), *(f"*{names[name]}*" for name in takes.at_least_one)]
     return ", ".join([*required, *(f"`{name}`" for name in takes.optional)]) or "no parameters"
 
 

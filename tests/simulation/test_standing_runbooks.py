@@ -12,6 +12,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.coordinator.rule_status import review_runbooks
 from incident_commander.planning._custom_fixes import pin_runbook
 from incident_commander.planning.runbooks import parse_runbook
+from incident_rehearsal.faults import Crash
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.prometheus.rules import Rule
 from incident_rehearsal.system import COORDINATOR, build_policy
@@ -67,6 +68,23 @@ async def test_a_listed_runbook_restarts_until_the_loop_detector_stops_it():
         s.message for s in results
     ]
     assert "LoopDetected" in results[-1].message
+
+
+async def test_an_increase_is_applied_once_although_the_executor_crashes_after_its_write():
+    worker = Worker(action="ScaleWorkload", parameters={"addReplicas": "1"})
+
+    def get_replicas():
+        return worker.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"]["replicas"]
+
+    before, status = get_replicas(), await worker.stall()
+    assert (status.votes, [op.value for op in status.plan.steps[0].operations]) == ("6/6", [str(before + 1)])
+    crash = worker.world.faults.inject(Crash, resource=kinds.DEPLOYMENT.resource, writes=True, after=True)
+    approval = {"approver": "ana", "decision": "Approve", "planDigest": status.plan.digest}
+    worker.decide(worker.incident(), approval=approval)
+    await worker.wait(1200)
+    status = worker.incident().status
+    assert (status.outcome, get_replicas()) == ("Remediated", before + 1), status.message
+    assert (crash.raised, len(status.execution.attempts)) == (1, 1)
 
 
 async def test_listing_does_not_automate_a_step_that_is_not_low_risk():

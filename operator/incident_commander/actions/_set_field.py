@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.authorship import last_writer
@@ -36,14 +36,19 @@ class SetField(Action):
     on_any_kind = True
     takes = Parameters(at_least_one=tuple(KEY_PATTERNS), optional=("type", "value", "undo"))
 
+    def check_literals(self, parameters: Mapping[str, str], literals: Mapping[str, str]) -> None:
+        """Refuse parameters that do not fit together. Only ``value`` may have references."""
+        _require_consistent(parameters, literals)
+        if "value" in literals and literals.get("type", "String") == "String":
+            _require_no_credential(get_key(parameters), [literals["value"]], "the resource")
+
     def step(self, request: StepRequest) -> Step:
         """Build the patch. The caller checks the administrator's list and the owner's offer."""
         ref, parameters = build_target_ref(request.situation.target), request.parameters
         if not name_resource(ref):
             raise Refusal("KindNotSupported", f"SetField acts on third-party custom resources; {ref} is not one")
         target = check(request)
-        if problem := next(iter_parameter_errors(parameters), ""):
-            raise Refusal("BadParameter", f"SetField {problem}")
+        _require_consistent(parameters, parameters)
         if not request.situation.related:  # Only listed kinds are read.
             raise Refusal("FieldNotListed", NO_CUSTOM_FIELDS.explain_unlisted(ref, parameters))
         key, value = get_key(parameters), _parse_value(request)
@@ -51,8 +56,7 @@ class SetField(Action):
         old = read(target, path)
         if "field" in parameters and (not isinstance(read(target, parent(path)), dict) or isinstance(old, dict | list)):
             raise Refusal("NotAScalar", f"{key} of {ref} must be a string, integer or boolean in an existing object")
-        if any(redact(text) != text for text in (f"{key}={v}" for v in (old, value) if isinstance(v, str))):
-            raise Refusal("LooksLikeSecret", f"{key} of {ref} looks like a credential and cannot be stored in a plan")
+        _require_no_credential(key, [old, value], str(ref))
         change = f"{'unset' if old is ABSENT else encode(old, path)} → {encode(value, path)}"
         step = build_patch_step(
             request, values={path: value}, risk=Risk.MEDIUM, summary=f"set {key} of {ref}: {change}"
@@ -68,8 +72,18 @@ def get_key(parameters: Mapping[str, str]) -> str:
     return next(parameters[selector] for selector in KEY_PATTERNS if selector in parameters)
 
 
-def iter_parameter_errors(parameters: Mapping[str, str], *, is_template: bool = False) -> Iterator[str]:
-    """Yield the problems of a step's parameters. In a Runbook (``is_template``), the value may have references."""
+def _require_consistent(parameters: Mapping[str, str], literals: Mapping[str, str]) -> None:
+    if problems := list(_iter_parameter_errors(parameters, is_template="value" not in literals)):
+        raise Refusal("BadParameter", f"SetField {'; it also '.join(problems)}")
+
+
+def _require_no_credential(key: str, values: Sequence[object], where: str) -> None:
+    if any(redact(text) != text for text in (f"{key}={value}" for value in values if isinstance(value, str))):
+        raise Refusal("LooksLikeSecret", f"{key} of {where} looks like a credential and cannot be stored in a plan")
+
+
+def _iter_parameter_errors(parameters: Mapping[str, str], *, is_template: bool) -> Iterator[str]:
+    """Yield the problems of a step's parameters. With ``is_template``, the value may have references."""
     selectors = [selector for selector in KEY_PATTERNS if selector in parameters]
     if len(selectors) != 1:
         yield "takes exactly one of field, annotation and trigger"

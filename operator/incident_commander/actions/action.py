@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
 from datetime import datetime
 
 from incident_commander.actions._restore.span import VERSIONS
@@ -32,7 +32,7 @@ class Bounds:
 
 @dataclass(frozen=True, slots=True)
 class Parameters:
-    """An action's parameter names.
+    """An action's parameter names, and the parsers of their values.
 
     All of ``needed`` are required, and at least one of ``at_least_one`` if any are listed.
     """
@@ -40,11 +40,15 @@ class Parameters:
     needed: tuple[str, ...] = ()
     at_least_one: tuple[str, ...] = ()
     optional: tuple[str, ...] = ()
+    relative: Mapping[str, str] = field(default_factory=dict, hash=False)
+    """For a parameter that sets a total, the parameter that may replace it to increase the current value."""
+    parsers: Mapping[str, Callable[[str], object]] = field(default_factory=dict, hash=False)
+    """The parser of each parameter that is not free text. It raises ``ValueError`` with advice, or ``Refusal``."""
 
     @property
     def known(self) -> tuple[str, ...]:
         """All accepted parameter names."""
-        return (*self.needed, *self.at_least_one, *self.optional)
+        return (*self.needed, *self.at_least_one, *self.relative.values(), *self.optional)
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,6 +90,12 @@ class Action(ABC):
         if situation.is_deleted and VERSIONS not in parameters:
             raise Refusal("TargetNotFound", f"{reference(situation.target)} does not exist")
         return self.step(StepRequest(self, situation, parameters, bounds, issued_at, step_name))
+
+    def check_literals(self, parameters: Mapping[str, str], literals: Mapping[str, str]) -> None:  # noqa: B027
+        """Raise ``Refusal`` if ``step`` would refuse these individually valid parameters for every target.
+
+        ``literals`` are the parameters without references, whose values are known before an Incident exists.
+        """
 
     @abstractmethod
     def step(self, request: StepRequest) -> Step:

@@ -29,10 +29,7 @@ Settings = Callable[[Object], Mapping[str, object]]
 
 def reverts_working_edit(request: StepRequest) -> bool:
     """Return the parameter ``evenIfReady``: the harm shows only in metrics, so ready pods do not refute it."""
-    value = request.parameters.get("evenIfReady", "false")
-    if value not in ("true", "false"):
-        raise Refusal("BadParameter", f"{request.action.name}: evenIfReady is {value!r}; write true or false")
-    return value == "true"
+    return request.parameters.get("evenIfReady") == "true"
 
 
 def has_previous_version(situation: Situation) -> bool:

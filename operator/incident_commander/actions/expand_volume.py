@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from decimal import ROUND_CEILING, Decimal
 
+from incident_commander.actions._values import parse_percent
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.fields import pointer
 from incident_commander.actions.steps import build_patch_step, check, parse_whole_number, require_related
@@ -26,15 +27,13 @@ class ExpandVolume(Action):
     """
 
     name = ActionName.EXPAND_VOLUME
-    takes = Parameters(needed=("percent",))
+    takes = Parameters(needed=("percent",), parsers={"percent": parse_percent})
     kinds = frozenset({"PersistentVolumeClaim"})
 
     def step(self, request: StepRequest) -> Step:
         """Build the expansion step. Refuse a claim that is unbound, still resizing or not expandable."""
         claim = check(request)
         percent = parse_whole_number(request, "percent")
-        if not 1 <= percent <= 100:
-            raise Refusal("BadParameter", f"ExpandVolume: percent is {percent}; it must be 1 to 100")
         _require_expandable(claim, request.situation)
         size = fields.quantity(claim, "spec", "resources", "requests", "storage")
         if size is None:

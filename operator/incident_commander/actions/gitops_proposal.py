@@ -36,8 +36,8 @@ class GitOpsProposal(Action):
 
         Refuse a target that can be patched directly because no controller would revert it.
         """
-        check(replace(request, parameters={}))
         name = require_parameter(request, "action")
+        check(replace(request, parameters={"action": name}))
         action = self._actions.get(name)
         if action is None:
             raise Refusal("BadParameter", f"GitOpsProposal: there is no action {name[:64]!r} that could be proposed")

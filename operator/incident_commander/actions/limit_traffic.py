@@ -29,6 +29,13 @@ from incident_commander.ports import Object
 _NAMESPACE_NAME = "kubernetes.io/metadata.name"
 
 
+def _parse_label(text: str) -> tuple[str, str]:
+    key, equals, value = text.partition("=")
+    if not (key and equals and value):
+        raise ValueError("use key=value, such as app=loader")
+    return key, value
+
+
 class LimitTraffic(Action):
     """Parameters ``clientNamespace`` and ``clientLabel`` (``app=loader``) select the pods to block.
 
@@ -42,7 +49,7 @@ class LimitTraffic(Action):
     """
 
     name = ActionName.LIMIT_TRAFFIC
-    takes = Parameters(needed=("clientNamespace", "clientLabel"))
+    takes = Parameters(needed=("clientNamespace", "clientLabel"), parsers={"clientLabel": _parse_label})
     kinds = rollouts.KINDS
 
     def step(self, request: StepRequest) -> Step:
@@ -69,13 +76,6 @@ class LimitTraffic(Action):
             f"block the pods {label}={value} of namespace {namespace} from reaching {reference(target)} until "
             f"NetworkPolicy {policy['metadata']['name']} is deleted; other pods are unaffected",
         )
-
-
-def _parse_label(text: str) -> tuple[str, str]:
-    key, equals, value = text.partition("=")
-    if not (key and equals and value):
-        raise Refusal("BadParameter", f"LimitTraffic: clientLabel is {text[:64]!r}; use key=value, such as app=loader")
-    return key, value
 
 
 def _require_no_other_policy(target: Object, labels: Mapping[str, str], situation: Situation) -> None:

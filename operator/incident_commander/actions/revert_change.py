@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from incident_commander.actions._restore.last_edit import revert_spec
 from incident_commander.actions._restore.last_scaling import SCALED, revert_replicas
-from incident_commander.actions._restore.span import RETRY, VERSIONS
+from incident_commander.actions._restore.span import RETRY, VERSIONS, Span
 from incident_commander.actions._restore.step import build_restore_step, build_retry_step
 from incident_commander.actions._restore.table import EXECUTOR_KINDS
+from incident_commander.actions._values import build_choice_parser
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.steps import check
 from incident_commander.api.plan import ActionName, Step
@@ -32,7 +33,10 @@ class RevertChange(Action):
     """
 
     name = ActionName.REVERT_CHANGE
-    takes = Parameters(optional=("workload", "evenIfReady", VERSIONS, RETRY))
+    takes = Parameters(
+        optional=("workload", "evenIfReady", VERSIONS, RETRY),
+        parsers={"evenIfReady": build_choice_parser("true", "false"), VERSIONS: Span.parse},
+    )
     kinds = EXECUTOR_KINDS
 
     def step(self, request: StepRequest) -> Step:

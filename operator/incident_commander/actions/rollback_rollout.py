@@ -8,6 +8,7 @@ from typing import Any
 
 from incident_commander.actions import rollouts
 from incident_commander.actions._restore.diff import diff_or_replace
+from incident_commander.actions._values import parse_count
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.fields import pointer, same
 from incident_commander.actions.steps import build_patch_step, check, parse_whole_number, require_related
@@ -31,7 +32,7 @@ class RollbackRollout(Action):
     """
 
     name = ActionName.ROLLBACK_ROLLOUT
-    takes = Parameters(optional=("toRevision",))
+    takes = Parameters(optional=("toRevision",), parsers={"toRevision": parse_count})
     kinds = rollouts.KINDS
 
     def step(self, request: StepRequest) -> Step:

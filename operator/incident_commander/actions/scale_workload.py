@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from incident_commander.actions._restore.zero_replicas import has_other_backends, require_may_start
+from incident_commander.actions._values import parse_count, parse_increment
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.steps import build_patch_step, check, parse_whole_number, require_related
+from incident_commander.actions.steps import build_patch_step, cap_increase, check, parse_whole_number, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
@@ -15,20 +16,31 @@ from incident_commander.evidence.kube import fields
 
 
 class ScaleWorkload(Action):
-    """Parameter ``replicas``. Refused for workloads managed by an autoscaler.
+    """Parameter ``replicas``, or ``addReplicas`` for an increase. Refused for workloads managed by an autoscaler.
+
+    The result of ``addReplicas`` is capped to the policy's ``maxReplicas``.
 
     Scaling from or to zero needs an approver who may patch the workload. Only a stateless Deployment, such as a canary,
     is scaled to zero, only by a proposed fix, and only if each of its Services has at least as many other ready pods.
     """
 
     name = ActionName.SCALE_WORKLOAD
-    takes = Parameters(needed=("replicas",))
+    takes = Parameters(
+        needed=("replicas",),
+        relative={"replicas": "addReplicas"},
+        parsers={"replicas": parse_count, "addReplicas": parse_increment},
+    )
     kinds = frozenset({"Deployment", "StatefulSet"})
 
     def step(self, request: StepRequest) -> Step:
         """Build the scale step. Refuse HPA-managed workloads, and counts outside the policy's limits."""
         target = check(request)
-        replicas, current = parse_whole_number(request, "replicas"), desired_pods(target)
+        current = desired_pods(target)
+        if "addReplicas" in request.parameters:
+            requested = current + parse_whole_number(request, "addReplicas")
+            replicas = cap_increase(current, requested, request.bounds.max_replicas)
+        else:
+            replicas = parse_whole_number(request, "replicas")
         hpas = require_related(request.situation, kinds.HORIZONTAL_POD_AUTOSCALER)
         if hpas:
             raise Refusal(

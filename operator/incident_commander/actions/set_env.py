@@ -37,19 +37,18 @@ class SetEnv(Action):
     takes = Parameters(optional=("container", "name", "value"))
     kinds = rollouts.KINDS
 
+    def check_literals(self, parameters: Mapping[str, str], literals: Mapping[str, str]) -> None:
+        """Refuse an invalid or missing name, and a name or value that looks like a secret."""
+        _require_valid_variable(parameters, literals)
+        if name := literals.get("name"):
+            _require_plain_values([name], [{"name": name}], self.name)
+
     def step(self, request: StepRequest) -> Step:
         """Build the patch step. Refuse a paused rollout, or a restore if the previous revision lacks the container."""
         target = check(request)
         rollouts.require_rolling(target)
         name = request.parameters.get("name", "")
-        if name and not _NAME.fullmatch(name):
-            raise Refusal("BadParameter", f"SetEnv: {name[:64]!r} is not a valid environment variable name")
-        if "value" in request.parameters and not name:
-            raise Refusal("MissingParameter", "SetEnv: a value needs the name of the variable")
-        if redact(request.parameters.get("value", "")) != request.parameters.get("value", ""):
-            raise Refusal(
-                "LooksLikeSecret", f"SetEnv: the value for {name} contains a credential; use a Secret instead"
-            )
+        _require_valid_variable(request.parameters, request.parameters)
         container = find_container(target, request.parameters.get("container", ""))
         where = f"container {container.name} of {reference(target)}"
         if "value" in request.parameters:
@@ -77,6 +76,18 @@ class SetEnv(Action):
 
 
 _Env = list[dict[str, Any]]
+
+
+def _require_valid_variable(parameters: Mapping[str, str], literals: Mapping[str, str]) -> None:
+    name, value = literals.get("name", ""), literals.get("value", "")
+    if name and not _NAME.fullmatch(name):
+        raise Refusal("BadParameter", f"SetEnv: {name[:64]!r} is not a valid environment variable name")
+    if "value" in parameters and not parameters.get("name"):
+        raise Refusal("MissingParameter", "SetEnv needs the parameter 'name' with 'value'")
+    if redact(value) != value:
+        raise Refusal(
+            "LooksLikeSecret", f"SetEnv: the value for {parameters['name']} contains a credential; use a Secret instead"
+        )
 
 
 def _get_env(container: ContainerLocation) -> _Env:

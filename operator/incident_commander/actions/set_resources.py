@@ -6,9 +6,10 @@ from collections.abc import Mapping
 from decimal import ROUND_CEILING, Decimal
 
 from incident_commander.actions import rollouts
+from incident_commander.actions._values import parse_amount, parse_percent
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.containers import ContainerLocation, find_container
-from incident_commander.actions.steps import build_patch_step, check
+from incident_commander.actions.steps import build_patch_step, cap_increase, check
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.api.quantity import format_cpu, format_memory, parse_quantity
 from incident_commander.errors import Refusal
@@ -16,10 +17,16 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 
+_ROUNDING = {"memory": parse_quantity("1Mi"), "cpu": parse_quantity("1m")}
+"""An increase in percent is rounded up to a multiple of this amount."""
+
 
 class SetResources(Action):
     """Parameters ``memory`` and ``cpu`` (limits), ``memoryRequest`` and ``cpuRequest``, and ``container``
     (needed when there are several).
+
+    ``memoryIncreasePercent`` and ``cpuIncreasePercent`` (1 to 100) raise the current limit instead. The result is
+    rounded up to a whole MiB or millicore, and capped to the policy's ``maxMemory`` or ``maxCPU``.
 
     A workload's pod template is changed, which rolls out; a Pod is resized in place through the ``resize``
     subresource, where the API server offers it. A request that equals its limit moves with it, so that the
@@ -27,8 +34,22 @@ class SetResources(Action):
     """
 
     name = ActionName.SET_RESOURCES
-    takes = Parameters(at_least_one=("memory", "cpu", "memoryRequest", "cpuRequest"), optional=("container",))
+    takes = Parameters(
+        at_least_one=("memory", "cpu", "memoryRequest", "cpuRequest"),
+        optional=("container",),
+        relative={"memory": "memoryIncreasePercent", "cpu": "cpuIncreasePercent"},
+        parsers={
+            **dict.fromkeys(("memory", "cpu", "memoryRequest", "cpuRequest"), parse_amount),
+            **dict.fromkeys(("memoryIncreasePercent", "cpuIncreasePercent"), parse_percent),
+        },
+    )
     kinds = rollouts.KINDS | {"Pod"}
+
+    def check_literals(self, parameters: Mapping[str, str], literals: Mapping[str, str]) -> None:
+        """Refuse a limit below the request that the same step sets."""
+        for resource in ("memory", "cpu"):
+            limit, request = (_parse_total(literals, name, resource) for name in (resource, f"{resource}Request"))
+            _require_request_fits(limit, request, resource, self.name)
 
     def step(self, request: StepRequest) -> Step:
         """Build the patch step. Refuse limits below the request or above the policy's maximum."""
@@ -47,8 +68,6 @@ class SetResources(Action):
                 values[container.pointer("resources", field, resource)] = text
                 old = fields.text(container.body, "resources", field, resource) or "unset"
                 changes.append(f"{resource} {field.removesuffix('s')} {old} → {text}")
-        if not changes:
-            raise Refusal("MissingParameter", f"SetResources needs one of {', '.join(self.takes.at_least_one)}")
         how = " in place (until the pod is replaced)" if in_place else ""
         return build_patch_step(
             request,
@@ -66,22 +85,20 @@ def _compute_amounts(
     """Return the new ``limits`` and ``requests`` quantities for one resource."""
     limit = fields.quantity(container.body, "resources", "limits", resource)
     request = fields.quantity(container.body, "resources", "requests", resource)
-    new_limit = _parse_amount(parameters, resource, resource)
-    new_request = _parse_amount(parameters, f"{resource}Request", resource)
+    new_limit = _parse_total(parameters, resource, resource)
+    new_request = _parse_total(parameters, f"{resource}Request", resource)
+    percent = parameters.get(SetResources.takes.relative[resource])
+    where = f"container {container.name} of {reference(target)}"
+    if (new_limit is not None and limit is None) or (percent and not limit):
+        raise Refusal("NoLimitSet", f"{where} has no {resource} limit to raise, and SetResources does not add one")
+    if percent and limit:
+        units = (limit * (100 + parse_percent(percent)) / 100 / _ROUNDING[resource]).to_integral_value(ROUND_CEILING)
+        new_limit = cap_increase(limit, units * _ROUNDING[resource], _parse_maximum(maximum, resource))
     if new_limit is None and new_request is None:
         return {}
-    where = f"container {container.name} of {reference(target)}"
-    if new_limit is not None and limit is None:
-        raise Refusal("NoLimitSet", f"{where} has no {resource} limit to raise, and SetResources does not add one")
     if new_limit is not None and new_request is None and request is not None and request == limit:
         new_request = new_limit
-    final_limit, final_request = new_limit or limit, new_request or request
-    if final_limit is not None and final_request is not None and final_request > final_limit:
-        raise Refusal(
-            "BelowRequest",
-            f"{where}: {resource} limit {_format_quantity(resource, final_limit)} would be below the request"
-            f" {_format_quantity(resource, final_request)}",
-        )
+    _require_request_fits(new_limit or limit, new_request or request, resource, where)
     for new, old in ((new_limit, limit), (new_request, request)):
         if new is not None and new > max(_parse_maximum(maximum, resource), old or Decimal(0)):
             raise Refusal(
@@ -91,6 +108,15 @@ def _compute_amounts(
             )
     amounts = {"limits": new_limit, "requests": new_request}
     return {field: amount for field, amount in amounts.items() if amount is not None}
+
+
+def _require_request_fits(limit: Decimal | None, request: Decimal | None, resource: str, where: str) -> None:
+    if limit is not None and request is not None and request > limit:
+        raise Refusal(
+            "BelowRequest",
+            f"{where}: {resource} limit {_format_quantity(resource, limit)} would be below the request"
+            f" {_format_quantity(resource, request)}",
+        )
 
 
 def _require_resize(situation: Situation) -> None:
@@ -113,16 +139,8 @@ def _assess_risk(target: Object, container: ContainerLocation, in_place: bool) -
     return Risk.MEDIUM if restarts else Risk.LOW
 
 
-def _parse_amount(parameters: Mapping[str, str], name: str, resource: str) -> Decimal | None:
-    if name not in parameters:
-        return None
-    try:
-        amount = parse_quantity(parameters[name])
-    except ValueError as error:
-        raise Refusal("BadParameter", f"SetResources: {name}: {error}") from error
-    if amount <= 0:
-        raise Refusal("BadParameter", f"SetResources: {name} is {parameters[name]!r}; it must be more than zero")
-    return parse_quantity(_format_quantity(resource, amount))
+def _parse_total(parameters: Mapping[str, str], name: str, resource: str) -> Decimal | None:
+    return parse_quantity(_format_quantity(resource, parse_amount(parameters[name]))) if name in parameters else None
 
 
 def _parse_maximum(text: str, resource: str) -> Decimal:

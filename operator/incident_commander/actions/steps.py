@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from decimal import Decimal
+from difflib import get_close_matches
+from typing import Any, TypeVar
 
-from incident_commander.actions.action import Situation, StepRequest
+from incident_commander.actions._values import parse_count
+from incident_commander.actions.action import Parameters, Situation, StepRequest
 from incident_commander.actions.fields import changes, field_value
 from incident_commander.actions.withholding import protect_step
 from incident_commander.api.kinds import ROLLOUT, Kind, custom_kind
@@ -17,11 +20,14 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
 
+_Value = TypeVar("_Value")
+_Amount = TypeVar("_Amount", int, Decimal)
+
 
 def check(request: StepRequest) -> Object:
     """Validate the request and return its target.
 
-    Raises ``Refusal`` (``KindNotSupported``, ``UnknownParameter`` or ``TargetTerminating``).
+    Raises ``Refusal`` (``KindNotSupported``, ``TargetTerminating``, or one about a parameter).
     """
     action, target = request.action, request.situation.target
     kind = fields.text(target, "kind")
@@ -29,13 +35,47 @@ def check(request: StepRequest) -> Object:
     if (custom and not action.on_any_kind) or (not custom and kind not in action.kinds):
         supported = ", ".join(sorted(action.kinds))
         raise Refusal("KindNotSupported", f"{action.name} acts on {supported}; {reference(target)} is none of them")
-    unknown = sorted(set(request.parameters) - set(action.takes.known))
-    if unknown:
-        allowed = ", ".join(action.takes.known) or "none"
-        raise Refusal("UnknownParameter", f"{action.name} has no parameter {unknown[0]!r}; valid parameters: {allowed}")
+    for refusal in iter_parameter_refusals(action.name, action.takes, request.parameters):
+        raise refusal
     if fields.text(target, "metadata", "deletionTimestamp"):
         raise Refusal("TargetTerminating", f"{reference(target)} is being deleted")
     return target
+
+
+def iter_parameter_refusals(
+    action: str, takes: Parameters, parameters: Mapping[str, str], unresolved: Collection[str] = ()
+) -> Iterator[Refusal]:
+    """Yield a refusal for each unknown, missing or invalid parameter. ``unresolved`` values are not parsed."""
+    for name in (name for name in parameters if name not in takes.known):
+        similar = get_close_matches(name, takes.known, n=1)
+        hint = f"did you mean {similar[0]}?" if similar else f"valid parameters: {', '.join(takes.known) or 'none'}"
+        yield Refusal("UnknownParameter", f"{action} has no parameter {name[:64]!r}; {hint}")
+    given = {name for name, text in parameters.items() if text}
+    given |= {total for total, increase in takes.relative.items() if increase in parameters}
+    missing = [name for name in takes.needed if name not in given]
+    for name in missing:
+        alternative = f" or {takes.relative[name]!r}" if name in takes.relative else ""
+        yield Refusal("MissingParameter", f"{action} needs the parameter {name!r}{alternative}")
+    if takes.at_least_one and given.isdisjoint(takes.at_least_one):
+        names = ", ".join((*takes.at_least_one, *takes.relative.values()))
+        yield Refusal("MissingParameter", f"{action} needs one of {names}")
+    for name, parser in takes.parsers.items():
+        if name in parameters and name not in (*unresolved, *missing):
+            try:
+                _parse(action, takes, name, parameters[name], parser)
+            except Refusal as refusal:
+                yield refusal
+    for total, increase in takes.relative.items():
+        if total in parameters and increase in parameters:
+            yield Refusal("BadParameter", f"{action} takes either {total} or {increase}; remove one")
+
+
+def _parse(action: str, takes: Parameters, name: str, text: str, parser: Callable[[str], _Value]) -> _Value:
+    try:
+        return parser(text)
+    except ValueError as error:
+        hint = f"; to increase the current value, use {takes.relative[name]}" if name in takes.relative else ""
+        raise Refusal("BadParameter", f"{action}: {name} is {redact(text)[:64]!r}; {error}{hint}") from error
 
 
 def require_parameter(request: StepRequest, name: str) -> str:
@@ -48,10 +88,12 @@ def require_parameter(request: StepRequest, name: str) -> str:
 
 def parse_whole_number(request: StepRequest, name: str) -> int:
     """Return a non-negative integer parameter, or raise ``Refusal`` (``MissingParameter``, ``BadParameter``)."""
-    text = require_parameter(request, name)
-    if not (text.isascii() and text.isdigit() and len(text) < 10):
-        raise Refusal("BadParameter", f"{request.action.name}: {name} is {text!r}; write a whole number, for example 3")
-    return int(text)
+    return _parse(request.action.name, request.action.takes, name, require_parameter(request, name), parse_count)
+
+
+def cap_increase(current: _Amount, requested: _Amount, maximum: _Amount) -> _Amount:
+    """Cap an increase to the policy's maximum. Without headroom, return ``requested`` for the caller to refuse."""
+    return min(requested, maximum) if current < maximum else requested
 
 
 def require_related(situation: Situation, kind: Kind) -> Sequence[Object]:

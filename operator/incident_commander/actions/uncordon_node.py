@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander.actions._values import build_choice_parser
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.fields import ABSENT, pointer
 from incident_commander.actions.steps import build_patch_step, check
@@ -23,15 +24,13 @@ class UncordonNode(Action):
     """
 
     name = ActionName.UNCORDON_NODE
-    takes = Parameters(optional=("cordonedBy",))
+    takes = Parameters(optional=("cordonedBy",), parsers={"cordonedBy": build_choice_parser("us", "anyone")})
     kinds = frozenset({"Node"})
 
     def step(self, request: StepRequest) -> Step:
         """Build the uncordon step. Refuse a node that is not ready, under pressure or cordoned by another manager."""
         node = check(request)
         by = request.parameters.get("cordonedBy", "us")
-        if by not in ("us", "anyone"):
-            raise Refusal("BadParameter", f"UncordonNode: cordonedBy is {by!r}; write us or anyone")
         if not fields.flag(node, "spec", "unschedulable"):
             raise Refusal(Reason.NO_OP, f"{reference(node)} is not cordoned")
         pressures = [p for p in PRESSURES if fields.condition(node, p).get("status") == "True"]

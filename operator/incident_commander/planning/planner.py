@@ -61,6 +61,7 @@ from incident_commander.planning.provenance import BY_FACT, eviction_name
 from incident_commander.planning.replacement._startable import require_startable
 from incident_commander.planning.stakes import require_confidence
 from incident_commander.planning.stuck_pods import list_stuck_pods
+from incident_commander.planning.tried import require_first_increase
 from incident_commander.ports import Object
 
 MAX_PLANS = 4
@@ -354,6 +355,8 @@ def derive(
         if steps[-1].action is ActionName.DRAIN_NODE:
             _require_allowed(policy, ActionName.EVICT_POD)
             steps += _build_evictions(_require_situation(situations, steps[-1].target), situations, policy, issued_at)
+    for step in () if fix_proposal else steps:  # A FixProposal is an explicit request, and never runs twice.
+        require_first_increase(step, incident.status.execution.attempts)
     if not steps:
         raise Refusal("NoTarget", "no object of the change can be reverted automatically")
     steps += (_build_replacement(build_target_ref(pod), situations, policy, issued_at) for pod in stuck_pods)

@@ -5,9 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
+from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api._fix_proposal import FixProposalStatus, FixVerdict
 from incident_commander.api.incident import Attempt, PastRound, RoundDecision, StepOutcome
+from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason, VoteReason
+from incident_commander.errors import Refusal
 
 MAX_EXPIRED_ROUNDS = 2
 """Number of expired rounds after which a Runbook is skipped.
@@ -61,3 +64,21 @@ def tried_runbooks(history: Sequence[PastRound], attempts: Iterable[Attempt]) ->
     executed = (a for a in attempts if a.outcome is not StepOutcome.REFUSED or a.reason not in OUT_OF_DATE)
     names = {past.runbook for past in list_final_rounds(history)} | {attempt.runbook for attempt in executed}
     return names - {""}
+
+
+def require_first_increase(step: Step, attempts: Iterable[Attempt]) -> None:
+    """Raise ``Refusal`` if a relative parameter would add to a write that the same Incident has made and not undone."""
+    action = CATALOGUE[ActionName(step.parameters.get("action", step.action))]
+    if step.parameters.keys().isdisjoint(action.takes.relative.values()):
+        return
+    for attempt in (a for a in attempts if a.effective_outcome not in (StepOutcome.INTENDED, StepOutcome.UNDONE)):
+        if any(
+            (done.action, str(done.target)) == (action.name, str(step.target))
+            and done.outcome in (StepOutcome.APPLIED, StepOutcome.FAILED)
+            for done in attempt.steps
+        ):
+            raise Refusal(
+                "AlreadyIncreased",
+                f"round {attempt.round} already ran {action.name} on {step.target}, and increases are not compounded; "
+                "propose an absolute value if more is needed",
+            )

@@ -260,7 +260,7 @@ async def test_bad_parameters_are_refused(parameters, reason):
     with pytest.raises(Refusal) as refusal:
         await site.prepare()
     assert refusal.value.reason == reason
-    assert bool(wrong_parameters(Runbook.model_validate(site.runbook()))) == (reason == "BadParameter")
+    assert bool(wrong_parameters(Runbook.model_validate(site.runbook()))) == (reason != "NotAScalar")
 
 
 async def test_a_name_from_a_label_cannot_address_another_object():

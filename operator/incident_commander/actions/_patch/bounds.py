@@ -39,6 +39,8 @@ def require_bounds(request: StepRequest, before: Object, after: Object) -> None:
                 _require_healthy_floor(request, where, value, old[label])
         elif match := _AMOUNT.fullmatch(label):
             bounds, amount = request.bounds, _parse_amount(value, where)
+            if str(value).startswith("+"):
+                raise refuse_patch(f"{where} would be set to {str(value)[1:]}, not increased; write the new total")
             limit, setting = (bounds.max_cpu, "maxCPU") if match[2] == "cpu" else (bounds.max_memory, "maxMemory")
             if match[1] == "limits" and not amount:
                 raise _refuse_excess(where, "unlimited", limit, setting)

@@ -8,6 +8,7 @@ from datetime import timedelta
 
 from incident_commander.actions._restore.span import VERSIONS, Span
 from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander.actions.steps import iter_parameter_refusals
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FixProposal, ProposedStep
 from incident_commander.api.causes import Cause
@@ -110,9 +111,8 @@ def _translate_step(step: ProposedStep, name: str, versions: Sequence[Version]) 
     if any(has_marker(value) or redact(value) != value for value in step.parameters.values()):
         message = f"step {name}: a parameter contains a credential or a redaction marker; use a Secret instead"
         raise Refusal("LooksLikeSecret", message)
-    if unknown := sorted(step.parameters.keys() - set(valid := CATALOGUE[step.action].takes.known)):
-        message = f"{step.action} has no parameter {unknown[0][:64]!r}; valid parameters: {', '.join(valid) or 'none'}"
-        raise Refusal("UnknownParameter", message)
+    for refusal in iter_parameter_refusals(step.action, CATALOGUE[step.action].takes, step.parameters):
+        raise refusal
     return RunbookStep(name=name, action=step.action, parameters=step.parameters)
 
 
