@@ -346,6 +346,8 @@ changes:
   enabled: true
   # -- Additional resources to record, as plural.group, for example [certificates.cert-manager.io]. Both agents get permission to list them. Adding secrets records who changed a Secret and when, but permission to list Secrets also exposes their values.
   resources: []
+  # -- Store e-mail addresses in the journal, so that objects with one can be restored whole. Anyone who can read ConfigMaps in the release namespace can then read the addresses of all namespaces. Setting it back to false erases them. Credentials are never stored.
+  storeEmails: false
 
 notifications:
   # -- Notification destinations, as NAME: {type: slack, ...}; see docs/reference/destination-types.md. Options ending in File accept a Secret reference, for example urlFile: {name: chat, key: url}.

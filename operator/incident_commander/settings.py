@@ -242,6 +242,10 @@ class Settings:
     """REVERT_OBJECTS: The chart value ``executor.revertObjects``, for the executor and the agents."""
     fix_proposals: bool = False
     """FIX_PROPOSALS: Whether FixProposals are accepted. The chart value is ``fixProposals.enabled``."""
+    changes_store_emails: bool = False
+    """CHANGES_STORE_EMAILS: Whether the detection and verification agents store e-mail addresses in the change journal,
+    so that a restore includes them. The chart value is ``changes.storeEmails``.
+    """
 
     @classmethod
     def from_environment(cls, environment: Mapping[str, str]) -> Settings:
@@ -289,6 +293,7 @@ class Settings:
             investigator_proposes=one_of("INVESTIGATOR_PROPOSES", "false", "true") == "true",
             investigation_seconds=_parse_seconds("INVESTIGATION_SECONDS", text("INVESTIGATION_SECONDS") or "210"),
             changes=one_of("CHANGES", "true", "false") == "true",
+            changes_store_emails=one_of("CHANGES_STORE_EMAILS", "false", "true") == "true",
             changes_resources=_parse_resources(text("CHANGES_RESOURCES") or ""),
             gateway_bind=Address.parse(text("GATEWAY_BIND") or "127.0.0.1:8080", "GATEWAY_BIND"),
             gateway_tokens=authentication == "TokenReview",

@@ -187,6 +187,9 @@ securityContext:
 {{- else if .Values.changes.resources }}
 - {name: INCIDENT_COMMANDER_CHANGES_RESOURCES, value: {{ join "," .Values.changes.resources | quote }}}
 {{- end }}
+{{- if .Values.changes.storeEmails }}
+- {name: INCIDENT_COMMANDER_CHANGES_STORE_EMAILS, value: "true"}
+{{- end }}
 {{- with .Values.clusterLabels }}
 {{- $labels := list }}
 {{- range $name, $value := . }}

@@ -5,6 +5,7 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_AUDIT_SINKS_FILE" "audit.sinks"
   "INCIDENT_COMMANDER_CHANGES" "changes.enabled"
   "INCIDENT_COMMANDER_CHANGES_RESOURCES" "changes.resources"
+  "INCIDENT_COMMANDER_CHANGES_STORE_EMAILS" "changes.storeEmails"
   "INCIDENT_COMMANDER_CLUSTER_LABELS" "clusterLabels"
   "INCIDENT_COMMANDER_CUSTOM_RESOURCE_FIELDS" "customResourceFields"
   "INCIDENT_COMMANDER_DISABLED_ACTIONS" "actions"

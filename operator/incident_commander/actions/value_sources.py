@@ -37,7 +37,7 @@ async def restore_values(cluster: Cluster, at: Address, body: Any, history: Chan
         with suppress(Refusal):
             return withheld.resolve(body, sources)
         # A deleted or re-created object has lost its revisions.
-        sources += [version.content or {} for version in await history.versions(at.kind, at.namespace, at.name)]
+        sources += [v.restorable_content or {} for v in await history.versions(at.kind, at.namespace, at.name)]
     return withheld.resolve(body, sources)
 
 

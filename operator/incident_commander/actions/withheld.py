@@ -7,7 +7,7 @@ run of lines. A reference is an object where Kubernetes expects a string, so the
 from __future__ import annotations
 
 import hmac
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from difflib import SequenceMatcher
 from typing import Any
 
@@ -58,7 +58,11 @@ def _list_parts(lines: list[str], others: list[str], salt: str) -> list[Any]:
 
 def count_shared_ends(text: str, other: str) -> tuple[int, int]:
     """Return how many leading lines two texts share, and how many trailing lines after those."""
-    left, right = text.split("\n"), other.split("\n")
+    return count_shared_items(text.split("\n"), other.split("\n"))
+
+
+def count_shared_items(left: Sequence[object], right: Sequence[object]) -> tuple[int, int]:
+    """Return how many leading items two lists share, and how many trailing items after those."""
     size = min(len(left), len(right))
     head = next((n for n in range(size) if left[n] != right[n]), size)
     return head, next((n for n in range(size - head) if left[-1 - n] != right[-1 - n]), size - head)

@@ -58,13 +58,15 @@ def withhold_content(version: Version) -> Version:
         redacted=False,
         changed_redactions=None,
         bound_to=(),
+        pinned=(),
+        email_fields={},
         withheld=version.fingerprint,
         gap=version.gap or version.missing_content,
     )
 
 
 def to_json(version: Version) -> dict[str, Any]:
-    """Serialise a version, omitting empty fields and a digest that can be recomputed from the content."""
+    """Serialise a version, omitting e-mail addresses, empty fields and a digest that the content determines."""
     kind = version.kind
     data = {
         "apiVersion": kind.api_version,
@@ -87,6 +89,7 @@ def to_json(version: Version) -> dict[str, Any]:
         "changedRedactions": None if version.changed_redactions is None else list(version.changed_redactions),
         "boundTo": list(version.bound_to) or None,
         "withheld": version.withheld,
+        "pinned": list(version.pinned) or None,
     }
     return {key: value for key, value in data.items() if value not in (None, "", False)}
 
@@ -129,6 +132,7 @@ def from_json(written: Any) -> Version:
         ),
         bound_to=tuple(fields.get_strings(written, "boundTo")),
         withheld=_read_fingerprint(written, "withheld"),
+        pinned=tuple(fields.get_strings(written, "pinned")),
     )
 
 

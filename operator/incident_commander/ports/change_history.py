@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import copy
 import enum
 import hashlib
-from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Protocol, runtime_checkable
+
+import jsonpointer
 
 from incident_commander.api.kinds import SECRET, Kind
 from incident_commander.ports.cluster import Object
@@ -85,6 +88,26 @@ class Version:
     """A ClusterRole's subjects. Only the journals can read the ClusterRoleBindings that name them."""
     withheld: str = ""
     """The original's fingerprint, if the content was removed for a reader that may not see it."""
+    pinned: tuple[str, ...] = ()
+    """JSON pointers of the addresses and node ports that a Service's manifest set."""
+    email_fields: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
+    """By JSON pointer, the original of each field in which only e-mail addresses are redacted, if they are stored.
+
+    Only a restore reads them. They are not part of the digest, so the setting changes no ID.
+    """
+
+    @property
+    def restorable_content(self) -> Object | None:
+        """The content with its stored e-mail addresses. Use it only to compute a write."""
+        return self.content and self.restore_emails(self.content)
+
+    def restore_emails(self, content: Object) -> Object:
+        """Return the version's content, in which other redacted fields may be filled in, with its e-mail addresses."""
+        result = copy.deepcopy(content) if self.email_fields else content
+        for path, text in self.email_fields.items():
+            if isinstance(jsonpointer.resolve_pointer(result, path, None), str):
+                jsonpointer.set_pointer(result, path, text)
+        return result
 
     @property
     def is_deletion(self) -> bool:

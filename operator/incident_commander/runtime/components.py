@@ -214,6 +214,7 @@ def add_agent(
             telemetry=process.telemetry,
             resources=process.settings.changes_resources,
             metrics=process.metrics,
+            store_emails=process.settings.changes_store_emails,
         )
         process.serve(partial(journaling.run, process.stop))
 

@@ -57,6 +57,7 @@ class Journaling:
         telemetry: PrometheusTelemetry,
         resources: Sequence[str] = (),
         metrics: Metrics | None = None,
+        store_emails: bool = False,
     ) -> None:
         self._cluster = cluster
         self._clock = clock
@@ -65,7 +66,8 @@ class Journaling:
         self._writer = writer
         self._resources = resources
         self._metrics = metrics
-        self._journal = Journal()
+        self._store_emails = store_emails
+        self._journal = Journal(store_emails=store_emails)
         self._store = Store(cluster, namespace, writer, compute=asyncio.to_thread)
         self._revisions = RevisionRecorder(cluster, self._store)
         self._responder = Responder(cluster, clock.now, namespace, writer)
@@ -86,7 +88,7 @@ class Journaling:
 
     async def _record_changes(self, stop: asyncio.Event) -> None:
         """Watch cluster objects and write their changes to the journal in batches while this process is leader."""
-        await self._store.load()
+        await self._store.load(keep_emails=self._store_emails)
         self._journal.resume(self._store.known, self._store.until)
         self._revisions = RevisionRecorder(self._cluster, self._store, self._metrics)
         await self._store.alive(self._clock.now())

@@ -58,8 +58,8 @@ def get_settings(obj):
 class History:
     """A change history in which both journals agree."""
 
-    def __init__(self):
-        self._journal, self.recorded = Journal(), []
+    def __init__(self, journal=None):
+        self._journal, self.recorded = journal or Journal(), []
 
     def record(self, kind, obj, now, *, deleted=False):
         (self._journal.record_deletion if deleted else self._journal.record_object)(kind, obj, now)

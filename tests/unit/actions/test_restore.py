@@ -141,6 +141,31 @@ def test_a_recreated_object_lacks_assigned_fields_and_names_what_is_missing():
     assert (partial.result["data"], partial.hazards[0]) == ({"a": "1"}, "not restored: data.password")
 
 
+@pytest.mark.parametrize("hidden", [{"binaryData": {"b": "AAEC"}}, config(a="1", b="to: ann@example.org")])
+def test_an_incomplete_config_map_is_created_mutable(hidden):
+    partial = restore(CONFIG, config(a="1") | {"immutable": True} | hidden, None)
+    assert "immutable" not in partial.result
+    assert "ata.b" in partial.hazards[0]
+    assert any("created mutable" in hazard for hazard in partial.hazards)
+    assert restore(CONFIG, config(a="1") | {"immutable": True}, None).result["immutable"]
+
+
+def test_a_config_map_without_any_of_its_keys_is_not_created():
+    with pytest.raises(RestoreRefused, match=r"key logo of .* or binary data"):
+        restore(CONFIG, {"binaryData": {"logo": "AAEC"}}, None)
+
+
+def test_private_use_characters_survive_a_restore():
+    assert restore(CONFIG, config(icon="home=\ue000"), None).result["data"] == {"icon": "home=\ue000"}
+
+
+def test_a_pinned_address_is_restored_where_it_is_unset_and_reported_where_it_differs():
+    owner = {"metadata": {"managedFields": [{"manager": "helm", "fieldsV1": {"f:spec": {"f:clusterIP": {}}}}]}}
+    before = with_spec(service(1), clusterIP="10.0.0.1") | owner
+    assert restore(kinds.SERVICE, before, service(2)).result["spec"]["clusterIP"] == "10.0.0.1"
+    assert restore(kinds.SERVICE, before, with_spec(service(2), clusterIP="10.0.0.2")).skipped == ["/spec/clusterIP"]
+
+
 @pytest.mark.parametrize("flaw", [{"confirmed": False}, {"gap": Unavailable.GAP}])
 def test_a_span_needs_an_unbroken_confirmed_history(flaw):
     first, second, third = record(CONFIG, *(config(a=str(number)) for number in range(3)))

@@ -18,6 +18,7 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.situation import read_situation
 from incident_commander.executor.reconciler import ExecutorSettings
+from incident_commander.history.changes.journal import Journal
 from incident_commander.planning._approval.permissions import list_required_permissions
 from incident_commander.planning.blast_radius import compute_blast_radius
 from incident_commander.ports import PatchType
@@ -92,6 +93,16 @@ class Restoring(Site):
 
     def settings(self):
         return get_settings(self.world.api.store.get(self.stories[0][0], "shop", "it"))
+
+
+async def test_stored_addresses_reach_the_object_but_not_the_incident():
+    state = config(**{"mail.ini": "[mail]\nfrom = billing@example.org"})
+    site = Restoring((kinds.CONFIG_MAP, [state, None]))
+    site.history = History(Journal(store_emails=True))
+    await site.prepare()
+    await carry_out(site)
+    assert site.settings() == state["data"]
+    assert "billing@" not in str((await site.incident()).to_json())
 
 
 @pytest.mark.parametrize("story", STORIES)

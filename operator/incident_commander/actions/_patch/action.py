@@ -94,7 +94,7 @@ def _compute_result(request: StepRequest) -> tuple[Object, str]:
         return json.loads(text), ""
     if patch_type not in list(PatchType):
         raise refuse_patch(f"its type must be one of {', '.join(PatchType)}")
-    patch = parse_patch(text)
+    patch = parse_patch(text, request.situation.target)
     is_unversioned = patch_type == PatchType.MANIFEST and not fields.value(patch, "metadata", "resourceVersion")
     return apply_patch(request.situation.target, patch, PatchType(patch_type)), _UNVERSIONED if is_unversioned else ""
 

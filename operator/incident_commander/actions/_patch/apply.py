@@ -16,6 +16,7 @@ from incident_commander.actions._patch.merge import iter_leaves, merge, merge_st
 from incident_commander.actions._patch.rendered import adopt_adjusted_resources, omit_placeholders
 from incident_commander.actions._patch.table import PATCHABLE_KINDS
 from incident_commander.actions._patch.text import apply_edit
+from incident_commander.actions._patch.unchanged import fill_unchanged
 from incident_commander.actions._restore.diff import is_within
 from incident_commander.actions.fields import pointer, read, same
 from incident_commander.api._fix_proposal import MAX_PATCH_LENGTH, PatchType
@@ -39,6 +40,7 @@ def apply_patch(live: Object, patch: Any, patch_type: PatchType) -> Object:
     expected: Any = list if patch_type is PatchType.JSON else dict
     if not isinstance(patch, expected):
         raise refuse_patch("type json takes a list of operations, and the other types take an object")
+    patch = patch if patch_type is PatchType.JSON else fill_unchanged(patch, live)
     if patch_type is PatchType.MANIFEST:
         return _apply_manifest(live, patch)
     if patch_type is PatchType.JSON:
@@ -118,6 +120,12 @@ def require_same_credentials(live: Object, result: Object) -> None:
     old, new = _find_credentials(live), _find_credentials(result)
     if changed := old ^ new:
         raise refuse_credential(min(changed)[0])
+
+
+def require_no_new_credentials(live: Object, result: Object) -> None:
+    """Refuse to add or change a value with a credential."""
+    if added := _find_credentials(result) - _find_credentials(live):
+        raise refuse_credential(min(added)[0])
 
 
 def _find_credentials(obj: Object) -> set[tuple[str, str]]:

@@ -13,29 +13,44 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence._manifests.loader import Dialect, DocumentError, LimitError, load_documents
 from incident_commander.evidence._manifests.scalars import resolve_stored_scalar
 from incident_commander.evidence._manifests.syntax import CONFUSABLE, describe_character_at
+from incident_commander.evidence.kube.mounts import pod_spec
+from incident_commander.evidence.redaction._references import ReferenceRedactor
 from incident_commander.evidence.redaction.markers import list_redacted_fields
 from incident_commander.evidence.redaction.objects import redact_object, redact_value
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.redaction.settings import has_secret_setting
+from incident_commander.ports import Object
 
 MAX_DEPTH = 32
 KUBECTL_PATCH = Dialect(MAX_PATCH_LENGTH, MAX_DEPTH + 1)
 STORED_PATCH = Dialect(MAX_PATCH_LENGTH, MAX_DEPTH + 1, resolve_stored_scalar, is_strict=True)
+_UNKNOWN_POD_SPEC: Object = {"containers": [{"envFrom": [{}]}]}
 _STRIPPED_JSON = re.compile(r"""\s*[{\[]+(?:\s*\\".*|[\w$]+:(?:[^":]|:(?!\s))*)""", re.DOTALL)
 """JSON without its double quotes, or with the backslashes that were meant for another shell."""
 
 
-def parse_patch(text: str) -> Any:
-    """Parse a patch or manifest. Raises ``Refusal`` (``InvalidPatch``, ``LooksLikeSecret``)."""
+def parse_patch(text: str, live: Object | None = None) -> Any:
+    """Parse a patch or manifest. Raises ``Refusal`` (``InvalidPatch``, ``LooksLikeSecret``).
+
+    The patch may refer to the variables of its target, ``live``, or to any plausible one if the target is unknown.
+    """
     document = load_patch(text, STORED_PATCH)
     _require_plain(document)
+    _require_no_credential(document, _UNKNOWN_POD_SPEC if live is None else pod_spec(live))
+    return document
+
+
+def _require_no_credential(document: Any, spec: Object) -> None:
+    redactor = ReferenceRedactor(Redactor(), document)
+    checked = redactor.substitute_patch(document, spec) if spec.get("containers") else document
     # As a ConfigMap, the document also has its data checked by key name.
-    redacted = redact_object(CONFIG_MAP, document, Redactor()) if isinstance(document, dict) else document
-    if secrets := list_redacted_fields(redacted) or list_redacted_fields(redact_value(document, Redactor())):
+    by_key = redact_object(CONFIG_MAP, checked, redactor) if isinstance(checked, dict) else checked
+    redacted = redact_value(checked, redactor)
+    redactor.hide_secret_variables(redacted)
+    if secrets := list_redacted_fields(by_key) or list_redacted_fields(redacted):
         raise refuse_credential(secrets[0])
     if any(map(has_secret_setting, withheld.iter_strings(document))):
         raise refuse_credential("a line of text")
-    return document
 
 
 def refuse_credential(path: str) -> Refusal:

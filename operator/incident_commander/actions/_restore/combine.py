@@ -41,6 +41,7 @@ def combine_changes(live: Object | None, changes: Sequence[ObjectChange], *, is_
     if not restores:
         raise nothing
     last, skipped = restores[-1], [path for restore in restores for path in restore.skipped]
+    last = replace(last, notes=list(dict.fromkeys(note for restore in restores for note in restore.notes)))
     if live is None or last.result is None:
         return replace(last, method=last.method if live else Method.CREATE, live=live, values={}, skipped=skipped)
     values, pins = diff_fields("", live, last.result)

@@ -38,6 +38,11 @@ _BOOKKEEPING = (
     pointer("spec", "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt"),
     pointer("metadata", "annotations", "kubernetes.io/change-cause"),
 )
+DATA_PATHS = ("/data", "/binaryData")
+_UNSTORED = {
+    "[REDACTED:binary]": " or binary data",
+    "[REDACTED:email]": " or e-mail addresses (see the chart value changes.storeEmails)",
+}
 _STOPPED = {Method.SCALE_TO_ZERO: {"replicas": 0}, Method.SUSPEND: {"suspend": True}}
 
 
@@ -78,11 +83,15 @@ class Restore:
     pins: Sequence[str] = ()
     skipped: Sequence[str] = ()
     """Changed fields that are not restored, because they are redacted or outside the allowed paths."""
+    pinned: Sequence[str] = ()
+    """The addresses and node ports that the manifest of a created or deleted Service set."""
+    notes: Sequence[str] = ()
+    """What else the result lacks, or has that a preview does not show."""
 
     @property
     def hazards(self) -> list[str]:
         """Warnings for the user who confirms the write."""
-        lacks_keys = self.method is Method.CREATE and any(is_within(path, "/data") for path in self.skipped)
+        lacks_keys = self.method is Method.CREATE and any(is_within(path, *DATA_PATHS) for path in self.skipped)
         spec = fields.mapping(self.result, "spec")
         is_new_service = self.method is Method.CREATE and self.kind.kind == "Service"
         lacks_endpoints = is_new_service and not spec.get("selector") and spec.get("type") != "ExternalName"
@@ -90,8 +99,10 @@ class Restore:
         hazards = [
             f"not restored: {format_paths(self.skipped)}" if self.skipped else "",
             "those keys will be missing, so waiting pods may start with default settings" if lacks_keys else "",
+            *self.notes,
             "the deletion may have been deliberate" if self.method is Method.CREATE else "",
             get_rules(self.kind.kind).hazards.get(self.method, ""),
+            _describe_addresses(spec) if is_new_service else "",
             "it has no selector, so its endpoints are not rebuilt" if lacks_endpoints else "",
             "a run that it missed may start immediately" if is_resumed else "",
         ]
@@ -113,7 +124,8 @@ class Restore:
     def undo_manifest(self) -> Object:
         """The manifest that undoes a deletion."""
         live = self.live or {}
-        return _build_manifest(self.kind, fields.namespace(live), fields.name(live), get_content(self.kind, live))
+        content = get_content(self.kind, live)
+        return _build_manifest(self.kind, fields.namespace(live), fields.name(live), content, self.pinned)
 
 
 def compute_restore(
@@ -145,13 +157,13 @@ def compute_restore(
         raise RestoreRefused(Obstacle.CHANGED_SINCE if before else Obstacle.NOTHING_TO_CHANGE, f"{name} was deleted")
     if before is None:
         return _remove(kind, name, live, after, keep)
-    return _revert_edit(kind, name, live, recorded, Merge(paths, [*keep, *_list_kept_paths(kind, recorded)]))
+    return _revert_edit(kind, name, live, recorded, Merge(paths, [*keep, *_list_kept_paths(kind, recorded, live)]))
 
 
 def trace_revert(before: Version, after: Version, content: Object, keep: Sequence[str]) -> Merge:
     """Return the merge that reverts an edit in redacted content. It ignores metadata that configures nothing."""
     paths = ("/spec", "/binaryData", *get_rules(after.kind.kind).paths)
-    merge = Merge(paths, [*keep, *_list_kept_paths(after.kind, (before, after))])
+    merge = Merge(paths, [*keep, *_list_kept_paths(after.kind, (before, after), content)])
     merge.revert("", before.content, after.content, content)
     return merge
 
@@ -163,11 +175,18 @@ def format_paths(paths: Sequence[str]) -> str:
     return ", ".join(name.removeprefix("spec.template.spec.") for name in names) + more
 
 
-def refuse_missing_keys(name: str, paths: Sequence[str]) -> RestoreRefused:
+def refuse_missing_keys(name: str, paths: Sequence[str], also: str = "") -> RestoreRefused:
     """Return the refusal for a deleted ConfigMap that is of no use without its redacted keys."""
-    keys = format_paths([path.removeprefix("/data") for path in paths])
+    keys = format_paths([path.removeprefix("/data").removeprefix("/binaryData") for path in paths])
     message = f"key {keys} of {name} is missing from the change journal, which does not store credentials"
-    return RestoreRefused(Obstacle.REDACTED, message)
+    return RestoreRefused(Obstacle.REDACTED, f"{message}{also}")
+
+
+def drop_fields(obj: Object, paths: Sequence[str]) -> None:
+    """Remove the fields at the JSON Pointers, in place."""
+    for path in paths:
+        if isinstance(holder := read(obj, parent(path)), dict):
+            holder.pop(jsonpointer.unescape(path.rpartition("/")[2]), None)
 
 
 def _require_restorable(kind: Kind, name: str, recorded: Sequence[Version], change: ChangeType) -> None:
@@ -184,7 +203,7 @@ def _require_restorable(kind: Kind, name: str, recorded: Sequence[Version], chan
         raise RestoreRefused(Obstacle.OWNED, f"{owner.kind}/{owner.name} controls {name}; revert its change instead")
 
 
-def _list_kept_paths(kind: Kind, recorded: Sequence[Version]) -> list[str]:
+def _list_kept_paths(kind: Kind, recorded: Sequence[Version], live: Object) -> list[str]:
     """Return the fields that a patch never restores, because they say how the object is managed."""
     ownership = (
         pointer("metadata", part, key)
@@ -193,29 +212,34 @@ def _list_kept_paths(kind: Kind, recorded: Sequence[Version]) -> list[str]:
         for key in fields.mapping(version.content, "metadata", part)
         if key.startswith(OWNERSHIP_PREFIXES)
     )
-    return [*_LIFECYCLE, *_BOOKKEEPING, *get_rules(kind.kind).assigned, *ownership]
+    # An allocated value cannot change, but a field that is unset can still get the manifest's value.
+    assigned = (p for p in get_rules(kind.kind).assigned if p not in recorded[0].pinned or read(live, p) is not ABSENT)
+    return [*_LIFECYCLE, *_BOOKKEEPING, *assigned, *ownership]
 
 
 def _revert_edit(kind: Kind, name: str, live: Object, recorded: Sequence[Version], merge: Merge) -> Restore:
     content = get_content(kind, live)
     masked = redact_content(kind, live) if any(version.redacted for version in recorded) else content
-    before, after = (fill_redacted(version.content, masked, content) for version in recorded)
+    before, after = (version.restore_emails(fill_redacted(version.content, masked, content)) for version in recorded)
     restore = _build_patch(kind, Method.PATCH, live, merge.revert("", before, after, live))
     if merge.conflicts:
         raise RestoreRefused(Obstacle.CHANGED_SINCE, f"the same fields of {name} were changed again", merge.conflicts)
-    frozen = ("/data", "/binaryData", "/immutable") if fields.flag(live, "immutable") else ()
+    frozen = (*DATA_PATHS, "/immutable") if fields.flag(live, "immutable") else ()
     immutable = [path for path in restore.values if is_within(path, *frozen, *get_rules(kind.kind).immutable)]
     if _is_headless(before) not in (_is_headless(after), _is_headless(live)):
         immutable.append("/spec/clusterIP")
     if immutable:
         raise RestoreRefused(Obstacle.IMMUTABLE, f"{name} must be deleted and created again to restore", immutable)
-    hidden = (path for path in recorded[1].changed_redactions or () if has_marker(read(recorded[0].content, path)))
+    previous = recorded[0].restorable_content
+    hidden = (path for path in recorded[1].changed_redactions or () if has_marker(read(previous, path)))
     redacted = merge.redacted or list(hidden)
     if not restore.values and redacted:
         raise RestoreRefused(Obstacle.REDACTED, f"the previous values of {name} are redacted", redacted)
     if not restore.values:
         raise RestoreRefused(Obstacle.NOTHING_TO_CHANGE, f"{name} has no recorded edit that can be reverted")
-    return replace(restore, skipped=[*redacted, *merge.excluded])
+    moved = (p for p in recorded[0].pinned if p in merge.keep and read(before, p) != read(after, p))
+    emails = [path for path in recorded[0].email_fields if is_within(path, *restore.values)]
+    return replace(restore, skipped=[*redacted, *merge.excluded, *moved], notes=_describe_emails(emails))
 
 
 def _build_patch(kind: Kind, method: Method, live: Object, result: Object) -> Restore:
@@ -230,7 +254,7 @@ def _remove(kind: Kind, name: str, live: Object, created: Version, keep: Sequenc
     if fields.text(live, "metadata", "uid") != created.uid:
         raise RestoreRefused(Obstacle.CHANGED_SINCE, f"{name} was replaced since")
     method = get_rules(kind.kind).removal
-    restore = Restore(kind, method, live, None)
+    restore = Restore(kind, method, live, None, pinned=created.pinned)
     if method is not Method.DELETE:
         restore = _build_patch(kind, method, live, live | {"spec": live["spec"] | _STOPPED[method]})
         if not restore.values:
@@ -242,7 +266,7 @@ def _remove(kind: Kind, name: str, live: Object, created: Version, keep: Sequenc
 
 
 def _recreate(kind: Kind, name: str, last: Version) -> Restore:
-    manifest = _build_manifest(kind, last.namespace, last.name, last.content or {})
+    manifest = _build_manifest(kind, last.namespace, last.name, last.restorable_content or {}, last.pinned)
     redacted = sorted(list_redacted_fields(manifest))
     # Any other omission could be unsafe: an Ingress annotation may configure authentication, for example.
     required = [
@@ -251,26 +275,45 @@ def _recreate(kind: Kind, name: str, last: Version) -> Restore:
         if kind != kinds.CONFIG_MAP
         and (parent(path), read(manifest, path)) != ("/metadata/annotations", "[REDACTED:email]")
     ]
-    if not required:
-        _drop(manifest, redacted)
+    also = _explain_unstored(str([read(manifest, path) for path in redacted]))
     if required:
-        raise RestoreRefused(Obstacle.REDACTED, f"the last manifest of {name} is redacted", required)
-    if fields.mapping(last.content, "data") and not manifest["data"]:
-        raise refuse_missing_keys(name, redacted)
-    return Restore(kind, Method.CREATE, None, manifest, skipped=redacted)
+        cause = f", because the change journal does not store credentials{also}" if also else ""
+        raise RestoreRefused(Obstacle.REDACTED, f"the last manifest of {name} is redacted{cause}", required)
+    drop_fields(manifest, redacted)
+    notes = _describe_emails(list(last.email_fields))
+    if missing_keys := [path for path in redacted if is_within(path, *DATA_PATHS)]:
+        if not (manifest.get("data") or manifest.get("binaryData")):
+            raise refuse_missing_keys(name, missing_keys, also)
+        if manifest.pop("immutable", False):
+            notes.append("it is created mutable, so that applying its manifest can complete it")
+    if also:
+        notes.append(f"the change journal does not store credentials{also}")
+    if dropped := [path for path in _LIFECYCLE if read(last.content, path) is not ABSENT]:
+        notes.append(f"it is created without {format_paths(dropped)}")
+    return Restore(kind, Method.CREATE, None, manifest, skipped=redacted, pinned=last.pinned, notes=notes)
 
 
-def _build_manifest(kind: Kind, namespace: str | None, name: str, content: Object) -> Object:
+def _explain_unstored(redacted: str) -> str:
+    """Return the end of a sentence that names what else is missing from a redacted text, besides credentials."""
+    return "".join(clause for marker, clause in _UNSTORED.items() if marker in redacted)
+
+
+def _describe_emails(paths: Sequence[str]) -> list[str]:
+    return [f"the e-mail addresses in {format_paths(paths)} are restored, but not shown"] if paths else []
+
+
+def _describe_addresses(spec: Object) -> str:
+    if spec.get("clusterIP", "None") != "None":
+        return f"it fails if another Service has taken {spec['clusterIP']}, and a load balancer's address may change"
+    return "its cluster and load balancer addresses may change, and running pods keep the old address in *_SERVICE_HOST"
+
+
+def _build_manifest(kind: Kind, namespace: str | None, name: str, content: Object, pinned: Sequence[str]) -> Object:
     manifest = kind.body(**copy.deepcopy(content))
     manifest.setdefault("metadata", {}).update({"name": name} | ({"namespace": namespace} if namespace else {}))
-    _drop(manifest, [*_LIFECYCLE, *(() if _is_headless(content) else get_rules(kind.kind).assigned)])
+    assigned = () if _is_headless(content) else get_rules(kind.kind).assigned
+    drop_fields(manifest, [*_LIFECYCLE, *(path for path in assigned if path not in pinned)])
     return manifest
-
-
-def _drop(obj: Object, paths: Sequence[str]) -> None:
-    for path in paths:
-        if isinstance(holder := read(obj, parent(path)), dict):
-            holder.pop(jsonpointer.unescape(path.rpartition("/")[2]), None)
 
 
 def _is_headless(obj: Object) -> bool:

@@ -9,7 +9,14 @@ from dataclasses import dataclass, replace
 import jsonpointer
 
 from incident_commander.actions._restore.combine import combine_changes
-from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused, refuse_missing_keys
+from incident_commander.actions._restore.compute import (
+    DATA_PATHS,
+    Obstacle,
+    Restore,
+    RestoreRefused,
+    refuse_missing_keys,
+)
+from incident_commander.actions._restore.diff import is_within
 from incident_commander.actions._restore.span import Span
 from incident_commander.actions._restore.table import Method
 from incident_commander.api.meta import TargetRef
@@ -113,8 +120,8 @@ def require_keys(preview: Preview, specs: Iterable[Object]) -> None:
     """Raise ``RestoreRefused`` if a deleted ConfigMap would return without a key that one of the pod specs names."""
     restore, text = preview.restore, repr(list(specs))
     for path in restore.skipped if restore and restore.method is Method.CREATE else ():
-        key = jsonpointer.unescape(path.removeprefix("/data/"))
-        if re.search(rf"(?<![\w.-]){re.escape(key)}(?![\w.-])", text):
+        key = jsonpointer.unescape(path.rpartition("/")[2])
+        if is_within(path, *DATA_PATHS) and re.search(rf"(?<![\w.-]){re.escape(key)}(?![\w.-])", text):
             raise refuse_missing_keys(preview.target.short_ref, [path])
 
 
@@ -154,7 +161,7 @@ def _get_digest(version: Version | None) -> str:
 
 def _build_object(version: Version) -> Object | None:
     """Stand in for the live object. The planner and the command read the real one."""
-    if version.content is None:
+    if (content := version.restorable_content) is None:
         return None
     identity = {"name": version.name, "namespace": version.namespace, "uid": version.uid}
-    return version.kind.body(**version.content | {"metadata": fields.mapping(version.content, "metadata") | identity})
+    return version.kind.body(**content | {"metadata": fields.mapping(content, "metadata") | identity})

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from incident_commander.actions import objects, rollouts
 from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused, compute_restore, format_paths
@@ -121,6 +122,9 @@ def _may_hide_edit(span: Span, versions: Sequence[Version]) -> bool:
 def _compute(span: Span, situation: Situation) -> Restore:
     versions, target = situation.versions or (), situation.target
     before, after = span.select(versions)
+    if before and not after.is_deletion:
+        # A plan stores the lines that it edits, and a span cannot tell versions apart by their addresses.
+        before, after = replace(before, email_fields={}), replace(after, email_fields={})
     if versions[0].uid != fields.text(target, "metadata", "uid"):
         raise RestoreRefused(Obstacle.NOT_RECORDED, f"the change journals lack the current {reference(target)}")
     # An autoscaler is inactive at zero replicas.
@@ -141,7 +145,7 @@ def _require_replica_bounds(restore: Restore, name: str, limit: int) -> None:
 
 def _require_recorded(restore: Restore, situation: Situation) -> None:
     """Refuse a deletion unless the journals have the whole object, because its undo reads the values from them."""
-    if (situation.versions or ())[0].content != get_content(restore.kind, situation.target):
+    if (situation.versions or ())[0].restorable_content != get_content(restore.kind, situation.target):
         raise RestoreRefused(
             Obstacle.NOT_RECORDED,
             f"the change journals lack some values of {reference(situation.target)}, so its deletion could not be"

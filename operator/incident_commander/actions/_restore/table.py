@@ -56,7 +56,7 @@ class KindRules:
     """
     immutable: tuple[str, ...] = ()
     assigned: tuple[str, ...] = ()
-    """Fields that the API server allocates again."""
+    """Fields that the API server allocates again, unless the manifest set them."""
     removal: Method = Method.DELETE
     """The write that reverts a creation."""
     hazards: Mapping[Method, str] = field(default_factory=dict)
@@ -139,8 +139,6 @@ RULES: Mapping[str, KindRules] = {
         paths=_ANNOTATED,
         assigned=("/spec/clusterIP", "/spec/clusterIPs", "/spec/healthCheckNodePort"),
         hazards={
-            Method.CREATE: "its cluster and load balancer addresses may change, and running pods keep the old address"
-            " in *_SERVICE_HOST",
             Method.DELETE: "its addresses and endpoints are released, and an undo does not bring them back",
         },
     ),

@@ -10,11 +10,12 @@ from typing import Literal
 
 from pydantic import AwareDatetime, BaseModel, ValidationError
 
-from incident_commander.api.kinds import Kind
+from incident_commander.api.kinds import SERVICE, Kind
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.files import read_objects
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube._pinned import list_pinned_fields
 from incident_commander.evidence.kube.content import compute_digest, get_content
 from incident_commander.ports import Object, Version
 
@@ -33,7 +34,8 @@ class Write(BaseModel):
         named, content = obj or self.before or self.after, obj and get_content(self.kind, obj)
         identity = fields.namespace(named) or None, fields.name(named), fields.text(named, "metadata", "uid")
         digest = compute_digest(content) if content else ""
-        return Version(self.kind, *identity, self.at, "", content, digest, created=self.before is None)
+        pinned = list_pinned_fields(obj) if obj and self.kind == SERVICE else ()
+        return Version(self.kind, *identity, self.at, "", content, digest, created=self.before is None, pinned=pinned)
 
 
 def save_writes(path: Path, writes: Sequence[Write]) -> None:

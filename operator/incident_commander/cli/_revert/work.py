@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
+from incident_commander.actions._restore.allocations import release_taken_ports
 from incident_commander.actions._restore.combine import combine_changes, has_autoscaler
 from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused
 from incident_commander.actions._restore.table import Method
@@ -170,7 +171,21 @@ async def _compute_writes(
             ctx.out.print(styled(f"Note: {refusal}."), soft_wrap=True)
     if not restores:
         raise ctx.build_error("there is nothing to change", "check whether the change was already reverted")
-    return plan.sort_writes(restores)
+    return plan.sort_writes([await _check_allocations(ctx, restore, objects) for restore in restores])
+
+
+async def _check_allocations(ctx: CommandContext, restore: Restore, objects: Objects) -> Restore:
+    """Compare a Service that is created again with the Services that the user may list."""
+    if restore.kind != kinds.SERVICE or restore.method is not Method.CREATE:
+        return restore
+    ctx.set_operation(f"revert {reference(plan.get_subject(restore))}")
+    services = objects.get(kinds.SERVICE.resource, ())
+    with suppress(Forbidden):
+        services = await ctx.cluster.list(kinds.SERVICE, None)
+    try:
+        return release_taken_ports(restore, [kinds.SERVICE.body(**service) for service in services])
+    except RestoreRefused as refusal:
+        raise ctx.build_error(str(refusal), "nothing was written") from refusal
 
 
 def _list_affected(

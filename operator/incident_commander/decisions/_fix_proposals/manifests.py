@@ -10,12 +10,13 @@ from datetime import datetime
 from pydantic import ValidationError
 
 from incident_commander.actions._patch.compare import find_kind, is_patchable, list_differences, list_omissions
-from incident_commander.actions._patch.document import parse_patch
+from incident_commander.actions._patch.document import STORED_PATCH, load_patch
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import MAX_PROPOSED_STEPS, PatchType, ProposedStep
 from incident_commander.api._fix_proposal.preview import FixPreview, PreviewRefusal
 from incident_commander.api.reasons import Reason
 from incident_commander.decisions._fix_proposals import client
+from incident_commander.decisions._fix_proposals.reduction import find_reduced_step, reduce_document, reduce_patch
 from incident_commander.decisions._fix_proposals.request import FixStep
 from incident_commander.decisions.errors import InvalidRequest
 from incident_commander.errors import Forbidden, NotFound, Refusal
@@ -53,11 +54,12 @@ async def select_steps(
     steps: list[tuple[FixStep, bool]] = []
     for entry in entries:
         manifest = _parse_manifest(entry) if isinstance(entry, FixStep) else entry
-        is_needed = manifest is None or await comparison.is_step_needed(manifest)
-        if isinstance(entry, FixStep):
-            steps.append((entry, is_needed))
-        elif step := _build_step(entry, is_needed=is_needed):
-            steps.append((step, is_needed))
+        if manifest is not None:
+            is_needed = await comparison.is_step_needed(manifest)
+            if step := _build_step(manifest, comparison.changed.get(_format_name(manifest)), is_needed=is_needed):
+                steps.append((step, is_needed))
+        elif isinstance(entry, FixStep):
+            steps.append((await reduce_patch(cluster, namespace, entry), True))
     if any(step.patch_type is PatchType.MANIFEST for step, _ in steps):  # Pods must start with the new data.
         steps.sort(key=lambda pair: pair[0].to_step().target.kind != kinds.CONFIG_MAP.kind)
     selection = Selection(
@@ -79,31 +81,33 @@ async def select_steps(
 def _find_repeated_steps(steps: list[tuple[FixStep, bool]], submitted: list[list[ProposedStep]]) -> list[FixStep]:
     """Return the steps of an earlier submission of this input, whose objects match because it has been applied."""
     for earlier in submitted:
-        kept = [step for step, is_needed in steps if is_needed or step.to_step() in earlier]
+        kept = list(filter(None, (step if is_needed else find_reduced_step(step, earlier) for step, is_needed in steps)))
         if [step.to_step() for step in kept] == earlier:
             return kept
     return []
 
 
 def _parse_manifest(step: FixStep) -> Object | None:
-    """Return a step's manifest, unless screening or the preview would refuse it."""
+    """Return a step's manifest, unless it is malformed or names another object."""
     if step.patch_type is PatchType.MANIFEST:
         with suppress(Refusal):
             stored = step.to_step()
-            manifest = fields.mapping(parse_patch(stored.patch or ""))
+            manifest = fields.mapping(load_patch(stored.patch or "", STORED_PATCH))
             if is_patchable(manifest) and _format_name(manifest) == f"{stored.target.kind}/{stored.target.name}":
                 return manifest
     return None
 
 
-def _build_step(obj: Object, *, is_needed: bool) -> FixStep | None:
-    """Return the step for a manifest, without the bookkeeping that ``kubectl get`` includes."""
+def _build_step(obj: Object, live: Object | None, *, is_needed: bool) -> FixStep | None:
+    """Return the step for a manifest, without the bookkeeping of ``kubectl get`` and the values that ``live`` has."""
     if not is_patchable(obj):
         return None
     meta = {key: value for key, value in obj["metadata"].items() if key != "managedFields"}
     if annotations := fields.mapping(meta, "annotations"):
         meta["annotations"] = {key: value for key, value in annotations.items() if key != LAST_APPLIED}
     manifest = {key: value for key, value in obj.items() if key != "status"} | {"metadata": meta}
+    if live and is_needed:
+        manifest = reduce_document(manifest, live, PatchType.MANIFEST)
     try:
         return FixStep(target=_format_name(obj), patch=manifest, patch_type=PatchType.MANIFEST)
     except ValidationError as error:
@@ -123,6 +127,8 @@ class _Comparison:
         self._unreadable: list[str] = []
         self._omissions: list[str] = []
         self.refusals: list[PreviewRefusal] = []
+        self.changed: dict[str, Object | None] = {}
+        """The live object of each manifest that needs a step, by KIND/NAME."""
 
     def list_notes(self) -> list[str]:
         """Describe everything in the manifests that the fix does not apply."""
@@ -164,6 +170,7 @@ class _Comparison:
         if namespace != self._namespace:
             message = f"a fix has one namespace, here {self._namespace}, but it would change {name} in {namespace}"
             raise InvalidRequest(message, "propose a separate fix in each namespace, and name it with -n", "")
+        self.changed[name] = live
         return True
 
     async def _fetch(self, manifest: Object, namespace: str) -> Object | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from contextlib import suppress
 from typing import Any
 
 from incident_commander.actions._patch.document import parse_patch
@@ -10,7 +11,7 @@ from incident_commander.actions._patch.text import parse_edit
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FixProposalSpec, PatchType, ProposedStep
 from incident_commander.decisions.errors import InvalidRequest
-from incident_commander.errors import Refusal
+from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.evidence.trim import LAST_APPLIED
@@ -23,17 +24,29 @@ async def screen_fix(cluster: Cluster, namespace: str, spec: FixProposalSpec) ->
         where, text = f"step {number} ({step.target.kind}/{step.target.name})", step.patch or "{}"
         if step.target.kind == kinds.SECRET.kind:
             raise InvalidRequest(f"{where} changes a Secret", "change Secrets with your own tools", "")
-        patch = _parse(where, text, is_edit=step.patch_type is PatchType.TEXT)
+        live = await _read_referenced_target(cluster, namespace, step)
+        patch = _parse(where, text, live, is_edit=step.patch_type is PatchType.TEXT)
         if not isinstance(patch, dict | list):
             raise InvalidRequest(f"{where}: the patch is not an object or a list", "check its quoting", "")
-        _parse(where, fields.text(patch, "metadata", "annotations", LAST_APPLIED))
+        _parse(where, fields.text(patch, "metadata", "annotations", LAST_APPLIED), live)
         comments = _list_comments(text)
         parts = await _expand_operations(cluster, namespace, step, patch) if isinstance(patch, list) else []
-        for part in (*parts, {"data": step.parameters, "parameters": step.parameters, "comments": comments}):
-            _parse(where, json.dumps(part, ensure_ascii=False))
+        for part in parts:  # Another operation may add the variable that a value refers to.
+            _parse(where, json.dumps(part | {"patch": patch} if live else part, ensure_ascii=False), live)
+        rest = {"data": step.parameters, "parameters": step.parameters, "comments": comments}
+        _parse(where, json.dumps(rest, ensure_ascii=False))
     for number, check in enumerate(spec.checks, 1):
         _parse(f"check {number}", check.model_dump_json())
     return spec.model_copy(update={"reason": redact(spec.reason)})
+
+
+async def _read_referenced_target(cluster: Cluster, namespace: str, step: ProposedStep) -> Object | None:
+    """Return the target of a patch that may refer to its variables, if the proposer can read it."""
+    kind = kinds.find_kind_by_name(step.target.kind)
+    if kind and "$(" in (step.patch or ""):
+        with suppress(Forbidden, NotFound):
+            return kind.body(**await cluster.get(kind, namespace, step.target.name))
+    return None
 
 
 def _list_comments(text: str) -> list[str]:
@@ -45,9 +58,9 @@ def _list_comments(text: str) -> list[str]:
     return []
 
 
-def _parse(where: str, text: str, *, is_edit: bool = False) -> Any:
+def _parse(where: str, text: str, live: Object | None = None, *, is_edit: bool = False) -> Any:
     try:
-        document = parse_patch(text)
+        document = parse_patch(text, live)
         if is_edit:
             parse_edit(document)
     except Refusal as refusal:

@@ -6,6 +6,7 @@ from typing import Any
 
 from incident_commander.api.kinds import CONFIG_MAP, SECRET, Kind
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.redaction._references import ReferenceRedactor, uses_references
 from incident_commander.evidence.redaction.commands import find_command_secrets
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.redactor import Redactor
@@ -76,6 +77,15 @@ def redact_value(value: Any, redactor: Redactor) -> Any:
         ]
     if not isinstance(value, dict):
         return value
+    if not uses_references(value):
+        return _redact_fields(value, redactor)
+    references = ReferenceRedactor(redactor, value)
+    container = _redact_fields(references.substitute_container(value), references)
+    references.hide_secret_variables(container)
+    return references.restore(container)
+
+
+def _redact_fields(value: dict[str, Any], redactor: Redactor) -> dict[str, Any]:
     name, content = value.get("name"), value.get("value")
     if isinstance(name, str) and isinstance(content, str) and holds_secret(name, content):
         # An environment variable, an HTTP header of a probe, a parameter.
@@ -120,4 +130,6 @@ def _follows_flag(arguments: list[Any], index: int) -> bool:
 def _redact_string(text: str, redactor: Redactor) -> str:
     if len(text) < 6:
         return text
-    return "\n".join(redactor.lines(text.split("\n"))) if "\n" in text else redactor.text(text)
+    redacted = "\n".join(redactor.lines(text.split("\n"))) if "\n" in text else redactor.text(text)
+    # The redactor also replaces the two private-use characters that it needs, which a restore would not notice.
+    return redacted if "[REDACTED:" in redacted else text

@@ -57,7 +57,7 @@ class Redactor:
 
     def __init__(self, key: bytes | None = None, *, keep_emails: bool = False) -> None:
         self._key = key
-        self._keep_emails = keep_emails
+        self.keeps_emails = keep_emails
 
     def hide(self, secret: str, kind: str) -> str:
         """Return the redaction marker for a secret. An existing marker is returned unchanged."""
@@ -83,7 +83,7 @@ class Redactor:
             candidates.update(NAME_PATTERN_INDEXES)
         for index in sorted(candidates):
             pattern = PATTERNS[index]
-            if self._keep_emails and pattern.kind == "email":
+            if self.keeps_emails and pattern.kind == "email":
                 continue
             if pattern.outline is None or not text.isascii() or pattern.outline.search(lowered):
                 text = hidden.matches(pattern, text)

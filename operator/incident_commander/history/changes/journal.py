@@ -15,15 +15,17 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
-from incident_commander.api.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, CONFIG_MAP, SECRET, Kind
+from incident_commander.api.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, CONFIG_MAP, SECRET, SERVICE, Kind
 from incident_commander.evidence._workloads.dependents import list_subjects
 from incident_commander.evidence.bookkeeping import is_store
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube._pinned import list_pinned_fields
 from incident_commander.evidence.kube.authors import Edit, last_edit
 from incident_commander.evidence.kube.content import compute_digest, get_content
 from incident_commander.evidence.redaction.markers import list_changed_redactions
 from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.history.changes._emails import select_email_fields
 from incident_commander.ports import Object, Version
 from incident_commander.ports.change_history import Unavailable
 
@@ -83,12 +85,14 @@ class _ObjectState:
     changed_redactions: tuple[str, ...] | None = None
     is_dropped: bool = False
     """Whether the rate limit has so far prevented this state from being recorded."""
+    pinned: tuple[str, ...] = ()
 
 
 class Journal:
     """A buffer that turns watch events into versions; ``take`` drains it."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, store_emails: bool = False) -> None:
+        self._store_emails = store_emails
         self._objects: dict[Key, _ObjectState] = {}
         self._stored: dict[Key, Known] = {}
         self._stored_until: datetime | None = None
@@ -131,7 +135,10 @@ class Journal:
         if before is not None and key.namespace and _is_terminating(obj, before):
             return  # Finalizers come and go during a deletion, and must not become part of the last manifest.
         current = _capture_state(kind, obj, before, now.replace(microsecond=0))
+        if kind == SERVICE:  # A manifest can adopt the allocated address, which changes no content.
+            current = replace(current, pinned=list_pinned_fields(obj))
         if before is not None and (before.uid, before.seal) == (current.uid, current.seal):
+            self._objects[key] = current
             return
         if before is None and len(self._objects) >= MAX_OBJECTS:
             self.dropped += 1
@@ -213,7 +220,7 @@ class Journal:
             self.dropped += 1
             return
         previous = self._append(key, before).fingerprint if before else deletion.previous if deletion else ""
-        version = _build_version(key, current)
+        version = _build_version(key, current, store_emails=self._store_emails)
         changed = list_changed_redactions(key.kind, old, new) if version.redacted and old and new else None
         self._objects[key] = replace(current, previous=previous, changed_redactions=changed)
         is_last = self._hourly_counts[counter] == MAX_CHANGES_PER_HOUR
@@ -221,7 +228,7 @@ class Journal:
 
     def _append(self, key: Key, present: _ObjectState) -> Version:
         """Queue a version unless it is already the object's newest pending one, and return it."""
-        version = _build_version(key, present)
+        version = _build_version(key, present, store_emails=self._store_emails)
         if Known.of(version) != self._newest_pending.get(key):
             self._put(key, version)
         return version
@@ -282,12 +289,13 @@ def _capture_state(kind: Kind, obj: Object, before: _ObjectState | None, now: da
     return _ObjectState(uid, edit.at, edit.author, seal, packed, created)
 
 
-def _build_version(key: Key, present: _ObjectState) -> Version:
+def _build_version(key: Key, present: _ObjectState, *, store_emails: bool = False) -> Version:
     """Build a redacted version. Redaction is deferred to this point because most objects never change."""
     version = Version(*key, uid=present.uid, at=present.at, by=present.author, content=None, digest="")
     version = replace(version, created=present.created, order=present.order, previous=present.previous)
-    version = replace(version, gap=present.gap, changed_redactions=present.changed_redactions)
+    version = replace(version, gap=present.gap, changed_redactions=present.changed_redactions, pinned=present.pinned)
     if (original := _unpack(present)) is None:
         return replace(version, digest=compute_digest({"at": present.at.isoformat(), "by": present.author}))
     redacted = redact_object(key.kind, original, Redactor())
+    version = replace(version, email_fields=select_email_fields(key.kind, original, redacted) if store_emails else {})
     return replace(version, content=redacted, digest=compute_digest(redacted), redacted=redacted != original)

@@ -224,6 +224,8 @@ def _combine(one: Version, other: Version) -> Version:
         gap=gap if one.created == other.created else Unavailable.UNCONFIRMED,
         reached_rate_limit=one.reached_rate_limit or other.reached_rate_limit,
         changed_redactions=changed if changed == also_changed else None,
+        pinned=tuple(path for path in one.pinned if path in other.pinned),
+        email_fields=one.email_fields if one.email_fields == other.email_fields else {},
     )
 
 
@@ -235,6 +237,9 @@ def _group_by_object(versions: Sequence[Version]) -> dict[Key, list[Version]]:
         if history and Known.of(history[-1]) == Known.of(version):
             if history[-1].gap is Unavailable.EVICTED:
                 history[-1] = version
+            elif (history[-1].pinned, history[-1].email_fields) != (version.pinned, version.email_fields):
+                # These are not part of the digest, so the later copy can know more.
+                history[-1] = replace(history[-1], pinned=version.pinned, email_fields=version.email_fields)
         elif version.is_deletion and len(history) > 1 and history[-2].uid == version.uid != history[-1].uid:
             # Earlier releases could date a deletion after the creation that followed it.
             history.insert(-1, replace(version, at=history[-1].at))

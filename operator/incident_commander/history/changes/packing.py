@@ -6,10 +6,12 @@ import json
 import lzma
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 import pydantic_core
 
+from incident_commander.evidence.kube import fields
 from incident_commander.evidence.versions import from_json, to_json
 from incident_commander.ports import Version
 from incident_commander.ports.change_history import ObjectName
@@ -22,7 +24,7 @@ _MAX_UNPACKED_BYTES = 64 * 1024 * 1024
 _FILTERS = [{"id": lzma.FILTER_LZMA2, "preset": 1, "dict_size": 4 * 1024 * 1024}]
 _TIME = re.compile(rb'"at":"([-+.:0-9TZ]+)"')
 """Keys are sorted, so the first match precedes the content."""
-
+_EMAIL_FIELDS = "emailFields"
 
 Named = ObjectName
 
@@ -39,7 +41,8 @@ def pack(versions: Sequence[Version]) -> bytes:
 
 def format_line(version: Version) -> bytes:
     """Serialise a version as one line of a pack."""
-    payload = json.dumps(to_json(version), sort_keys=True, separators=(",", ":"))
+    emails = {_EMAIL_FIELDS: dict(version.email_fields)} if version.email_fields else {}
+    payload = json.dumps(to_json(version) | emails, sort_keys=True, separators=(",", ":"))
     return f"{json.dumps(_get_name(version))}\t{payload}".encode()
 
 
@@ -50,7 +53,16 @@ def pack_lines(lines: Iterable[bytes]) -> bytes:
 
 def parse_version(payload: bytes) -> Version:
     """Parse the JSON of one version."""
-    return from_json(json.loads(payload))
+    version = from_json(written := json.loads(payload))
+    emails = {path: text for path, text in fields.strings(written, _EMAIL_FIELDS).items() if path.startswith("/")}
+    return replace(version, email_fields=emails) if emails else version
+
+
+def erase_emails(packed: bytes) -> bytes:
+    """Return a pack without its stored e-mail addresses. Raises ``ValueError`` for an invalid pack."""
+    if not any(f'"{_EMAIL_FIELDS}":'.encode() in entry.payload for entry in iter_entries(packed)):
+        return packed
+    return pack([replace(version, email_fields={}) for version in unpack(packed)])
 
 
 class Entry(NamedTuple):

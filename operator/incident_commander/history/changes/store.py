@@ -9,8 +9,10 @@ from __future__ import annotations
 import base64
 import binascii
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from functools import partial
 from typing import Protocol, TypeVar
 
 from incident_commander.api.kinds import CONFIG_MAP
@@ -21,7 +23,14 @@ from incident_commander.errors import AlreadyExists, NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.history.changes._retention import select_carry_over
 from incident_commander.history.changes.journal import Key, Known
-from incident_commander.history.changes.packing import Named, iter_packed_batches, match_all, parse_version, unpack
+from incident_commander.history.changes.packing import (
+    Named,
+    erase_emails,
+    iter_packed_batches,
+    match_all,
+    parse_version,
+    unpack,
+)
 from incident_commander.history.changes.watched import LABEL, PARTS, store_names
 from incident_commander.ports import Object, PatchType, Version
 from incident_commander.ports._object_store import ObjectStore
@@ -105,10 +114,15 @@ class Store:
         """The total size of the journal data across its ConfigMaps."""
         return sum(self._sizes)
 
-    async def load(self) -> None:
-        """Load the stored journal. Raises ``ClusterError``."""
+    async def load(self, *, keep_emails: bool = True) -> None:
+        """Load the stored journal, and erase its e-mail addresses unless ``keep_emails``. Raises ``ClusterError``."""
         self.known, self.until, self.complete_since, self._next = {}, None, None, 0
         stored = await read_parts(self._cluster, self._namespace, self._writer)
+        for name, part in () if keep_emails else zip(self._names, stored, strict=False):
+            if erased := await self._compute(partial(_erase_emails, part)):
+                body: Object = {"binaryData": {key: base64.b64encode(data).decode() for key, data in erased.items()}}
+                await self._cluster.patch(CONFIG_MAP, self._namespace, name, body, patch_type=PatchType.MERGE)
+                part.packs |= erased
         parts = [*stored, *(Part() for _ in range(PARTS - len(stored)))]
         self.revisions = parts[0].revisions
         self._sizes = [sum(map(len, part.packs.values())) for part in parts]
@@ -209,6 +223,16 @@ async def read_parts(cluster: ObjectStore, namespace: str, writer: Role) -> list
 def get_key(version: Version) -> Key:
     """Return the key of the object that a version belongs to."""
     return Key(version.kind, version.namespace, version.name)
+
+
+def _erase_emails(part: Part) -> dict[str, bytes]:
+    """Return the replacement of each pack that has e-mail addresses, skipping corrupt packs."""
+    erased = {}
+    for serial, packed in part.packs.items():
+        with suppress(ValueError):
+            if (replacement := erase_emails(packed)) != packed:
+                erased[serial] = replacement
+    return erased
 
 
 def _parse_serial(key: str) -> int:

@@ -97,7 +97,7 @@ class Write:
         patch = [{"op": o.op.value, "path": o.path, "value": decode(o.value or "null")} for o in self.step.operations]
         if withheld.has_references(patch):
             templates = [revision.template for revision in situation.revision_history.revisions]
-            recorded = [version.content for version in situation.versions or ()]
+            recorded = [version.restorable_content for version in situation.versions or ()]
             patch = withheld.resolve(patch, [situation.target, templates, recorded])
         try:
             return dict(jsonpatch.apply_patch(dict(self.before or {}), patch))

@@ -20,7 +20,7 @@ class Server(Recorder):
     """An API server that allows everything in namespace shop."""
 
     def __init__(self):
-        super().__init__()
+        super().__init__(store_emails=True)
         self.responses, self.responder = {}, Responder(self, lambda: self.now, HERE, WRITERS[0])
 
     def submit(self, namespace, name):
@@ -50,6 +50,16 @@ async def test_many_queries_delay_no_other_namespace_and_expire():
     server.now += timedelta(minutes=1)
     await server.responder.step()
     assert (list(server.responses), server.live) == (["shop"], {})
+
+
+async def test_a_response_has_no_stored_address():
+    server = Server()
+    server.put(kinds.CONFIG_MAP, "web", {"data": {"from": "ann@example.org"}})
+    await server.flush()
+    server.submit("shop", "q")
+    await server.responder.step()
+    (version,) = unpack(decrypt(server.responses["shop"], KEY))
+    assert version.restorable_content["data"] == {"from": "[REDACTED:email]"}
 
 
 async def test_response_is_private_and_omits_an_earlier_namespace_of_the_same_name():

@@ -37,9 +37,10 @@ WEB = "Deployment/shop/web"
 class Recorder:
     """Two journals, of which the second receives each event a second later."""
 
-    def __init__(self):
+    def __init__(self, store_emails=False):
+        self.store_emails = store_emails
         self.now, self.live, self.cluster, self.writes = NOON, {}, ConfigMaps(Etcd()), 0
-        self.journals = [Journal() for _ in WRITERS]
+        self.journals = [Journal(store_emails=store_emails) for _ in WRITERS]
         self.stores = [Store(self.cluster, HERE, writer) for writer in WRITERS]
 
     def put(self, kind, name, body, namespace="shop", after=5):
@@ -68,8 +69,8 @@ class Recorder:
     async def restart(self, *indexes):
         await self.flush()
         for index in indexes:
-            await self.stores[index].load()
-            journal = self.journals[index] = Journal()
+            await self.stores[index].load(keep_emails=self.store_emails)
+            journal = self.journals[index] = Journal(store_emails=self.store_emails)
             journal.resume(self.stores[index].known, self.stores[index].until)
             for (kind, _, _), obj in self.live.items():
                 journal.record_object(kind, obj, self.now, listed=True)

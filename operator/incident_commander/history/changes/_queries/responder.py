@@ -120,6 +120,6 @@ def _iter_visible(
         kind = version.kind
         is_outside = version.namespace != evidence.namespace and kind in WATCHED and kind != kinds.NODE
         if (kind, version.namespace) in readable:
-            yield replace(version, bound_to=())
+            yield replace(version, bound_to=(), email_fields={})
         elif (is_outside or kind in _IMPOSED_KINDS) and get_key(version) in on_path:
             yield withhold_content(version)

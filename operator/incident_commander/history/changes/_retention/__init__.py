@@ -54,7 +54,7 @@ def select_carry_over(
     evicted = sorted(
         (c for c in last if c.position not in retained and c.header.at > since), key=lambda c: c.header.at, reverse=True
     )
-    marks = [c._replace(line=_compress(replace(c.header, gap=Unavailable.EVICTED))) for c in evicted]
+    marks = [c._replace(line=_compress(replace(c.header, gap=Unavailable.EVICTED, email_fields={}))) for c in evicted]
     marked, mark_packs = _fit(marks, max_bytes // 8)
     lost = (c.header.at for history in histories.values() for c in history if c.position not in retained)
     forgotten = {c.key for c in last if c.position not in retained and c.position not in marked}
@@ -68,9 +68,14 @@ def _group_candidates(versions: Iterable[Version]) -> dict[Key, list[_Candidate]
         key = Key(version.kind, version.namespace, version.name)
         history = histories.setdefault(key, [])
         if history and Known.of(history[-1].header) == Known.of(version):
-            if history[-1].header.gap is not Unavailable.EVICTED:
+            first = history.pop()
+            if first.header.gap is not Unavailable.EVICTED:
+                # As for a reader, the later copy supplies what the digest does not cover.
+                header = replace(first.header, pinned=version.pinned, email_fields=version.email_fields)
+                if (header.pinned, header.email_fields) != (first.header.pinned, first.header.email_fields):
+                    first = first._replace(header=header, line=_compress(replace(header, content=version.content)))
+                history.append(first)
                 continue
-            history.pop()
         history.append(_Candidate(position, key, replace(version, content=None), _compress(version)))
     return histories
 

@@ -1,0 +1,97 @@
+"""Placeholders for the parts of a manifest that equal the live object, so that a FixProposal does not store them.
+
+A placeholder has no digest and no path: it cannot test a guess, and stands only for the live value in its own position.
+``{"$unchanged": true}`` is that whole value. For a list or a file, ``{"$unchanged": [HEAD, TAIL, SIZE], "new": ...}``
+is its first HEAD and last TAIL items or lines around the new ones, if the value's JSON still has SIZE characters.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from incident_commander.actions._patch.merge import refuse_patch
+from incident_commander.actions.withheld import count_shared_items
+from incident_commander.errors import Refusal
+from incident_commander.evidence.kube import fields
+from incident_commander.ports import Object
+
+_KEY = "$unchanged"
+_IDENTITY = ("apiVersion", "kind", "name", "namespace", "uid", "resourceVersion")
+
+
+def omit_unchanged(document: Object, live: Object) -> Object:
+    """Return a manifest or merge patch with placeholders. Numbers, booleans and the object's identity stay."""
+    result = _omit_entries(document, live)
+    if metadata := fields.mapping(document, "metadata"):
+        result["metadata"] = _omit_entries(metadata, fields.mapping(live, "metadata"))
+    return result
+
+
+def fill_unchanged(value: Any, live: Any) -> Any:
+    """Replace the placeholders with the live values. Raises ``Refusal``."""
+    if isinstance(value, list):
+        items = _index_by_name(live)
+        return [fill_unchanged(item, items.get(fields.text(item, "name"))) for item in value]
+    if not isinstance(value, dict):
+        return value
+    if _KEY not in value:
+        return {key: fill_unchanged(child, fields.mapping(live).get(key)) for key, child in value.items()}
+    if live is None:
+        raise _refuse_stale()
+    return live if value[_KEY] is True else _splice(value, live)
+
+
+def _omit_entries(wanted: Object, live: Object) -> Object:
+    return {key: child if key in _IDENTITY else _omit(child, live.get(key)) for key, child in wanted.items()}
+
+
+def _omit(wanted: Any, live: Any) -> Any:
+    if not wanted or not any(isinstance(wanted, type_) and isinstance(live, type_) for type_ in (str, list, dict)):
+        return wanted
+    if wanted == live:
+        return {_KEY: True}
+    if isinstance(wanted, dict):
+        return {key: _omit(child, live.get(key)) for key, child in wanted.items()}
+    if (items := _index_by_name(live)) and _index_by_name(wanted):
+        return [_omit(item, items.get(item["name"])) | {"name": item["name"]} for item in wanted]
+    new, old = _split(wanted), _split(live)
+    head, tail = count_shared_items(new, old)
+    if not any([*new[:head], *new[len(new) - tail :]]):
+        return wanted
+    return {_KEY: [head, tail, len(json.dumps(live))], "new": _join(new[head : len(new) - tail], wanted)}
+
+
+def _splice(placeholder: Object, live: Any) -> Any:
+    match placeholder[_KEY], placeholder.get("new"), live:
+        case ([int(head), int(tail), int(size)], str() | None as new, str()):
+            lines = live.split("\n")
+            result: Any = "\n".join([*lines[:head], *([] if new is None else [new]), *lines[len(lines) - tail :]])
+        case ([int(head), int(tail), int(size)], list(new), list()):
+            result = [*live[:head], *new, *live[len(live) - tail :]]
+        case _:
+            raise refuse_patch(f"a {_KEY} placeholder is malformed")
+    if result != live and size != len(json.dumps(live)):
+        raise _refuse_stale()
+    return result
+
+
+def _split(value: Any) -> list[Any]:
+    return value.split("\n") if isinstance(value, str) else list(value)
+
+
+def _join(items: list[Any], original: Any) -> Any:
+    """Keep new lines as one text, which the credential checks need. None means no line."""
+    if isinstance(original, str):
+        return "\n".join(items) if items else None
+    return items
+
+
+def _index_by_name(items: Any) -> dict[str, Any]:
+    """Return a list's items by name, or nothing unless each has a unique one."""
+    named = {fields.text(item, "name"): item for item in items} if isinstance(items, list) else {}
+    return named if named and "" not in named and len(named) == len(items) else {}
+
+
+def _refuse_stale() -> Refusal:
+    return Refusal("StaleManifest", "the object has changed since the manifest was compared with it; propose it again")
