@@ -81,7 +81,9 @@ async def select_steps(
 def _find_repeated_steps(steps: list[tuple[FixStep, bool]], submitted: list[list[ProposedStep]]) -> list[FixStep]:
     """Return the steps of an earlier submission of this input, whose objects match because it has been applied."""
     for earlier in submitted:
-        kept = list(filter(None, (step if is_needed else find_reduced_step(step, earlier) for step, is_needed in steps)))
+        kept = list(
+            filter(None, (step if is_needed else find_reduced_step(step, earlier) for step, is_needed in steps))
+        )
         if [step.to_step() for step in kept] == earlier:
             return kept
     return []

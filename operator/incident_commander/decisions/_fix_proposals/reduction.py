@@ -37,7 +37,7 @@ def reduce_document(document: Object, live: Object, patch_type: PatchType) -> Ob
 
 
 async def reduce_patch(cluster: Cluster, namespace: str, step: FixStep) -> FixStep:
-    """Reduce a merge patch that seems to contain a credential. It may only repeat the other items of a list."""
+    """Reduce a merge patch that screening would refuse. It may only be repeating the other items of a list."""
     stored = step.to_step()
     kind = PATCHABLE_KINDS.get(stored.target.kind)
     if kind is None or stored.patch_type not in (PatchType.STRATEGIC, PatchType.MERGE) or not _is_blocked(stored):
@@ -62,6 +62,6 @@ def find_reduced_step(step: FixStep, earlier: Sequence[ProposedStep]) -> FixStep
 def _is_blocked(step: ProposedStep) -> bool:
     try:
         parse_patch(step.patch or "{}")
-    except Refusal as refusal:
-        return refusal.reason == "LooksLikeSecret"
+    except Refusal:
+        return True
     return False
